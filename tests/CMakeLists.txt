@@ -20,10 +20,17 @@ set(patient --deadtime 3000)
 # Runs a command with the MariaDB and Pacemaker of Debian 13.
 set(in_trixie ${CMAKE_CURRENT_SOURCE_DIR}/system/in_release trixie)
 
-# `./run test --full` fetches these releases of MySQL, and `./run test` the first.
+# The label of a test declares its suite: `all` for ./run test --all, `full` for ./run test --full, and any other for ./run test. Each of
+# these suites contains the following ones. CONTRIBUTING.md says what belongs where.
+
+# `./run test --all` fetches these releases of MySQL, and the other suites the first.
 set(mysql_releases 8.4.2 8.0.33 9.6.0)
 function(needs_mysql test release)
-  set_tests_properties(${test} PROPERTIES COST 400 LABELS full TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
+  set(suite all)
+  if(release STREQUAL 8.4.2)
+    set(suite full)
+  endif()
+  set_tests_properties(${test} PROPERTIES COST 400 LABELS ${suite} TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
     SKIP_REGULAR_EXPRESSION "MySQL is not installed")
 endfunction()
 
@@ -31,7 +38,7 @@ endfunction()
 # from the start, at a low priority: they take one place among the running tests, and the time that the clusters leave idle.
 function(add_computing_test name timeout)
   add_test(NAME ${name} COMMAND nice ${ARGN})
-  set_tests_properties(${name} PROPERTIES COST 4000 LABELS full TIMEOUT ${timeout} RESOURCE_LOCK processors)
+  set_tests_properties(${name} PROPERTIES COST 4000 LABELS all TIMEOUT ${timeout} RESOURCE_LOCK processors)
 endfunction()
 
 # The longest tests have a COST, their time in seconds: ctest starts them first. It knows the others only from earlier runs.

@@ -10,7 +10,7 @@ foreach(way renamed alone)
            --folder ${CMAKE_BINARY_DIR}/conformance --${way} --every 8)
 endforeach()
 set_tests_properties(conformance conformance_production PROPERTIES LABELS conformance)
-set_tests_properties(conformance_renamed conformance_alone PROPERTIES LABELS full)
+set_tests_properties(conformance_renamed conformance_alone PROPERTIES LABELS all)
 set_tests_properties(conformance conformance_production conformance_renamed conformance_alone PROPERTIES COST 140 TIMEOUT 900 SKIP_RETURN_CODE 77 PROCESSORS 2
                      RESOURCE_LOCK conformance_cases) # the first of them fetches the cases
 # Random clusters beside Debian's own crm_simulate: a short slice here, more by hand.

@@ -5,7 +5,7 @@ list(FILTER sim_sources EXCLUDE REGEX /main.cpp$)
 systole_library(sim_world KIND simulator SOURCES ${sim_sources} USES controller cib_xml replica membership guardian wire base)
 systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 
-# sim_seeds(NAME PROGRAM SHORT ALL OPTIONS…): the short run has the seeds up to SHORT. The full run has enough of them to take every rare
+# sim_seeds(NAME PROGRAM SHORT ALL OPTIONS…): the short run has the seeds up to SHORT. NAME_all has enough of them to take every rare
 # branch, which the simulator checks.
 function(sim_seeds name program short all)
   add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which packages ./run asks for on each system. Stand-ins for dpkg and rpm say that none is installed."""
+"""Which packages ./run asks for on each system, and which suite it runs. The programs that it calls are stand-ins."""
 import os
 import pathlib
 import shutil
@@ -11,20 +11,23 @@ import unittest
 from harness.programs import SOURCES
 
 STAND_INS = {"dpkg-query": "exit 1", "rpm": "exit 1", "id": "echo 1000", "cmake": "exit 0"}
+AS_ROOT = STAND_INS | {"dpkg-query": "echo installed", "id": "echo 0",
+                       "../tests/suites/suite": '[ $1 = digest ] && echo 5e && exit; echo "$@"; exit 8'}
 
 
-class Packages(unittest.TestCase):
-    def run_on(self, system, version, *words):
-        """Runs a copy of the script as a user without rights, so that it can only name what is missing."""
+class Run(unittest.TestCase):
+    def run_on(self, system, version, *words, stand_ins=STAND_INS):
+        """Runs a copy of the script. By default it finds no package, and has no rights to install one."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copy(SOURCES / "run", folder)
         shutil.copytree(SOURCES / "rpm", folder / "rpm")
         (folder / "os-release").write_text(f'ID={system}\nVERSION_ID="{version}"\n' if version else f"ID={system}\n")
-        (folder / "bin").mkdir()
-        for name, text in STAND_INS.items():
+        for name, text in stand_ins.items():
+            (folder / "bin" / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
             (folder / "bin" / name).chmod(0o755)
-        env = {"PATH": f"{folder}/bin:{os.environ['PATH']}", "SYSTOLE_OS_RELEASE": folder / "os-release"}
+        env = {"PATH": f"{folder}/bin:{os.environ['PATH']}", "SYSTOLE_OS_RELEASE": folder / "os-release",
+               "SYSTOLE_TEST_MYSQL": folder}
         return subprocess.run([folder / "run", *words], env=env, capture_output=True, text=True)
 
     def missing_on(self, system, version):
@@ -51,6 +54,18 @@ class Packages(unittest.TestCase):
         done = self.run_on("arch", None, "build")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("docs/building.md", done.stderr)
+
+    def test_each_option_runs_its_suite_and_returns_its_code(self):
+        for words, call in (("", "short build/quick --sources 5e"), ("--full", "full build/sanitized --sources 5e"),
+                            ("--all", "all build/sanitized --sources 5e"),
+                            ("--all --since main", "all build/sanitized --sources 5e --since main")):
+            done = self.run_on("debian", "12", "test", *words.split(), stand_ins=AS_ROOT)
+            self.assertEqual((done.returncode, done.stdout.strip()), (8, call), done.stderr)
+
+    def test_invalid_options_run_no_suite(self):
+        for words in ("--fast", "--full --since main", "--all --since"):
+            done = self.run_on("debian", "12", "test", *words.split(), stand_ins=AS_ROOT)
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
 
 
 if __name__ == "__main__":

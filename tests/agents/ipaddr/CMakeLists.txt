@@ -4,4 +4,4 @@ foreach(test ipaddr owners codes bad_input)
   set_tests_properties(agents_${test} PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)
 endforeach()
 # Combines every parameter with every kind of invalid value, which takes long.
-set_tests_properties(agents_bad_input PROPERTIES LABELS full)
+set_tests_properties(agents_bad_input PROPERTIES LABELS all)

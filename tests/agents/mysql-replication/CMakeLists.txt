@@ -13,6 +13,6 @@ endforeach()
 add_test(NAME mysql_replication_forgetful COMMAND ${contained} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/forgetful_test.py
   ${product}/lib/ocf/resource.d/systole/mysql-replication)
 set_tests_properties(mysql_replication_forgetful PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)
-# For each guarantee, one test always runs; the long ones run only with the full suite.
+# For each guarantee, one test always runs; the long ones run only in the suite all.
 set_tests_properties(mysql_replication_faults_Applier mysql_replication_Heartbeat mysql_replication_Readers
-  PROPERTIES LABELS full)
+  PROPERTIES LABELS all)

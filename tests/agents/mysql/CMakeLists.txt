@@ -35,24 +35,24 @@ foreach(release ${mysql_releases})
 endforeach()
 set_tests_properties(mysql_slow_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*outlasts*/MariaDB:*drain*/MariaDB:*loads*/MariaDB")
 add_test(NAME mysql_slow_all_test COMMAND ${contained} $<TARGET_FILE:mysql_slow_test>)
-set_tests_properties(mysql_slow_all_test PROPERTIES LABELS full TIMEOUT 1800)
+set_tests_properties(mysql_slow_all_test PROPERTIES LABELS all TIMEOUT 1800)
 # These tests kill the rejoin at each of its steps, which takes minutes.
-set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS full TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")
+set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS all TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")
 add_test(NAME mysql_rejoin_meddled_test COMMAND ${contained} $<TARGET_FILE:mysql_rejoin_crash_test> --gtest_filter=-*step*)
 set_tests_properties(mysql_rejoin_meddled_test PROPERTIES LABELS agents TIMEOUT 900)
 # These tests let each statement and each system call of an action fail once, which takes minutes.
 set_tests_properties(mysql_errors_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-EachCall.*")
 add_test(NAME mysql_each_error_test COMMAND ${contained} $<TARGET_FILE:mysql_errors_test> --gtest_filter=EachCall.*)
-set_tests_properties(mysql_each_error_test PROPERTIES LABELS full TIMEOUT 1800)
+set_tests_properties(mysql_each_error_test PROPERTIES LABELS all TIMEOUT 1800)
 # This test kills a copy at each of its steps, which takes a minute.
 set_tests_properties(mysql_copy_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-*may_die_at_any_step*")
 add_test(NAME mysql_copy_crash_test COMMAND ${contained} $<TARGET_FILE:mysql_copy_test> --gtest_filter=*may_die_at_any_step*)
-set_tests_properties(mysql_copy_crash_test PROPERTIES LABELS full TIMEOUT 900)
+set_tests_properties(mysql_copy_crash_test PROPERTIES LABELS all TIMEOUT 900)
 # These tests download a plugin.
 set_tests_properties(mysql_waits_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-Encrypted*")
 add_test(NAME mysql_encryption_test
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_key_plugin ${contained} $<TARGET_FILE:mysql_waits_test> --gtest_filter=Encrypted*)
-set_tests_properties(mysql_encryption_test PROPERTIES LABELS full TIMEOUT 900)
+set_tests_properties(mysql_encryption_test PROPERTIES LABELS all TIMEOUT 900)
 
 # The agent without the step that applies received transactions before a promotion. It proves that the tests notice lost
 # writes, and is never installed.

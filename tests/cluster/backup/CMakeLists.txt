@@ -3,7 +3,7 @@ set(backup_test ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py ${product}
 add_test(NAME mysql_backup COMMAND ${backup_test} Short)
 set_tests_properties(mysql_backup PROPERTIES COST 60 LABELS cluster TIMEOUT 900)
 add_test(NAME mysql_backup_story COMMAND ${backup_test} Story)
-set_tests_properties(mysql_backup_story PROPERTIES COST 300 LABELS full TIMEOUT 2400)
+set_tests_properties(mysql_backup_story PROPERTIES COST 300 LABELS all TIMEOUT 2400)
 foreach(release ${mysql_releases})
   add_test(NAME mysql_backup_on_${release} COMMAND ${backup_test} OnMysql)
   needs_mysql(mysql_backup_on_${release} ${release})

@@ -17,27 +17,29 @@ add_test(NAME lossless_notices_shell_agent COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/.
   ${CMAKE_BINARY_DIR}/lossless-shell.md --agent mysql --durability lossless --only drain)
 set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent PROPERTIES LABELS full TIMEOUT 900
   SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
+set_tests_properties(lossless_notices_shell_agent PROPERTIES LABELS all)
 
-# Many of these at once would starve each other and all other tests. So there are three queues, whose cost lets them begin at once.
-function(in_turn test queue)
-  set_tests_properties(${test} PROPERTIES COST 3000 RESOURCE_LOCK lossless_${queue})
-endfunction()
+# The other tests have a longer deadtime and disks in memory. This sample runs as the product is shipped, and therefore alone.
+add_test(NAME lossless_as_shipped COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../lossless --build ${product} --prefix test-l-shipped
+  --logs ${CMAKE_BINARY_DIR}/lossless-as-shipped --page ${CMAKE_BINARY_DIR}/lossless-as-shipped.md --mode witness
+  --only kill-server power-primary power-replica cut-all switch-over)
+set_tests_properties(lossless_as_shipped PROPERTIES LABELS full TIMEOUT 900 RUN_SERIAL ON ENVIRONMENT SYSTOLE_RIG_IN_MEMORY=0)
 
 # All scenarios with a witness. For the other kinds of cluster, only those whose outcome depends on the cluster manager or
 # its quorum. Each runs on this machine's Debian, and as NAME_trixie on Debian 13.
 function(lossless_test name)
   add_test(NAME lossless_${name} COMMAND ${lossless} ${product}
     --prefix test-l-${name} --logs ${CMAKE_BINARY_DIR}/lossless-${name} --page ${CMAKE_BINARY_DIR}/lossless-${name}.md ${ARGN})
-  set_tests_properties(lossless_${name} PROPERTIES LABELS full TIMEOUT 7200 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
+  set_tests_properties(lossless_${name} PROPERTIES COST 300 LABELS full TIMEOUT 7200 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
   add_test(NAME lossless_${name}_trixie COMMAND ${in_trixie} ${lossless} ${product} --prefix test-t-${name}
     --logs ${CMAKE_BINARY_DIR}/lossless-${name}-trixie --page ${CMAKE_BINARY_DIR}/lossless-${name}-trixie.md ${ARGN})
-  set_tests_properties(lossless_${name}_trixie PROPERTIES LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77
+  set_tests_properties(lossless_${name}_trixie PROPERTIES COST 300 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77
     FAIL_REGULAR_EXPRESSION "\n  skipped: not installed")
-  in_turn(lossless_${name} host)
-  in_turn(lossless_${name}_trixie trixie)
 endfunction()
 lossless_test(witness --mode witness)
+set_tests_properties(lossless_witness lossless_witness_trixie PROPERTIES COST 1200)
 lossless_test(switchovers --mode witness --full --only switch-over switch-over-helpers-killed)
+set_tests_properties(lossless_switchovers PROPERTIES LABELS all)
 lossless_test(majority --mode majority
   --only power-primary cut-replication-then-kill cut-all isolated-returns cold-start-a-alone)
 lossless_test(none --mode none
@@ -50,16 +52,21 @@ lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut
 # Three databases: the replica in sync loses its place behind a cut, and comes back.
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
 
-# All scenarios on the first release of MySQL, and a sample on the others.
-set(only)
+# A sample on each release of MySQL. The first release also gets one under Pacemaker, and all scenarios.
+function(lossless_on_mysql name release prefix)
+  add_test(NAME lossless_mysql_${name} COMMAND ${lossless} ${product} --server mysql --rate 100 --prefix test-y-${prefix}
+    --logs ${CMAKE_BINARY_DIR}/lossless-mysql-${name} --page ${CMAKE_BINARY_DIR}/lossless-mysql-${name}.md ${ARGN})
+  needs_mysql(lossless_mysql_${name} ${release})
+endfunction()
 foreach(release ${mysql_releases})
   string(REPLACE . "" digits ${release})
-  add_test(NAME lossless_mysql_${release} COMMAND ${lossless} ${product} --server mysql --rate 100 --prefix test-y-${digits}
-    --logs ${CMAKE_BINARY_DIR}/lossless-mysql-${release} --page ${CMAKE_BINARY_DIR}/lossless-mysql-${release}.md ${only})
-  needs_mysql(lossless_mysql_${release} ${release})
-  in_turn(lossless_mysql_${release} mysql)
-  set(only --only kill-server power-primary drain kill-both cut-all switch-over empty-disk)
+  lossless_on_mysql(${release} ${release} ${digits}
+    --only kill-server power-primary drain kill-both cut-replication-then-kill cut-all switch-over empty-disk)
 endforeach()
+lossless_on_mysql(pacemaker 8.4.2 pcmk --manager pacemaker --mode fencing --only power-primary cut-all)
+set_property(TEST lossless_mysql_pacemaker APPEND PROPERTY SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
+lossless_on_mysql(all 8.4.2 all)
+set_tests_properties(lossless_mysql_all PROPERTIES COST 1500 LABELS all)
 
 add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unknown_test.py ${product})
 set_tests_properties(lossless_unknown PROPERTIES COST 300 LABELS full TIMEOUT 3600)
