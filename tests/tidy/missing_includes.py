@@ -58,13 +58,15 @@ class Source:
         text = blank(raw)
         self.offers = {name for name in declared_in(outside_of_scopes(text)) if not name.isupper()}
         self.offers.update(re.findall(r"^#define (\w+)", raw, re.M))
-        self.declares = declared_in(text) | self.offers | set(re.findall(r"^class \w+(?=;)", text, re.M))
+        self.declares = declared_in(text) | self.offers
+        self.declares.update(re.findall(r"^class \w+(?=;)|^namespace \w+", text, re.M))  # forward declarations
         self.ours, self.theirs = set(), set()
         for is_global, qualified, is_call in set(USE.findall(re.sub(r"\bnamespace [\w:]+", "", text))):
             first, *others = qualified.split("::")
             if first in LIBRARIES:  # libstdc++ defines std::ranges::sort and std::ifstream under other names
                 forms = ["{}", "class __{}_fn" if "ranges" in others else "class basic_{}"]
                 forms += ["class {}"] * (not is_call)
+                self.theirs.add(f"namespace {first}")
                 self.theirs.update(form.format(name) for name in others for form in forms if name not in LIBRARIES)
             elif is_global:
                 self.theirs.update((first, f"::{first}"))
@@ -100,7 +102,7 @@ class Libraries:
             folders = [os.path.dirname(file)] * (mark == '"') + self.folders
             included.append(self.find(name, [each for each in folders if not (is_next and file == f"{each}/{name}")]))
         text = INCLUDE.sub("", text)
-        return {*re.findall(r"\w+", text),
+        return {*re.findall(r"\w+", text), *re.findall(r"\bnamespace \w+", text),
                 *(f"class {name}" for name in re.findall(r"\b(?:class|struct) (\w+)\s*(?:final\s*)?[:{]", text)),
                 *(f"::{name}" for name in re.findall(r"^extern [\w *]*?(\w+) \(", text, re.M))}, included
 
