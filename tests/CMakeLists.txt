@@ -26,11 +26,7 @@ set(in_trixie ${CMAKE_CURRENT_SOURCE_DIR}/system/in_release trixie)
 # `./run test --all` fetches these releases of MySQL, and the other suites the first.
 set(mysql_releases 8.4.2 8.0.33 9.6.0)
 function(needs_mysql test release)
-  set(suite all)
-  if(release STREQUAL 8.4.2)
-    set(suite full)
-  endif()
-  set_tests_properties(${test} PROPERTIES COST 400 LABELS ${suite} TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
+  set_tests_properties(${test} PROPERTIES COST 400 LABELS all TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
     SKIP_REGULAR_EXPRESSION "MySQL is not installed")
 endfunction()
 

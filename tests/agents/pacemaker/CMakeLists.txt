@@ -10,7 +10,7 @@ add_test(NAME pacemaker_small_agents
 set_tests_properties(pacemaker_small_agents PROPERTIES LABELS all TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_address
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/address_test.py ${product})
-set_tests_properties(pacemaker_address PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
+set_tests_properties(pacemaker_address PROPERTIES LABELS all TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_create
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/create_test.py ${product})
 set_tests_properties(pacemaker_create PROPERTIES LABELS all TIMEOUT 900 SKIP_RETURN_CODE 77)

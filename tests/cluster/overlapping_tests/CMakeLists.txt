@@ -16,4 +16,3 @@ set_tests_properties(overlapping_notices_sabotage PROPERTIES LABELS all TIMEOUT 
 
 add_test(NAME overlapping_mysql COMMAND ${overlapping} --prefix test-o-mysql --server mysql --rounds 5)
 needs_mysql(overlapping_mysql 8.4.2)
-set_tests_properties(overlapping_mysql PROPERTIES LABELS all)
