@@ -3,3 +3,8 @@
 
 ctest finds this package by PYTHONPATH (tests/CMakeLists.txt). Folders with programs that people start by hand have a
 link to it, because Python searches the folder of the program first."""
+import unittest
+
+from harness.scenarios import OrderedSuite
+
+unittest.TestLoader.suiteClass = OrderedSuite

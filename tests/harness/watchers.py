@@ -7,6 +7,7 @@ import xml.etree.ElementTree as ElementTree
 from harness.cluster import EXAMPLES
 from harness.mariadb import MARIADB
 from harness.readers import READERS, WithReaders
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 ROW = "INSERT INTO demo.ledger (id, writer, seq, mark) VALUES ({}, 1, 1, {})"
@@ -74,8 +75,8 @@ class Beside(Watched):
         return ElementTree.tostring(tree, encoding="unicode")
 
 
-class Story:
-    """Tests that run in the order of their names. setUpClass() must call begin()."""
+class Story(Scenarios):
+    """setUpClass() must call begin()."""
 
     @classmethod
     def begin(cls, cluster):
@@ -105,7 +106,8 @@ class Story:
 
 
 class OnItsOwn(Story):
-    def test_a_the_example_is_accepted_and_sets_up_the_replica(self):
+    @given(NEW, leaves="n2 follows n1")
+    def test_the_example_is_accepted_and_sets_up_the_replica(self):
         cluster = self.cluster
         for node in cluster.names:
             cluster.begin_server(node)
@@ -118,7 +120,8 @@ class OnItsOwn(Story):
             self.assertEqual(cluster.value(node, "writable"), writable)
         self.parted()
 
-    def test_b_only_the_primary_writes_the_heartbeat(self):
+    @given("n2 follows n1")
+    def test_only_the_primary_writes_the_heartbeat(self):
         cluster = self.cluster
         wait_until(lambda: cluster.beats("n2"), 30, "a heartbeat to arrive")
         self.assertTrue(cluster.written_at("n1"))
@@ -126,10 +129,12 @@ class OnItsOwn(Story):
         states = dict(part.rsplit("-", 1) for part in cluster.sql("n2", "SELECT @@gtid_binlog_state")[0][0].split(","))
         self.assertNotIn(f"0-{own}", states, "the replica must not write a heartbeat")
 
-    def test_c_lag_takes_the_readers_and_gives_them_back(self):
+    @given("n2 follows n1")
+    def test_lag_takes_the_readers_and_gives_them_back(self):
         self.lag_takes_the_readers_and_gives_them_back("n1")
 
-    def test_d_an_error_removes_the_readers_until_it_is_repaired(self):
+    @given("n2 follows n1")
+    def test_an_error_removes_the_readers_until_it_is_repaired(self):
         cluster = self.cluster
         cluster.sql("n2", "SET sql_log_bin=0; " + ROW.format(424242, 1))
         cluster.sql("n1", ROW.format(424242, 2))
@@ -142,7 +147,8 @@ class OnItsOwn(Story):
         self.reads("n2", "1")
         self.parted()
 
-    def test_e_a_crashed_replica_serves_again_after_its_restart(self):
+    @given("n2 follows n1")
+    def test_a_crashed_replica_serves_again_after_its_restart(self):
         cluster = self.cluster
         cluster.at("n2", "kill", "-9", cluster.at("n2", "cat", "/run/mysqld/mysqld.pid").stdout.strip())
         cluster.children.pop("server-n2").wait(20)
@@ -153,7 +159,8 @@ class OnItsOwn(Story):
         self.reads("n2", "1")
         self.parted()
 
-    def test_f_a_person_promotes_and_everything_follows(self):
+    @given("n2 follows n1", leaves="n1 follows n2")
+    def test_a_person_promotes_and_everything_follows(self):
         cluster = self.cluster
         cluster.sql("n1", "SET GLOBAL read_only=1")
         wait_until(lambda: not cluster.holds_address("n1"), 30, "the writers' address to be removed")
@@ -168,7 +175,8 @@ class OnItsOwn(Story):
             self.reads(node, "1")
         self.parted()
 
-    def test_g_both_databases_are_one(self):
+    @given("n1 follows n2", leaves=SPENT)
+    def test_both_databases_are_one(self):
         cluster = self.cluster
         cluster.sql("n2", "SET GLOBAL read_only=1")  # stops the heartbeat
         wait_until(cluster.same, 30, "equal tables", state=lambda: [cluster.sql(n, SUMS) for n in cluster.names])
@@ -178,7 +186,8 @@ class BesideTheDatabase(Story):
     def primary(self):
         return wait_until(self.cluster.redundant, 150, "a replica in sync", state=self.cluster.summary)
 
-    def test_a_the_watcher_says_who_may_be_read(self):
+    @given(NEW, leaves="configured")
+    def test_the_watcher_says_who_may_be_read(self):
         self.cluster.configure(60)
         self.primary()
         for node in self.cluster.names:
@@ -186,10 +195,12 @@ class BesideTheDatabase(Story):
             self.assertEqual(self.cluster.value(node, "db-readable"), "1")
         self.parted()
 
-    def test_b_lag_takes_the_readers_and_gives_them_back(self):
+    @given("configured")
+    def test_lag_takes_the_readers_and_gives_them_back(self):
         self.lag_takes_the_readers_and_gives_them_back(self.primary())
 
-    def test_c_the_heartbeat_writer_follows_the_primary(self):
+    @given("configured")
+    def test_the_heartbeat_writer_follows_the_primary(self):
         cluster = self.cluster
         for _ in range(2):
             primary = self.primary()

@@ -8,6 +8,7 @@ mirror."""
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import boot
 from harness.system.packages import INSTALL, bare_debian, chosen_release, make_packages
 from harness.waiting import wait_until
@@ -31,9 +32,7 @@ quorum {
 """
 
 
-class BesidePacemaker(unittest.TestCase):
-    """The tests depend on each other and run in the order of their names."""
-
+class BesidePacemaker(Scenarios):
     @classmethod
     def setUpClass(cls):
         tree = bare_debian(chosen_release(), ("pacemaker", "corosync", "crmsh"))
@@ -42,13 +41,15 @@ class BesidePacemaker(unittest.TestCase):
         cls.system.boot()
         cls.system.write("/etc/corosync/corosync.conf", COROSYNC)
 
-    def test_a_pacemakers_shell_knows_the_agent(self):
+    @given(NEW, leaves="the agents are installed")
+    def test_pacemakers_shell_knows_the_agent(self):
         self.system.run("sh", "-c", f"{INSTALL} /dist/resource-agents-systole_*.deb", timeout=600)
         said = self.system.run("crm", "ra", "info", "ocf:systole:mysql").stdout
         self.assertIn("durability", said)
         self.assertIn("mysql", self.system.run("crm", "ra", "list", "ocf", "systole").stdout)
 
-    def test_b_pacemaker_runs_one(self):
+    @given("the agents are installed")
+    def test_pacemaker_runs_one(self):
         self.system.run("systemctl", "restart", "corosync", "pacemaker")
         crm_mon = lambda: self.system.run("crm_mon", "-1", check=False).stdout  # noqa: E731
         wait_until(lambda: "Online: [ n1 ]" in crm_mon(), 60, "Pacemaker to be online", state=crm_mon)
@@ -57,7 +58,8 @@ class BesidePacemaker(unittest.TestCase):
         wait_until(lambda: "Started n1" in crm_mon(), 30, "the agent to be started", state=crm_mon)
         self.assertNotIn("assertion", self.system.run("cat", "/var/log/pacemaker/pacemaker.log").stdout)
 
-    def test_c_two_managers_do_not_come_together(self):
+    @given("the agents are installed", leaves=SPENT)
+    def test_two_managers_do_not_come_together(self):
         done = self.system.run("sh", "-c", "dpkg --install /dist/*.deb", check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("conflicting packages", done.stdout + done.stderr)

@@ -7,6 +7,7 @@ usage: companions_test.py BUILD_FOLDER; $SYSTOLE_RELEASE chooses the Debian. Exi
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import boot
 from harness.system.packages import INSTALL, bare_debian, chosen_release, make_packages
 from harness.waiting import wait_until
@@ -24,9 +25,7 @@ OTHERS = ("resource-agents", "pacemaker-resource-agents", "resource-agents-paf",
           "corosync-qdevice", "corosync-notifyd", "dlm-controld")
 
 
-class Companions(unittest.TestCase):
-    """The tests depend on each other and run in the order of their names."""
-
+class Companions(Scenarios):
     @classmethod
     def setUpClass(cls):
         tree = bare_debian(chosen_release())
@@ -49,7 +48,8 @@ class Companions(unittest.TestCase):
         crm_mon = lambda: self.node.run("crm_mon", "-1", check=False).stdout  # noqa: E731
         wait_until(lambda: "Started n1" in crm_mon(), PATIENCE, "crm_mon to show the resource", state=crm_mon)
 
-    def test_a_a_cluster_runs(self):
+    @given(NEW, leaves="a cluster")
+    def test_a_cluster_runs(self):
         self.sh(f"""{INSTALL} --no-install-recommends /dist/*.deb
             ip link add eth0 up type veth peer name peer; ip link set peer up; ip address add 192.0.2.1/24 dev eth0
             systole init --name shop --address 192.0.2.1 --deadtime 3000; systemctl start systole; systole wait
@@ -58,32 +58,37 @@ class Companions(unittest.TestCase):
             cibadmin --create --scope resources --xml-text '<primitive id="probe" class="ocf" provider="systole"
                 type="Dummy"/>'""")
 
-    def test_b_the_tools_of_the_guide_work(self):
+    @given("a cluster", leaves="with crmsh and pcs")
+    def test_the_tools_of_the_guide_work(self):
         self.install("crmsh", "pcs")
         self.until_started()
         for line in TOOLS:
             with self.subTest(line):
                 self.sh(line)
 
-    def test_c_ocf_tester_finds_the_dtd(self):
+    @given("with crmsh and pcs")
+    def test_ocf_tester_finds_the_dtd(self):
         self.install("libxml2-utils")
         self.assertIn("passed all tests", self.sh("ocf-tester -n x /usr/lib/ocf/resource.d/systole/Dummy"))
 
-    def test_d_a_cib_that_pacemaker_has_upgraded_is_accepted(self):
+    @given("with crmsh and pcs")
+    def test_a_cib_that_pacemaker_has_upgraded_is_accepted(self):
         newest = self.sh("cd /usr/share/pacemaker; ls pacemaker-[0-9]*.rng | sort -V | tail -1").removesuffix(".rng\n")
         self.sh("""cibadmin --query >/run/cib.xml; CIB_file=/run/cib.xml cibadmin --upgrade --force
             systole simulate --apply /run/cib.xml; cibadmin --replace --xml-file /run/cib.xml""")
         self.assertIn(f'validate-with="{newest}"', self.sh("cibadmin --query"))
         self.sh("; ".join(TOOLS))
 
-    def test_e_other_packages_do_not_disturb_the_manager(self):
+    @given("with crmsh and pcs")
+    def test_other_packages_do_not_disturb_the_manager(self):
         self.install("--no-install-recommends", *OTHERS)
         self.sh("systemctl stop systole; systemctl start multi-user.target; systemctl is-active systole")
         self.until_started()
         self.assertNotRegex(self.sh("systemctl --failed --plain"), "systole|corosync|pacemaker|dlm")
         self.assertNotIn("Remv", self.sh("apt-get --simulate autoremove"))
 
-    def test_f_the_manager_does_not_start_without_an_enabled_sbd(self):
+    @given("with crmsh and pcs", leaves=SPENT)
+    def test_the_manager_does_not_start_without_an_enabled_sbd(self):
         """A node without its sbd would ignore a request to reset itself, and still count as fenced."""
         self.install("--no-install-recommends", "sbd")
         self.sh("systemctl daemon-reload; systemctl stop systole")

@@ -9,12 +9,12 @@ import configparser
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 from xml.etree import ElementTree
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, Scenarios, given
 from harness.system import accesses
 from harness.system.packages import INSTALL, host_release, make_packages
 from harness.system.policies import AppArmor, SELinux, unpack_from_sid
@@ -46,11 +46,10 @@ RESTORECON = '#!/bin/sh\ntest -e "$1" && echo "$1" >>/var/restored\n'
 DROP_IN = "etc/apparmor.d/abstractions/mysql.d/systole"
 
 
-class Confined(ShopCase):
-    stock, used, starts = set(), set(), []  # accesses under mariadb.service; under Systole
-
+class Confined(ShopCase, Scenarios):
     @classmethod
     def setUpClass(cls):
+        cls.stock, cls.used, cls.starts = set(), set(), []  # accesses under mariadb.service; under Systole
         cls.open_shop(FOLDER if any(FOLDER.glob("*.deb")) else make_packages("deb", FOLDER))
         cls.scratch = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir="/var/tmp")))
 
@@ -82,7 +81,8 @@ class Confined(ShopCase):
         self.all_are_labelled(name)
 
     # -- firewalls -------------------------------------------------------------------------------------------------
-    def test_a_the_packages_are_installed(self):
+    @given(NEW, leaves="installed")
+    def test_the_packages_are_installed(self):
         for name in NODES:
             machine = self.shop.machine(name)
             self.at(name, f"{INSTALL} --no-install-recommends strace attr /packages/*.deb")
@@ -92,7 +92,8 @@ class Confined(ShopCase):
             self.at(name, f"{PRETEND_SELINUX} && setfattr -n security.selinux -v {LABEL} /var/lib/mysql")
             machine.write("/usr/sbin/restorecon", RESTORECON, "755")
 
-    def test_b_closed_ports_of_the_cluster_are_named(self):
+    @given("installed", leaves="a cluster")
+    def test_closed_ports_of_the_cluster_are_named(self):
         self.at("db1", f"systole init --name shop --address 10.20.0.11 --deadtime {DEADTIME_MS}")
         self.firewalls(closed="5408")
         with subprocess.Popen(self.shop.machine("db1").command("systole", "invite"), stdout=subprocess.PIPE,
@@ -110,14 +111,16 @@ class Confined(ShopCase):
         self.firewalls()
         self.at("db1", f"systole wait --timeout {PATIENCE}")
 
-    def test_c_closed_ports_of_the_database_are_named(self):
+    @given("a cluster", leaves="one server")
+    def test_closed_ports_of_the_database_are_named(self):
         self.at("db1", f"systole mysql create --ip {ADDRESS}/24 --yes")
         self.until_status("db1", 1, "Promoted db1")
         for port in ("3307", "5409"):
             self.firewalls(closed=port)
             self.fails("db2", "systole mysql join --yes", f"TCP port {port}")
 
-    def test_d_the_pair_works_behind_the_firewalls(self):
+    @given("one server", leaves="a pair")
+    def test_the_pair_works_behind_the_firewalls(self):
         self.firewalls()
         self.at("db2", "systole mysql join --yes")
         self.at("db2", "systole config set accept-split-brain=true --yes")
@@ -135,13 +138,15 @@ class Confined(ShopCase):
             self.at(name, "! grep 'got signal' /var/log/mysql/error.log")
         self.nothing_lost()
 
-    def test_e_the_web_page_and_the_endpoint_answer(self):
+    @given("a pair")
+    def test_the_web_page_and_the_endpoint_answer(self):
         self.at("db2", "systole web enable --listen '*' && systemd-run systole mysql endpoint")
         for url in ("https://db2:7630/metrics", "http://db2:9200/primary"):
             wait_until(lambda: self.shop.machine("web").run("curl", "-fksm5", url, check=False).returncode == 0,
                        PATIENCE, url)
 
-    def test_f_firewalld_and_ufw_read_the_same_ports(self):
+    @given("a pair")
+    def test_firewalld_and_ufw_read_the_same_ports(self):
         self.shop.machine("db1").write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", "755")
         self.at("db1", f"{INSTALL} --no-install-recommends firewalld ufw")
         self.at("db1", "firewall-offline-cmd --check-config")
@@ -154,7 +159,8 @@ class Confined(ShopCase):
         self.assertEqual(set(ufw.sections()), set(SERVICES))
 
     # -- security policies -----------------------------------------------------------------------------------------
-    def test_g_servers_start_without_privileges_and_can_change_domain(self):
+    @given("a pair", leaves="accesses are recorded")
+    def test_servers_start_without_privileges_and_can_change_domain(self):
         for name in NODES:
             starts, used = accesses.take(self.shop.machine(name))
             self.starts += [start for start in starts if start.arguments]  # mariadb.service passes none
@@ -174,7 +180,8 @@ class Confined(ShopCase):
     def forbidden(self, allows):
         return sorted({each.what for each in self.of_server() if not allows(each)})
 
-    def test_h_apparmor_allows_what_the_server_does(self):
+    @given("accesses are recorded")
+    def test_apparmor_allows_what_the_server_does(self):
         def forbidden():
             profile = AppArmor(root)
             return self.forbidden(lambda each: profile.allows(each, is_owner=not re.search(of_root, each.what)))
@@ -192,7 +199,8 @@ class Confined(ShopCase):
         subprocess.run(["tar", "-C", folder, "-x"], input=subprocess.check_output(pack), check=True)
         return SELinux(next(folder.glob("policy/policy.*")), folder / "contexts/files/file_contexts")
 
-    def test_i_selinux_allows_what_the_server_does(self):
+    @given("accesses are recorded")
+    def test_selinux_allows_what_the_server_does(self):
         if self.at("mon", ". /etc/os-release; echo $VERSION_CODENAME").strip() != host_release():
             self.skipTest("the host's setools and matchpathcon are only known to read its own release's policy")
         self.at("mon", f"{INSTALL} --no-install-recommends selinux-policy-default")
@@ -215,4 +223,4 @@ class Confined(ShopCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2, failfast=True)
+    unittest.main(verbosity=2, failfast=True)

@@ -15,6 +15,7 @@ import time
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system.packages import make_packages
 from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
@@ -32,7 +33,7 @@ def repository(folder):
     (folder / "Packages").write_bytes(index.stdout)
 
 
-class Grow(ShopCase):
+class Grow(ShopCase, Scenarios):
     @classmethod
     def setUpClass(cls):
         packages = tempfile.TemporaryDirectory(prefix="systole-grow-", dir="/var/tmp")
@@ -64,17 +65,20 @@ class Grow(ShopCase):
         wait_until(lambda: all(re.search(each, text()) for each in places), PATIENCE, f"crm_mon to show {places}",
                    state=text)
 
-    def test_a_a_cluster_runs(self):
+    @given(NEW, leaves="under Systole")
+    def test_a_cluster_runs(self):
         self.make_pair()
         self.add_witness()
 
-    def test_b_nothing_changes_without_the_other_node(self):
+    @given("under Systole")
+    def test_nothing_changes_without_the_other_node(self):
         self.at("db1", "systole grow --to pacemaker", code=107)
         self.at("db1", "timeout --signal INT 20 systole grow --to pacemaker --yes", code=124)
         self.until_well()
         self.assertNotIn("maintenance", self.at("db1", "/usr/lib/systole/bin/cibadmin --query --scope crm_config"))
 
-    def test_c_it_moves_to_pacemaker(self):
+    @given("under Systole", leaves="under Pacemaker")
+    def test_it_moves_to_pacemaker(self):
         primary, replica = self.until_well()
         self.grow("pacemaker")
         self.until_pacemaker_has(primary, replica)
@@ -83,7 +87,8 @@ class Grow(ShopCase):
             self.assertNotIn("assertion", log)
             self.assertIn("the resident helper belongs to another cluster manager: restarting it", log)
 
-    def test_d_pacemaker_starts_a_killed_server(self):
+    @given("under Pacemaker")
+    def test_pacemaker_starts_a_killed_server(self):
         replica = re.search(r"Unpromoted: \[ (\w+) \]", self.at("db1", "crm_mon -1"))[1]
         before = self.servers()[replica]
         self.at(replica, f"kill -9 {before}")
@@ -95,17 +100,20 @@ class Grow(ShopCase):
         self.assertRegex(self.at(replica, f"crm_failcount --query --resource db --node {replica}"), r"value=[12]\n")
         self.at(replica, "crm_resource --cleanup; crm_resource --wait")
 
-    def test_e_it_moves_back_with_pacemakers_newest_schema(self):
+    @given("under Pacemaker", leaves="back under Systole")
+    def test_it_moves_back_with_pacemakers_newest_schema(self):
         self.at("db1", "cibadmin --upgrade --force && crm_resource --wait")
         self.grow("systole")
         self.until_well()
 
-    def test_f_the_guardian_can_end_what_pacemaker_has_started(self):
+    @given("back under Systole")
+    def test_the_guardian_can_end_what_pacemaker_has_started(self):
         for name in NODES:
             self.assertRegex(self.at(name, "cat /proc/$(pidof mariadbd)/cgroup"),
                              rf"0::/system.slice/systole.service/systole-shop-{name}/db\n")
 
-    def test_g_a_killed_move_continues(self):
+    @given("back under Systole", leaves=SPENT)
+    def test_a_killed_move_continues(self):
         """The command is killed on db2 when Systole has left and Pacemaker is being installed."""
         primary, replica = self.until_well()
         servers = self.servers()

@@ -8,6 +8,7 @@ import time
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system.heartbeat_pair import PACKAGES, HeartbeatPair
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop import ADDRESS
@@ -17,16 +18,18 @@ FOLDER = build_folder("build/release")
 GAP_MAX = 5  # s: a busy machine
 
 
-class FromHeartbeat(HeartbeatPair):
+class FromHeartbeat(HeartbeatPair, Scenarios):
     @classmethod
     def setUpClass(cls):
         packages = FOLDER if any(FOLDER.glob("*.deb")) else make_packages("deb", FOLDER)
         cls.open_shop(packages, more=PACKAGES)
 
-    def test_a_a_pair_as_guides_describe_it(self):
+    @given(NEW, leaves="under Heartbeat")
+    def test_a_pair_as_guides_describe_it(self):
         self.start_heartbeat()
 
-    def test_b_the_pair_moves_while_customers_order(self):
+    @given("under Heartbeat", leaves="imported")
+    def test_the_pair_moves_while_customers_order(self):
         begun = time.time()
         self.at("db2", f"service heartbeat stop; {INSTALL} /packages/*.deb")
         self.assertIn(f"the one that has {ADDRESS} now", self.at("db2", "systole import --yes 2>&1", code=78))
@@ -44,7 +47,8 @@ class FromHeartbeat(HeartbeatPair):
         self.assertLess(longest, GAP_MAX)
         self.nothing_lost("db1")
 
-    def test_c_heartbeats_commands_work(self):
+    @given("imported", leaves="no orders")
+    def test_heartbeats_commands_work(self):
         self.shop.stop_writing()
         self.assertEqual("local", self.at("db1", "cl_status rscstatus").strip())
         self.assertEqual("active", self.at("db1", "cl_status nodestatus db2").strip())
@@ -57,7 +61,8 @@ class FromHeartbeat(HeartbeatPair):
         self.at("db1", "/usr/share/heartbeat/hb_takeover")
         self.until_owner("db1")
 
-    def test_d_a_the_database_becomes_safe(self):
+    @given("no orders", leaves="a managed database")
+    def test_the_database_becomes_safe(self):
         self.shop.write()
         self.until_ordered()
         self.at("db1", f"systole mysql create --ip {ADDRESS} --home db1 --yes")
@@ -71,7 +76,8 @@ class FromHeartbeat(HeartbeatPair):
         self.until_well("db1")  # its home
         self.nothing_lost()
 
-    def test_d_b_heartbeats_commands_move_the_database(self):
+    @given("a managed database")
+    def test_heartbeats_commands_move_the_database(self):
         self.at("db1", "/usr/share/heartbeat/hb_standby")
         self.until_well("db2")
         self.assertEqual(["none", "all"], [self.at(name, "cl_status rscstatus").strip() for name in ("db1", "db2")])
@@ -79,14 +85,16 @@ class FromHeartbeat(HeartbeatPair):
         self.until_well("db1")
         self.assertNotIn("To forget it", self.at("db1", "systole status"))
 
-    def test_e_an_edited_file_changes_the_cluster(self):
+    @given("a managed database")
+    def test_an_edited_file_changes_the_cluster(self):
         self.at("db1", "echo 'db2 10.20.0.101' >>/etc/ha.d/haresources")
         self.assertIn("ip-10.20.0.101", self.at("db1", "systole import", code=107))
         self.at("db1", f"systole import --yes && systole wait --timeout {PATIENCE}")
         self.at("db2", "ip address | grep -F ' 10.20.0.101/' || { systole status; systole why; exit 1; }")
         self.assertIn("nothing to change", self.at("db1", "systole import"))
 
-    def test_f_the_way_back(self):
+    @given("a managed database", leaves=SPENT)
+    def test_the_way_back(self):
         """See docs/from-heartbeat.md: the replica leaves first, and Heartbeat starts on the primary first."""
         self.until_well("db1")
         self.at("db2", "systole mysql leave --yes")
@@ -104,4 +112,4 @@ class FromHeartbeat(HeartbeatPair):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, failfast=True, argv=sys.argv[:1])
+    unittest.main(verbosity=2, failfast=True)

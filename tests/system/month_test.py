@@ -10,6 +10,7 @@ import time
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
@@ -20,15 +21,17 @@ FILL = """fallocate -l $(($(stat -f -c '%f * %S' /) - (16 << 20))) /var/full
 for size in 1M 4k; do dd if=/dev/zero bs=$size >>/var/full; done 2>/dev/null; sync; df / | tail -1"""
 
 
-class Month(ShopCase):
+class Month(ShopCase, Scenarios):
     @classmethod
     def setUpClass(cls):
         cls.open_shop(FOLDER if any(FOLDER.glob("*.deb")) else make_packages("deb", FOLDER))
 
-    def test_a_two_machines_become_a_pair(self):
+    @given(NEW, leaves="a pair")
+    def test_two_machines_become_a_pair(self):
         self.make_pair()
 
-    def test_aa_logs_are_rotated(self):
+    @given("a pair")
+    def test_logs_are_rotated(self):
         log = "/var/log/mysql/error.log"
         for name in self.until_well():
             self.at(name, "logrotate --force /etc/logrotate.d/mariadb")
@@ -36,10 +39,12 @@ class Month(ShopCase):
             self.at(name, f"! mariadb -h 127.0.0.1 -u stranger -pwrong && grep stranger {log}")  # a refused login
         self.until_well()
 
-    def test_b_a_witness_is_added(self):
+    @given("a pair", leaves="a pair and a witness")
+    def test_a_witness_is_added(self):
         self.add_witness()
 
-    def test_c_the_primary_loses_its_power(self):
+    @given("a pair and a witness")
+    def test_the_primary_loses_its_power(self):
         primary, other = self.until_well()
         self.shop.machine(primary).pull_plug()
         self.until_status(other, 1, f"node {primary} is offline", f"Promoted {other}")
@@ -47,14 +52,16 @@ class Month(ShopCase):
         self.shop.plug_in([primary])
         self.until_well(other)
 
-    def test_ca_the_primarys_server_is_killed(self):
+    @given("a pair and a witness")
+    def test_the_primarys_server_is_killed(self):
         primary, _ = self.until_well()
         self.at(primary, "kill -9 $(pidof mariadbd)")
         self.until_ordered()
         self.until_well()
         self.nothing_lost()
 
-    def test_cb_all_lose_their_power_and_one_node_stays_off(self):
+    @given("a pair and a witness")
+    def test_all_lose_their_power_and_one_node_stays_off(self):
         primary, other = self.until_well()
         self.shop.pull_plugs([primary, other, "mon"])
         self.shop.plug_in([other, "mon"])
@@ -64,13 +71,15 @@ class Month(ShopCase):
         self.until_well(other)
         self.nothing_lost()
 
-    def test_d_a_switchover(self):
+    @given("a pair and a witness")
+    def test_a_switchover(self):
         primary, other = self.until_well()
         self.at(primary, "systole mysql switch")
         self.until_well(other)
         self.until_ordered()
 
-    def test_d_b_the_primary_returns_to_its_home(self):
+    @given("a pair and a witness")
+    def test_the_primary_returns_to_its_home(self):
         home, other = self.until_well()
         self.at(home, f"systole mysql create --home {home} --yes")
         self.at(home, "systole mysql switch", code=1)  # it would return at once
@@ -82,7 +91,8 @@ class Month(ShopCase):
         self.until_ordered()
         self.at(home, "systole mysql create --home none --yes")
 
-    def test_da_an_event_runs_on_the_primary_only(self):
+    @given("a pair and a witness")
+    def test_an_event_runs_on_the_primary_only(self):
         primary, other = self.until_well()
         self.sql(primary, "SET GLOBAL event_scheduler = ON")
         self.sql(primary, "CREATE TABLE shop.ticks (id INT AUTO_INCREMENT PRIMARY KEY, host VARCHAR(60))")
@@ -98,14 +108,16 @@ class Month(ShopCase):
         self.assertIn(changes, ([primary, other], [primary, other, primary]))
         self.sql(primary, "DROP EVENT shop.tick")
 
-    def test_db_mariadb_is_reinstalled(self):
+    @given("a pair and a witness")
+    def test_mariadb_is_reinstalled(self):
         primary, _ = self.until_well()
         self.at(primary, f"{INSTALL} --reinstall mariadb-server")
         self.at(primary, "systemctl is-active mariadb", code=3)
         self.until_ordered()
         self.until_well()
 
-    def test_e_a_replica_returns_long_after_the_promotion(self):
+    @given("a pair and a witness")
+    def test_a_replica_returns_long_after_the_promotion(self):
         """The resident helper must not use the deadline of the promotion that started it: 2 minutes."""
         _, replica = self.until_well()
         time.sleep(125)
@@ -116,14 +128,16 @@ class Month(ShopCase):
         print(f"\n     in sync after {took:.1f} s", end=" ", file=sys.stderr)
         self.assertLess(took, 40, "it usually takes 3 to 5 s")
 
-    def test_ea_the_replica_is_restarted(self):
+    @given("a pair and a witness")
+    def test_the_replica_is_restarted(self):
         primary, other = self.until_well()
         self.shop.machine(other).run("reboot", check=False)
         self.until_status(primary, 1, f"node {other} is offline|db runs on 1 of 2 nodes", f"Promoted {primary}")
         self.until_ordered()
         self.until_well(primary)
 
-    def test_f_the_replicas_disk_is_full(self):
+    @given("a pair and a witness")
+    def test_the_replicas_disk_is_full(self):
         primary, other = self.until_well()
         self.at(other, FILL)
         self.until_status(primary, 1, f"{other} cannot write to its disk", f"Promoted {primary}")
@@ -131,7 +145,8 @@ class Month(ShopCase):
         self.at(other, "rm /var/full")
         self.until_well(primary)
 
-    def test_g_the_primarys_disk_is_full(self):
+    @given("a pair and a witness")
+    def test_the_primarys_disk_is_full(self):
         primary, other = self.until_well()
         self.at(primary, FILL)
         # The server may have ended, and then cannot be started again.
@@ -141,7 +156,8 @@ class Month(ShopCase):
         self.at(primary, "rm /var/full")
         self.until_rejoined(primary, other)
 
-    def test_h_the_primarys_cable_is_pulled(self):
+    @given("a pair and a witness")
+    def test_the_primarys_cable_is_pulled(self):
         primary, other = self.until_well()
         self.shop.cut(primary)
         self.until_status(other, 1, f"node {primary} is offline", f"Promoted {other}")
@@ -150,13 +166,15 @@ class Month(ShopCase):
         self.shop.join(primary)
         self.until_well(other)
 
-    def test_i_both_servers_are_restarted(self):
+    @given("a pair and a witness")
+    def test_both_servers_are_restarted(self):
         primary, _ = self.until_well()
         self.at(primary, "systole mysql restart")
         self.until_well()
         self.until_ordered()
 
-    def test_ia_a_database_is_damaged(self):
+    @given("a pair and a witness")
+    def test_a_database_is_damaged(self):
         primary, other = self.until_well()
         self.at(other, "dd if=/dev/urandom of=/var/lib/mysql/ibdata1 bs=16k count=64 conv=notrunc && sync")
         self.at(other, "kill -9 $(pidof mariadbd)")
@@ -165,7 +183,8 @@ class Month(ShopCase):
         self.until_well(primary)
         self.nothing_lost(other)
 
-    def test_ib_replication_gets_a_new_password(self):
+    @given("a pair and a witness")
+    def test_replication_gets_a_new_password(self):
         primary, other = self.until_well()
         for name in (primary, other):
             self.at(name, "systole mysql password --yes")
@@ -174,7 +193,8 @@ class Month(ShopCase):
         self.at(other, f"systole wait --timeout {PATIENCE}")
         self.until_well(primary)
 
-    def test_j_a_machine_is_replaced(self):
+    @given("a pair and a witness")
+    def test_a_machine_is_replaced(self):
         primary, other = self.until_well()
         self.shop.machine(other).make_disk()
         self.shop.plug_in([other])
@@ -186,7 +206,8 @@ class Month(ShopCase):
         self.until_well(primary)
         self.nothing_lost()
 
-    def test_k_the_cluster_is_removed(self):
+    @given("a pair and a witness", leaves=SPENT)
+    def test_the_cluster_is_removed(self):
         primary, other = self.until_well()
         self.shop.stop_writing()
         for name in (other, primary):

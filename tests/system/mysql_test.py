@@ -10,11 +10,12 @@ import unittest
 
 from harness import mysql
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop_case import ShopCase
 
 FOLDER = build_folder("build/release")
-OLD, NEW = (mysql.FETCHED / release for release in ("8.0.33", "8.4.2"))
+EARLIER, LATER = (mysql.FETCHED / release for release in ("8.0.33", "8.4.2"))
 PACKAGE = f"""set -e
 mkdir -p /tmp/p/DEBIAN /etc/mysql/{{conf.d,mysql.conf.d}}
 printf 'Package: mysql-server\\nVersion: 8.0\\nArchitecture: all\\nMaintainer: -\\nDescription: -\\n' \\
@@ -22,7 +23,7 @@ printf 'Package: mysql-server\\nVersion: 8.0\\nArchitecture: all\\nMaintainer: -
 dpkg-deb --build /tmp/p && dpkg -i /tmp/p.deb
 useradd --system mysql
 install -d -o mysql -g mysql -m 700 /var/lib/mysql /var/log/mysql
-ln -s {OLD} /opt/mysql
+ln -s {EARLIER} /opt/mysql
 ln -s /opt/mysql/bin/mysqld /usr/sbin/
 ln -s /opt/mysql/bin/mysql /opt/mysql/bin/mysqlbinlog /usr/bin/
 printf '#!/bin/sh\\nMYSQL_TEST_LOGIN_FILE=/dev/null exec mysql "$@"\\n' >/usr/bin/mariadb  # for the shop's own commands
@@ -73,7 +74,7 @@ chmod +x /usr/bin/mysql
 """
 
 
-class OnMysql(ShopCase):
+class OnMysql(ShopCase, Scenarios):
     @classmethod
     def setUpClass(cls):
         packages = FOLDER if any(FOLDER.glob("*.deb")) else make_packages("deb", FOLDER)
@@ -81,7 +82,8 @@ class OnMysql(ShopCase):
         for name in ("db1", "db2"):
             cls.shop.machine(name).run("bash", "-c", PACKAGE, timeout=600)
 
-    def test_a_two_machines_become_a_pair_without_mariadb(self):
+    @given(NEW, leaves="MySQL 8.0")
+    def test_two_machines_become_a_pair_without_mariadb(self):
         self.at("web", f"{INSTALL} python3-cryptography")  # for caching_sha2_password
         self.sql("db1", "SET GLOBAL event_scheduler=OFF; CREATE DATABASE jobs; "
                         "CREATE EVENT jobs.tick ON SCHEDULE EVERY 1 DAY DO DO 1")
@@ -93,7 +95,8 @@ class OnMysql(ShopCase):
         encrypts = "SELECT SSL_ALLOWED FROM performance_schema.replication_connection_configuration"
         self.assertEqual(self.sql("db2", encrypts), "YES")
 
-    def test_b_the_password_is_changed(self):
+    @given("MySQL 8.0")
+    def test_the_password_is_changed(self):
         primary, other = self.until_well()
         self.at(primary, "systole mysql password --yes")
         self.shop.machine(other).run("bash", "-ec", MEDDLING_CLIENT)
@@ -101,12 +104,14 @@ class OnMysql(ShopCase):
         self.at(other, "ln -sf /opt/mysql/bin/mysql /usr/bin/ && rm /run/meddled")
         self.until_well()
 
-    def test_c_a_switchover(self):
+    @given("MySQL 8.0")
+    def test_a_switchover(self):
         primary, other = self.until_well()
         self.at(primary, "systole mysql switch")
         self.until_well(other)
 
-    def test_d_the_primary_loses_power_and_rejoins(self):
+    @given("MySQL 8.0")
+    def test_the_primary_loses_power_and_rejoins(self):
         primary, other = self.until_well()
         identity = "grep identity /var/lib/mysql/systole_manifest"
         before = self.at(primary, identity)
@@ -117,25 +122,29 @@ class OnMysql(ShopCase):
         self.until_rejoined(primary, other)
         self.assertEqual(self.at(primary, identity), before)
 
-    def test_e_the_replica_gets_a_new_copy(self):
+    @given("MySQL 8.0")
+    def test_the_replica_gets_a_new_copy(self):
         primary, other = self.until_well()
         self.at(other, "systole mysql reseed --yes")
         self.until_well(primary)
 
-    def test_f_both_servers_are_upgraded(self):
+    @given("MySQL 8.0", leaves="MySQL 8.4")
+    def test_both_servers_are_upgraded(self):
         primary, other = self.until_well()
         for name in (other, primary):
             self.at(name, "systole mysql upgrade --begin --yes")
-            self.at(name, f"ln -sfn {NEW} /opt/mysql")
+            self.at(name, f"ln -sfn {LATER} /opt/mysql")
             self.at(name, "systole mysql upgrade --yes")
         self.until_well(other)
         self.assertIn("MySQL 8.4.2", self.at(other, "systole mysql status"))
 
-    def test_g_nothing_is_lost(self):
+    @given("MySQL 8.4")
+    def test_nothing_is_lost(self):
         self.until_ordered()
         self.nothing_lost()
 
-    def test_h_both_servers_leave(self):
+    @given("MySQL 8.4", leaves=SPENT)
+    def test_both_servers_leave(self):
         primary, other = self.until_well()
         for name in (other, primary):
             self.at(name, "systole mysql leave --yes")
@@ -144,7 +153,7 @@ class OnMysql(ShopCase):
 
 
 if __name__ == "__main__":
-    if not all((each / "bin/mysqld").exists() for each in (OLD, NEW)):
+    if not all((each / "bin/mysqld").exists() for each in (EARLIER, LATER)):
         print("MySQL is not installed: see docs/building.md")
         sys.exit(77)
     unittest.main(verbosity=2, failfast=True)

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 from harness.programs import SOURCES, build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import boot, el9
 from harness.system.packages import MARIADB, bare_debian, make_packages, need_portable
 
@@ -17,9 +18,7 @@ NAMES = ("systole", "systole-tools", "resource-agents-systole", "systole-heartbe
 DNF = ("dnf", "--assumeyes", "--releasever=9", "--nogpgcheck", "--repofrompath=el9,/repository")
 
 
-class Rpm(unittest.TestCase):
-    """The tests depend on each other and run in the order of their names."""
-
+class Rpm(Scenarios):
     @classmethod
     def setUpClass(cls):
         dist = make_packages("rpm", BUILD)
@@ -33,12 +32,13 @@ class Rpm(unittest.TestCase):
     def at(self, *command, check=True):
         return self.system.run(*command, check=check, timeout=600)
 
-    def test_a_dnf_refuses_them_without_a_library(self):
+    def test_dnf_refuses_them_without_a_library(self):
         refused = self.at(*DNF, "--exclude=openssl-libs", "install", *self.packages, check=False)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("libssl.so.3", refused.stdout + refused.stderr)
 
-    def test_b_dnf_installs_them_with_their_dependencies(self):
+    @given(NEW, leaves="installed")
+    def test_dnf_installs_them_with_their_dependencies(self):
         self.assertEqual(len(self.packages), len(NAMES))
         done = self.at(*DNF, "install", *self.packages)
         self.assertNotIn("scriptlet failed", done.stdout + done.stderr)
@@ -49,13 +49,15 @@ class Rpm(unittest.TestCase):
         self.assertRegex(self.at("rpm", "--query", "--provides", "systole").stdout, r"bundled\(libxml2\) = 2\.")
         self.at("test", "-x", "/usr/bin/cl_status", "-a", "-x", "/usr/share/heartbeat/hb_standby")
 
-    def test_b_packages_that_require_pacemaker_install_beside_them(self):
+    @given("installed")
+    def test_packages_that_require_pacemaker_install_beside_them(self):
         self.at(*DNF, "install", "booth")
         self.at("rpm", "--query", "booth", *NAMES)
         self.assertEqual(self.at("rpm", "--query", "pacemaker", "corosync", check=False).returncode, 2)
         self.at(*DNF, "remove", "booth")
 
-    def test_c_every_program_loads_with_those_libraries(self):
+    @given("installed", leaves="with the libraries of EL 9")
+    def test_every_program_loads_with_those_libraries(self):
         programs = self.at("sh", "-c", r"find /usr/lib/systole /usr/sbin/systole* -type f -executable"
                                        r" -exec patchelf --print-interpreter {} \; -fprint /dev/stderr >/dev/null",
                            check=False).stderr
@@ -69,7 +71,8 @@ class Rpm(unittest.TestCase):
             self.assertIn("/el9/libc.so.6", listed.stdout, program)
             self.assertNotRegex(listed.stdout + listed.stderr, "x86_64-linux-gnu|not found|undefined symbol", program)
 
-    def test_d_the_database_agent_runs_a_server(self):
+    @given("with the libraries of EL 9")
+    def test_the_database_agent_runs_a_server(self):
         self.at("systemctl", "stop", "mariadb")
         agent = ("env", "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=db", "/usr/lib/ocf/resource.d/systole/mysql")
         self.at(*agent, "start")
@@ -77,10 +80,12 @@ class Rpm(unittest.TestCase):
         self.at(*agent, "stop")
         self.assertEqual(self.at(*agent, "monitor", check=False).returncode, 7)
 
-    def test_e_they_run_a_cluster_of_one_node(self):
+    @given("with the libraries of EL 9", leaves="a cluster")
+    def test_they_run_a_cluster_of_one_node(self):
         self.at(SOURCES / "debian/tests/one-node")
 
-    def test_f_a_resource_keeps_running_while_they_are_replaced(self):
+    @given("a cluster", leaves="reinstalled")
+    def test_a_resource_keeps_running_while_they_are_replaced(self):
         self.at("sh", "-c", "sed -i '$d' /etc/systole/cluster.conf && systemctl start systole && systole wait")
         before = self.at("systemctl", "show", "--property=MainPID", "systole").stdout
         self.at(*DNF, "reinstall", *self.packages)
@@ -90,7 +95,8 @@ class Rpm(unittest.TestCase):
         self.assertNotIn("/el9/", self.at("cat", f"/proc/{before.strip().split('=')[1]}/maps").stdout)
         self.assertEqual(self.at("rpm", "--verify", *NAMES).stdout, "")
 
-    def test_g_erased_they_leave_no_file_and_no_process(self):
+    @given("reinstalled", leaves=SPENT)
+    def test_erased_they_leave_no_file_and_no_process(self):
         files = self.at("rpm", "--query", "--list", *NAMES).stdout.split()
         self.assertGreater(len(files), 50)
         self.at(*DNF, "remove", *NAMES)

@@ -15,6 +15,7 @@ import time
 import unittest
 
 from harness.programs import SOURCES, build_folder
+from harness.scenarios import NEW, Scenarios, given
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop import ADDRESS, ROUTER
 from harness.system.shop_case import DEADTIME_MS, PATIENCE, ShopCase
@@ -134,7 +135,7 @@ class Released(Case):
         self.assertEqual(self.play(), dict.fromkeys(MEMBERS, 0))
 
 
-class Cloud(Case):
+class Cloud(Case, Scenarios):
     """The switch passes the clients' address only for the machine to which the provider's API has assigned it."""
 
     @classmethod
@@ -153,11 +154,13 @@ class Cloud(Case):
             for each in ("db1", "db2") if name == "both" else [name]:
                 self.at(each, line)
 
-    def test_a_setup_notices_that_arp_moves_nothing(self):
+    @given(NEW, leaves="a pair")
+    def test_setup_notices_that_arp_moves_nothing(self):
         self.install()
         self.assertIn("clouds.md", self.three_commands())
 
-    def test_b_the_providers_agent_moves_the_address(self):
+    @given("a pair", leaves="orders")
+    def test_the_providers_agent_moves_the_address(self):
         for name in ("db1", "db2"):
             self.shop.machine(name).write("/usr/bin/aws", f'#!/bin/sh\nexec curl -sf http://{ROUTER}/aws -d "$*"\n')
             self.at(name, "chmod +x /usr/bin/aws && sync")
@@ -166,7 +169,8 @@ class Cloud(Case):
         self.survives_a_power_off()
         self.at("db1", "systole remove awsvip")
 
-    def test_c_a_command_moves_the_address(self):
+    @given("orders", leaves="a command moves the address")
+    def test_a_command_moves_the_address(self):
         unit = re.search(r"^    \[Unit\]\n(    .*\n|\n)+", (SOURCES / "docs/clouds.md").read_text(), flags=re.M)[0]
         for name in ("db1", "db2"):
             self.shop.machine(name).write("/etc/systemd/system/take-address.service", unit)
@@ -175,7 +179,8 @@ class Cloud(Case):
         self.type_section("A command of your own")
         self.survives_a_power_off()
 
-    def test_d_health_checks_name_the_primary(self):
+    @given("a command moves the address")
+    def test_health_checks_name_the_primary(self):
         self.type_section("A load balancer")
         primary, replica = self.until_well()
         for name, status in ((primary, "200"), (replica, "503")):

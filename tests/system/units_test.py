@@ -15,6 +15,7 @@ import time
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import boot
 from harness.waiting import wait_until
 
@@ -35,12 +36,12 @@ SEEN = pathlib.Path("/run/seen")  # the path in the machine; on the host the fol
 system = None
 
 
-def setUpModule():
+def boot_machine(case):
     global system
     seen = tempfile.mkdtemp(prefix="systole-units-")
-    unittest.addModuleCleanup(shutil.rmtree, seen)
+    case.addClassCleanup(shutil.rmtree, seen)
     system = boot.System({seen: SEEN})
-    unittest.addModuleCleanup(system.end)
+    case.addClassCleanup(system.end)
     system.boot()
     for name, text in UNITS.items():
         text = re.sub(r"=(sleep|sh|bash|true)\b", r"=/bin/\1", text)
@@ -63,6 +64,10 @@ def command(action, unit, seconds=10):
 
 
 class Units(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        boot_machine(cls)
+
     def call(self, action, unit, seconds=10):
         """Returns (exit code, exit reason)."""
         done = system.run(*command(action, unit, seconds), check=False)
@@ -198,9 +203,10 @@ CIB = """<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker
 """
 
 
-class WithCluster(unittest.TestCase):
+class WithCluster(Scenarios):
     @classmethod
     def setUpClass(cls):
+        boot_machine(cls)
         nodes = "".join(NODE.format(i, name, " witness: yes\n" if name[0] == "w" else "")
                         for i, name in enumerate(NODES, 1))
         system.write("/etc/systole/cluster.conf", CONF.format(nodes))
@@ -255,6 +261,7 @@ class WithCluster(unittest.TestCase):
         system.run("systemctl", "start", "systole")
         wait_until(self.runs, PATIENCE, "the cluster to start the unit again", state=last_messages)
 
+    @given(NEW, leaves=SPENT)
     def test_when_powering_off_the_unit_stops_before_crmd_exits(self):
         system.write("/etc/systemd/system/sound.service.d/seen.conf",
                      f"[Service]\nExecStopPost=/bin/sh -c 'systemctl is-active systole >{SEEN}/systole'\n")
@@ -262,7 +269,7 @@ class WithCluster(unittest.TestCase):
                      f"[Service]\nExecStopPost=+/bin/touch {SEEN}/stopped\n")
         system.run("systemctl", "daemon-reload")
         begun = time.time()
-        # Not `systemctl poweroff`, which asks logind first: that may not answer after another test has stopped the bus.
+        # Not `systemctl poweroff`, which asks logind first.
         system.run("systemctl", "start", "--no-block", "--job-mode=replace-irreversibly", "poweroff.target",
                    check=False)
         system.holder.wait(600)  # at its end, systemd flushes all disks of the host

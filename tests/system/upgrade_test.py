@@ -22,6 +22,7 @@ import time
 import unittest
 
 from harness.programs import SOURCES, build_folder
+from harness.scenarios import NEW, Scenarios, given
 from harness.system import shop_ledger
 from harness.system.packages import QUICK_PACKAGES, TREES, alone, host_release, make_packages, newer
 from harness.system.shop_case import PATIENCE, ShopCase
@@ -101,12 +102,12 @@ class HostStalls(threading.Thread):
         return sum(max(0, min(end, to) - max(begin, since)) for since, to in self.stalls)
 
 
-class Upgrade(ShopCase):
+class Upgrade(ShopCase, Scenarios):
     STEPS = guide("From Debian 12 to 13")
-    switchovers, disturbances = [], []  # (begin, end) of what the test does besides the guide
 
     @classmethod
     def setUpClass(cls):
+        cls.switchovers, cls.disturbances = [], []  # (begin, end) of what the test does besides the guide
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="systole-upgrade-",
                                                                                 dir="/var/tmp")))
         folder.chmod(0o755)
@@ -119,11 +120,6 @@ class Upgrade(ShopCase):
         cls.host = HostStalls(folder)
         cls.host.start()
         cls.addClassCleanup(cls.host.stopped.set)
-
-    def run(self, result=None):
-        if result is not None:
-            result.failfast = True  # each chapter needs the ones before it
-        return super().run(result)
 
     @contextlib.contextmanager
     def during(self, times):
@@ -187,7 +183,8 @@ class Upgrade(ShopCase):
                 self.at(primary, "systole mysql switch")
                 self.until_well(other)
 
-    def test_a_the_cluster_has_earlier_packages(self):
+    @given(NEW, leaves="earlier packages")
+    def test_the_cluster_has_earlier_packages(self):
         self.make_pair()
         self.add_witness()
         self.shop.stop_writing()
@@ -201,7 +198,8 @@ class Upgrade(ShopCase):
             self.shop.machine(name).write("/etc/apt/apt.conf.d/90answers", ANSWERS)
             self.at(name, "cp /packages/new/*.deb .")
 
-    def test_b_old_and_new_systole_work_together(self):
+    @given("earlier packages", leaves="new packages on db2")
+    def test_old_and_new_systole_work_together(self):
         server = self.at("db2", "pidof mariadbd")
         self.type(guide("Systole")[0])
         self.until_status("db2", 0, r"MariaDB 10\.11\.\d+\n")
@@ -209,7 +207,8 @@ class Upgrade(ShopCase):
         self.switch_there_and_back()
         self.assertRegex(self.until_in_sync("db1"), r"version +MariaDB 10\.11\.\d+\n")
 
-    def test_c_the_replica_is_upgraded(self):
+    @given("new packages on db2", leaves="a mixed pair")
+    def test_the_replica_is_upgraded(self):
         self.assertIn("--begin", self.at("db2", "systole mysql upgrade --yes"))
         self.at("db2", "systole mysql upgrade --begin", code=107)
         self.until_well("db1")
@@ -227,13 +226,15 @@ class Upgrade(ShopCase):
         self.assertEqual(origins("db2"), origins("db1"), "the upgrade has logged no transaction")
         self.assertEqual(self.at("db2", "ls /var/lib/systole/rejoin 2>/dev/null || :"), "")
 
-    def test_d_the_mixed_pair_is_named_and_protected(self):
+    @given("a mixed pair")
+    def test_the_mixed_pair_is_named_and_protected(self):
         self.assertRegex(self.until_in_sync("db1"), r"different release series \(MariaDB 10\.11\.\d+ on db1, 11\.8")
         self.refused("db2", "systole mysql reseed --yes", "10.11", "11.8")
         self.refused("db2", "systole mysql switch", "systole mysql upgrade")
         self.until_in_sync("db1")
 
-    def test_e_the_upgraded_replica_survives_a_crash(self):
+    @given("a mixed pair")
+    def test_the_upgraded_replica_survives_a_crash(self):
         with self.during(self.disturbances):
             self.at("db2", "kill -9 $(pidof mariadbd)")
             self.until_status("db2", 1, "Failures")
@@ -241,7 +242,8 @@ class Upgrade(ShopCase):
             self.until_in_sync("db1")
             self.assertEqual(self.sql("db2", "CALL shop.p()"), "1")
 
-    def test_f_the_primary_is_upgraded(self):
+    @given("a mixed pair", leaves="upgraded")
+    def test_the_primary_is_upgraded(self):
         self.type(self.STEPS[4][:-1])
         self.until_status("db1", 0, "different release series")
         self.refused("db1", "systole mysql restart --yes", "systole mysql upgrade")
@@ -258,7 +260,8 @@ class Upgrade(ShopCase):
         self.assertRegex(self.type(self.STEPS[6]), r"MariaDB 11\.8\.\d+\n")
         self.at("db1", "mariadb-upgrade --check-if-upgrade-is-needed", code=1)
 
-    def test_g_a_minor_update_restarts_both_servers(self):
+    @given("upgraded", leaves="updated")
+    def test_a_minor_update_restarts_both_servers(self):
         with self.during(self.switchovers):
             self.at("db2", "systole mysql switch")
             self.until_well("db1")
@@ -271,7 +274,8 @@ class Upgrade(ShopCase):
         self.until_well("db2")
         self.switch_there_and_back()
 
-    def test_h_nothing_is_lost(self):
+    @given("updated", leaves="no orders")
+    def test_nothing_is_lost(self):
         self.shop.stop_writing()
         self.nothing_lost("db2")
         count = "SELECT COUNT(*) FROM shop.orders"
@@ -281,7 +285,8 @@ class Upgrade(ShopCase):
             self.assertEqual(self.sql(name, "SELECT items FROM shop.sold"), self.sql(name, count))
             self.assertNotIn("needs a new copy", self.at(name, "journalctl --no-pager"))
 
-    def test_i_the_longest_gap_is_that_of_a_switchover(self):
+    @given("no orders")
+    def test_the_longest_gap_is_that_of_a_switchover(self):
         account = shop_ledger.Account(self.shop.client / "ledger")
         gaps = account.gaps()
         inside = lambda gap, times: any(begin <= gap[0] + gap[1] <= end for begin, end in times)  # noqa: E731
@@ -301,4 +306,4 @@ if __name__ == "__main__":
     if host_release() != "bookworm":
         print("programs that are built on this machine do not run on Debian 12")
         sys.exit(77)
-    unittest.main(verbosity=2)
+    unittest.main(failfast=True, verbosity=2)

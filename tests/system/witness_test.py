@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import boot
 from harness.system.packages import INSTALL, bare_debian, chosen_release, make_packages, newer
 from harness.waiting import wait_until
@@ -20,9 +21,7 @@ BUILD = build_folder("build/release")
 WITHOUT_SYSTEMD = "SYSTEMCTL_SKIP_REDIRECT=1"  # otherwise Debian's init functions call systemctl instead
 
 
-class Witness(unittest.TestCase):
-    """The tests depend on each other and run in the order of their names."""
-
+class Witness(Scenarios):
     @classmethod
     def setUpClass(cls):
         dist, tree = make_packages("deb", BUILD), bare_debian(chosen_release())
@@ -52,7 +51,8 @@ class Witness(unittest.TestCase):
                    state=lambda: self.node.run("systole", "status", check=False).stdout
                    + self.witness.journal("-u", "systole*")[-3000:])
 
-    def test_a_it_joins_and_starts_with_the_printed_commands(self):
+    @given(NEW, leaves="joined")
+    def test_it_joins_and_starts_with_the_printed_commands(self):
         self.node.run("systole", "init", "--name", "shop", "--address", "192.0.2.1")
         inviting = subprocess.Popen(self.node.command("systole", "invite", "--witness"), stdout=subprocess.PIPE,
                                     text=True)
@@ -66,14 +66,16 @@ class Witness(unittest.TestCase):
         self.witness.run("sh", "-c", start)
         self.expect_both()
 
-    def test_b_it_has_no_more_rights_than_it_needs(self):
+    @given("joined")
+    def test_it_has_no_more_rights_than_it_needs(self):
         status = self.witness.run("cat", f"/proc/{self.process()}/status").stdout
         self.assertRegex(status, r"NoNewPrivs:\s+1")
         self.assertNotRegex(status, r"CapBnd:\s+0*1ffffffffff")
         refused = self.witness.run("nsenter", "--target", self.process(), "--mount", "touch", "/etc/mine", check=False)
         self.assertNotEqual(refused.returncode, 0, "it can write to /etc")
 
-    def test_bb_it_can_serve_another_cluster_too(self):
+    @given("joined")
+    def test_it_can_serve_another_cluster_too(self):
         self.witness.run("sh", "-c", "mkdir /etc/systole/other && cp -p /etc/systole/authkey /etc/systole/other && sed "
                          "'s/cluster_name: shop/cluster_name: other\\n port: 5417/' /etc/systole/cluster.conf "
                          ">/etc/systole/other/cluster.conf")
@@ -87,13 +89,15 @@ class Witness(unittest.TestCase):
         self.witness.run("systemctl", "stop", "systole-witness@other")
         self.expect_both()
 
-    def test_c_it_comes_back_after_a_crash(self):
+    @given("joined")
+    def test_it_comes_back_after_a_crash(self):
         before = self.process()
         self.witness.run("kill", "-KILL", before)
         wait_until(lambda: self.process() not in ("", before), 20, "the witness to be restarted")
         self.expect_both()
 
-    def test_d_it_stays_while_its_packages_are_replaced(self):
+    @given("joined")
+    def test_it_stays_while_its_packages_are_replaced(self):
         before = self.process()
         for package in self.packages:
             newer(package, self.folder)
@@ -103,7 +107,8 @@ class Witness(unittest.TestCase):
         running = self.witness.run("readlink", f"/proc/{before}/exe").stdout.strip()
         self.assertEqual(running, "/usr/lib/systole/crmd", "it still runs the old program")
 
-    def test_e_it_starts_with_its_machine(self):
+    @given("joined")
+    def test_it_starts_with_its_machine(self):
         enabled = self.witness.run("systemctl", "is-enabled", "systole", "systole-witness", check=False).stdout.split()
         self.assertEqual(enabled, ["enabled", "enabled"], "as the packages and the command after join leave them")
         self.witness.run("systemctl", "stop", "systole-witness")
@@ -112,7 +117,8 @@ class Witness(unittest.TestCase):
         self.expect_both()
         self.assertNotEqual(self.witness.run("systemctl", "is-active", "systole", check=False).returncode, 0)
 
-    def test_f_the_init_script_is_fit_for_a_cluster(self):
+    @given("joined")
+    def test_the_init_script_is_fit_for_a_cluster(self):
         self.node.run("systemctl", "stop", "systole")
         for action, code in (("status", 3), ("stop", 0), ("start", 0), ("status", 0), ("start", 0), ("stop", 0),
                              ("status", 3)):
@@ -122,8 +128,11 @@ class Witness(unittest.TestCase):
         self.expect_both()
         self.assertNotEqual(self.node.run("systemctl", "is-active", "systole", check=False).returncode, 0)
         self.node.run("env", WITHOUT_SYSTEMD, "/etc/init.d/systole", "stop")
+        self.node.run("systemctl", "start", "systole")
+        self.expect_both()
 
-    def test_g_it_ends_when_its_packages_are_removed(self):
+    @given("joined", leaves=SPENT)
+    def test_it_ends_when_its_packages_are_removed(self):
         self.assertNotEqual(self.process(), "")
         self.witness.run("apt-get", "purge", "-y", "systole")
         self.assertEqual(self.witness.run("pgrep", "crmd|systole-guardian", check=False).stdout, "")

@@ -81,7 +81,11 @@ DIALECT = [(r"\w*patience\w*", "timeout or deadline"),
            (r"tell(?:_\w+)?|\w*_told_?|told\w*", "notify, publish or report"),
            (r"look_at\w*|see_to_\w+", "check or handle")]
 VAGUE_ACTORS = [(r"(?<!user )(?<![\"`])nobody|somebody|whoever", "name the actor, such as the leader or an operator")]
-TEST_NAME = re.compile(r"(?:\bTEST\w*\(\w+, |\bdef test_(?:\d+[a-z]?_)?)(\w+)")
+TEST_NAME = re.compile(r"(?:\bTEST\w*\(\w+, |\bdef test_)(\w+)")
+# A number, a single letter other than the article, or two letters that are not a word.
+ORDERING_PREFIX = re.compile(
+    r"\bdef test_(\d+[a-z]?|[b-z]|a_an?|a_the|(?!a[nst]|b[ey]|do|i[fnpst]|no|o[fnr]|to|up)[a-z]{2})_")
+STILL_ORDERED = ("tests/cluster/backup/backup_test.py",)
 TEST_WORDS_MAX = 10
 PROSE = (".cpp", ".hpp", ".ts", ".tsx", ".md", ".scd")
 QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py")
@@ -364,6 +368,12 @@ def check_language(name, raw):
                 yield f"{name}:{number}: '{found[0]}': {instead}"
 
 
+def check_order(name, raw):
+    for found in ORDERING_PREFIX.finditer("" if name in (*STILL_ORDERED, *QUOTING) else raw):
+        yield (f"{name}:{raw.count(chr(10), 0, found.start()) + 1}: '{found[1]}_' orders the tests: "
+               "let each test establish its state (tests/harness/scenarios.py)")
+
+
 def check_references(name, raw, files):
     """Finds names of C++ files that were moved or removed. files: all paths, each with a slash in front."""
     for number, line in enumerate(raw.split("\n"), 1):
@@ -409,6 +419,7 @@ def check_tree(root):
             raw = path.read_text()
             yield from check_lines(name, raw)
             yield from check_head(name, raw)
+            yield from check_order(name, raw)
 
 
 def main():

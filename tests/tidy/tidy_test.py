@@ -125,9 +125,15 @@ class Language(unittest.TestCase):
 
     def test_a_long_name_of_a_test_is_found(self):
         name = "_".join(["word"] * tidy.TEST_WORDS_MAX)
-        for line in (f"TEST(Suite, {name}%s) {{", f"def test_1_{name}%s(self):"):
+        for line in (f"TEST(Suite, {name}%s) {{", f"def test_{name}%s(self):"):
             self.assertEqual(list(tidy.check_language("tests/a.cpp", line % "")), [])
             self.assertEqual(len(list(tidy.check_language("tests/a.cpp", line % "_more"))), 1)
+
+    def test_a_prefix_that_orders_tests_is_found(self):
+        for names, count in ((("b_joins", "fa_joins", "1_joins", "a_a_node", "a_the_node"), 1),
+                             (("a_node_joins", "an_error", "it_joins", "no_leader"), 0)):
+            for name in names:
+                self.assertEqual(len(list(tidy.check_order("tests/a.py", f"def test_{name}(self):"))), count, name)
 
     def test_vague_actors_are_found_in_comments_of_tests(self):
         self.assertEqual(len(list(tidy.check_language("tests/a.cpp", "// Somebody sends it."))), 1)

@@ -18,6 +18,7 @@ from harness.debian import USER_SQL, Debian
 from harness.mariadb import MARIADB
 from harness.pacemaker.cluster import PacemakerCluster, missing_packages
 from harness.programs import build_folder, find_program
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -36,9 +37,7 @@ class PacemakerPair(Debian, PacemakerCluster):
         return done.returncode, done.stdout + done.stderr
 
 
-class UnderPacemaker(unittest.TestCase):
-    """The tests depend on each other and run in the order of their names."""
-
+class UnderPacemaker(Scenarios):
     @classmethod
     def setUpClass(cls):
         cls.pair = PacemakerPair(BUILD, f"cr{os.getpid() % 10000}", BUILD / "create-pacemaker-logs", deadtime=3000)
@@ -55,7 +54,8 @@ class UnderPacemaker(unittest.TestCase):
         path.write_bytes(key)
         path.chmod(0o400)
 
-    def test_a_all_obstacles_are_reported_together_and_nothing_is_changed(self):
+    @given(NEW, leaves="no obstacles")
+    def test_all_obstacles_are_reported_together_and_nothing_is_changed(self):
         code, said = self.pair.systole("n1", *CREATE)
         self.assertEqual(code, 1, said)
         self.assertIn("stonith-enabled", said)
@@ -68,7 +68,8 @@ class UnderPacemaker(unittest.TestCase):
         for node in self.pair.names:
             self.write_key(node, key)
 
-    def test_b_ctrl_c_undoes_everything(self):
+    @given("no obstacles")
+    def test_ctrl_c_undoes_everything(self):
         self.pair.background("interrupted", "n1", SYSTOLE, "mysql", *CREATE)
         child = self.pair.children.pop("interrupted")
         said = self.pair.logs / "interrupted.out"
@@ -79,7 +80,8 @@ class UnderPacemaker(unittest.TestCase):
         self.assertIsNone(self.pair.file("n1", DROP_IN))
         self.assertNotIn("<primitive", self.pair.cib())
 
-    def test_c_create_makes_a_primary_without_touching_the_other_node(self):
+    @given("no obstacles", leaves="one server")
+    def test_create_makes_a_primary_without_touching_the_other_node(self):
         code, said = self.pair.systole("n1", *CREATE)
         self.assertEqual(code, 0, said)
         wait_until(lambda: self.pair.holds_address("n1"), 30, "the address on n1")
@@ -87,7 +89,8 @@ class UnderPacemaker(unittest.TestCase):
         self.assertTrue(self.pair.service_runs("n2"), "Pacemaker ended a server that is none of its own")
         self.assertFalse(self.pair.service_begins_at_boot("n1"))
 
-    def test_d_join_makes_a_replica_under_writers(self):
+    @given("one server", leaves=SPENT)
+    def test_join_makes_a_replica_under_writers(self):
         self.pair.start_writers()
         wait_until(self.pair.acknowledged, 20, "the first acknowledged write")
         self.write_key("n2", secrets.token_bytes(256))

@@ -12,6 +12,7 @@ import unittest
 from harness.pacemaker.cluster import PacemakerCluster, WithTool, missing_packages
 from harness.programs import build_folder
 from harness.readers import READERS, Asker, WithReaders
+from harness.scenarios import NEW, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -22,9 +23,7 @@ class ReaderCluster(WithTool, WithReaders, PacemakerCluster):
     """The readers' cluster under Pacemaker."""
 
 
-class UnderPacemaker(unittest.TestCase):
-    """The tests depend on each other and run in the order of their names."""
-
+class UnderPacemaker(Scenarios):
     @classmethod
     def setUpClass(cls):
         cls.cluster = ReaderCluster(BUILD, PREFIX, BUILD / "readers-pacemaker-logs", deadtime=4000)
@@ -49,7 +48,8 @@ class UnderPacemaker(unittest.TestCase):
                    "the endpoints to say so")
         return primary
 
-    def test_a_answers_by_role(self):
+    @given(NEW, leaves="configured")
+    def test_answers_by_role(self):
         self.cluster.configure(60)
         primary = self.heals()
         replica = self.cluster.other(primary)
@@ -58,14 +58,16 @@ class UnderPacemaker(unittest.TestCase):
             self.assertEqual((told["node"], told["resource"], told["readable"]), (node, "db", True))
             self.assertIn(f" p={primary} ", told["record"])
 
-    def test_b_a_switch_over_turns_the_answers_round(self):
+    @given("configured")
+    def test_a_switch_over_turns_the_answers_round(self):
         primary = wait_until(self.cluster.redundant, 150, "a replica in sync")
         replica = self.cluster.other(primary)
         done = self.cluster.at(primary, self.cluster.systole, "mysql", "switch", check=False)
         self.assertIn(f"{replica} is the primary", done.stdout + done.stderr)
         self.assertEqual(self.heals(), replica)
 
-    def test_c_a_reader_address_leaves_an_unreadable_node_and_returns(self):
+    @given("configured")
+    def test_a_reader_address_leaves_an_unreadable_node_and_returns(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         wait_until(self.cluster.parted, 60, "one reader address on each node")

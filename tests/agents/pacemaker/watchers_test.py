@@ -32,13 +32,13 @@ class PacemakersStory:
         wait_until(lambda: cluster.has_members(2), 90, "both nodes to be members")
 
 
-class OnItsOwn(PacemakersStory, story.OnItsOwn, unittest.TestCase):
+class OnItsOwn(PacemakersStory, story.OnItsOwn):
     @classmethod
     def setUpClass(cls):
         cls.start(WatchedCluster(BUILD, PREFIX, BUILD / "watchers-pacemaker-logs", deadtime=4000))
 
 
-class BesideTheDatabase(PacemakersStory, story.BesideTheDatabase, unittest.TestCase):
+class BesideTheDatabase(PacemakersStory, story.BesideTheDatabase):
     @classmethod
     def setUpClass(cls):
         cls.start(BesideCluster(BUILD, PREFIX, BUILD / "watchers-beside-pacemaker-logs", deadtime=4000))

@@ -13,6 +13,7 @@ from harness import fencing
 from harness.cluster import Cluster
 from harness.lossless.harm import HELPER_FILE
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -61,7 +62,7 @@ class Pair(fencing.Fenced, Cluster):
         return ElementTree.tostring(tree, encoding="unicode")
 
 
-class UnknownTest(unittest.TestCase):
+class UnknownTest(Scenarios):
     @classmethod
     def setUpClass(cls):
         cls.pair = Pair(BUILD, f"unk{os.getpid() % 10000}", BUILD / "unknown-logs", keepalive=500, deadtime=5000)
@@ -72,6 +73,7 @@ class UnknownTest(unittest.TestCase):
         cls.pair.start(PATIENCE)
 
     def setUp(self):
+        super().setUp()
         self.primary = self.restore()
         self.replica = self.pair.other(self.primary)
 
@@ -116,7 +118,7 @@ class UnknownTest(unittest.TestCase):
         self.pair.end_children("writers", seconds=60)
         self.assertEqual(self.pair.verify(nodes=[primary])[primary]["lost"], 0)
 
-    def test_1_a_slow_status_does_not_lower_the_durability(self):
+    def test_a_slow_status_does_not_lower_the_durability(self):
         self.make_primary("n1")
         self.inject("*status?--json", "exec sleep 6")
         self.make_primary("n2")
@@ -147,16 +149,16 @@ class UnknownTest(unittest.TestCase):
     def failed_promotions(self):
         return sum(self.pair.file(node, "var/log/systole.log").count("not promoted") for node in self.pair.names)
 
-    def test_2_each_call_of_a_tool_may_fail(self):
+    def test_each_call_of_a_tool_may_fail(self):
         before = self.failed_promotions()
         self.disturb_each_call("exit 102")
         self.assertEqual(self.failed_promotions(), before)
 
-    def test_3_each_call_of_a_tool_may_hang(self):
+    def test_each_call_of_a_tool_may_hang(self):
         """A call with a longer timeout than that reports success without having done anything."""
         self.disturb_each_call("exec sleep 6")
 
-    def test_4_a_fenced_node_may_join_during_the_promotion(self):
+    def test_a_fenced_node_may_join_during_the_promotion(self):
         before, server = self.failed_promotions(), self.pair.server(self.replica)
         self.run_at(self.replica, "touch /run/hold")
         self.pair.rig.poweroff(self.primary)
@@ -167,7 +169,7 @@ class UnknownTest(unittest.TestCase):
         self.assertEqual((self.restore(), self.failed_promotions()), (self.replica, before))
         self.assertEqual(self.pair.server(self.replica), server)
 
-    def test_5_force_warns_and_lost_writes_are_reported(self):
+    def test_force_warns_and_lost_writes_are_reported(self):
         self.pair.rig.poweroff(self.replica)
         self.assertIsNotNone(self.pair.sql(self.primary, "INSERT INTO demo.ledger VALUES (NULL, 7, 7, 7)", PATIENCE))
         self.pair.rig.poweroff(self.primary)
@@ -199,13 +201,14 @@ class UnknownTest(unittest.TestCase):
         for node in self.pair.names:
             wait_until(lambda: self.pair.sql(node, f"SELECT COUNT(*) FROM {table}", 60), PATIENCE, "the table", 1)
 
-    def test_6_a_promoted_node_may_lose_its_record(self):
+    def test_a_promoted_node_may_lose_its_record(self):
         self.write_alone_and_forget(self.replica)
 
-    def test_7_a_primary_that_went_on_alone_may_lose_its_record(self):
+    def test_a_primary_that_went_on_alone_may_lose_its_record(self):
         self.write_alone_and_forget(self.primary)
 
-    def test_8_the_status_knows_the_durability_available(self):
+    @given(NEW, leaves=SPENT)
+    def test_the_status_knows_the_durability_available(self):
         change = ('<primitive id="db"><instance_attributes id="db-late"><nvpair id="db-late-durability" '
                   'name="durability" value="available"/></instance_attributes></primitive>')
         servers = {self.pair.server(node) for node in self.pair.names}

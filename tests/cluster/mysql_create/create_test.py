@@ -15,6 +15,7 @@ import unittest
 from harness.cluster import VIP
 from harness.debian import Onlooker, PairTest
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 DROP_IN = "etc/mysql/mariadb.conf.d/90-systole.cnf"
@@ -26,8 +27,7 @@ UNFINISHED = f"{DATADIR}/systole_unfinished"
 CREATE = ("create", "--ip", f"{VIP}/24", "--yes")
 
 
-class Story(PairTest):
-    """The tests run in the order of their names. Each begins with the state that the previous one left."""
+class CreateAndJoin(PairTest, Scenarios):
     build = build_folder()
 
     @classmethod
@@ -36,6 +36,7 @@ class Story(PairTest):
         cls.pair.sql("n2", "CREATE DATABASE mine; CREATE TABLE mine.t (a INT); INSERT INTO mine.t VALUES (42)")
         cls.onlooker = Onlooker()
         cls.onlooker.start()
+        cls.addClassCleanup(cls.onlooker.end)
         cls.said = ""
 
     def systole(self, node, *words):
@@ -66,7 +67,8 @@ class Story(PairTest):
         self.assertNotIn("<primitive", self.pair.cib())
         self.assertNotIn("_mysql_master_IP", self.pair.cib())
 
-    def test_a_obstacles_are_reported_before_anything_is_changed(self):
+    @given(NEW, leaves="no obstacles")
+    def test_obstacles_are_reported_before_anything_is_changed(self):
         code, said = self.systole("n1", *CREATE)
         self.assertEqual(code, 1, said)
         self.assertIn("stonith-enabled is true", said)
@@ -85,14 +87,16 @@ class Story(PairTest):
         self.assert_untouched("n1")
         self.assert_untouched("n2")
 
-    def test_b_without_yes_it_says_what_it_would_do(self):
+    @given("no obstacles")
+    def test_without_yes_it_says_what_it_would_do(self):
         code, said = self.systole("n1", *CREATE[:-1])
         self.assertEqual(code, 107, said)
         self.assertIn("mariadb: stopped and disabled", said)
         self.assertIn(f"the address {VIP}", said)
         self.assert_untouched("n1")
 
-    def test_c_ctrl_c_after_the_configuration_was_written_undoes_everything(self):
+    @given("no obstacles")
+    def test_ctrl_c_after_the_configuration_was_written_undoes_everything(self):
         self.begin("interrupted", "n1", *CREATE)
         wait_until(lambda: "the cluster has 'db-clone'" in self.output("interrupted"), 30,
                    "the configuration to be written", 0.01)
@@ -102,7 +106,8 @@ class Story(PairTest):
         self.assert_untouched("n1")
         self.assertEqual(self.pair.sql("n1", "SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'systole%'"), [["0"]])
 
-    def test_d_killed_in_the_middle_it_continues_where_it_was(self):
+    @given("no obstacles", leaves="one server")
+    def test_killed_in_the_middle_it_continues_where_it_was(self):
         self.begin("killed", "n1", *CREATE)
         wait_until(lambda: self.pair.file("n1", DROP_IN), 30, "the drop-in", 0.002)
         self.end("killed", signal.SIGKILL)
@@ -116,15 +121,17 @@ class Story(PairTest):
         self.assertEqual(self.pair.systole("n1", "status")[0], 1, "there is only one copy")
         self.assertIn("n2 has no copy of db", self.cluster_status("n1")[1])
         wait_until(lambda: self.pair.holds_address("n1"), 20, "the address on n1")
+        self.pair.start_writers()
+        wait_until(self.pair.acknowledged, 20, "the first acknowledged write")
 
-    def test_e_a_second_time_it_says_that_it_is_done(self):
+    @given("one server")
+    def test_a_second_time_it_says_that_it_is_done(self):
         code, said = self.systole("n1", *CREATE)
         self.assertEqual(code, 0, said)
         self.assertIn("in the cluster already", said)
 
-    def test_f_a_datadir_with_user_data_is_refused(self):
-        self.pair.start_writers()
-        wait_until(self.pair.acknowledged, 20, "the first acknowledged write")
+    @given("one server")
+    def test_a_datadir_with_user_data_is_refused(self):
         code, said = self.systole("n2", "join", "--yes")
         self.assertEqual(code, 1, said)
         self.assertIn("databases: mine", said)
@@ -152,15 +159,18 @@ class Story(PairTest):
         self.assertIn('name="clone-max" value="1"', self.pair.cib())
         return said
 
-    def test_fa_a_copy_that_breaks_off_is_not_a_copy(self):
+    @given("one server")
+    def test_a_copy_that_breaks_off_is_not_a_copy(self):
         said = self.join_with("n1", "mariadb-backup", '$REAL "$@" | head -c 3000000; exit 0')
         self.assertIn("'mbstream' exited with 1", said)
 
-    def test_fb_a_copy_that_fails_says_why(self):
+    @given("one server")
+    def test_a_copy_that_fails_says_why(self):
         said = self.join_with("n1", "mariadb-backup", 'echo "disk is on fire" >&2; exit 2')
         self.assertIn("'mariadb-backup' exited with 2: disk is on fire", said)
 
-    def test_fc_rollback_removes_a_node_added_without_a_reply(self):
+    @given("one server")
+    def test_rollback_removes_a_node_added_without_a_reply(self):
         proxy = pathlib.Path(__file__).with_name("lose_reply.py").read_text()
         done = self.pair.at("n2", "/usr/bin/python3", "-c", proxy, "(?s)db-databases-n2.*uname", "systole", "mysql",
                             "join", "--discard-data", "--yes", check=False)
@@ -173,7 +183,8 @@ class Story(PairTest):
         wait_until(lambda: "copying about" in self.output(name) and
                    self.pair.rig.disk("n2", f"{DATADIR}/mysql").exists(), 60, "a part of the copy", 0.01)
 
-    def test_fd_ctrl_c_while_it_copies_undoes_everything(self):
+    @given("one server")
+    def test_ctrl_c_while_it_copies_undoes_everything(self):
         self.begin_copy("stopped")
         code = self.end("stopped", signal.SIGINT)
         self.assertEqual(code, 130, self.output("stopped"))
@@ -182,7 +193,8 @@ class Story(PairTest):
         asked = self.pair.at("n1", "attrd_updater", "-Q", "-A", "-n", "db-copy").stdout
         self.assertIn('host="n2" value=""', asked, "the request for a copy is still there")
 
-    def test_g_a_partial_copy_is_never_started(self):
+    @given("one server", leaves="half a copy")
+    def test_a_partial_copy_is_never_started(self):
         self.begin_copy("half")
         self.end("half", signal.SIGKILL)
         left = ("pgrep", "-x", "mysql|mbstream|mariadbd|mariadb-backup")
@@ -197,7 +209,8 @@ class Story(PairTest):
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertIn("whose creation was interrupted", done.stderr)
 
-    def test_h_once_more_and_both_have_every_write(self):
+    @given("half a copy", leaves="a pair")
+    def test_once_more_and_both_have_every_write(self):
         self.pair.sql("n1", "CREATE TABLE demo.cards (no CHAR(19) PRIMARY KEY)")
         self.pair.sql("n1", f"INSERT INTO demo.cards VALUES ('{CARD}')")
         self.pair.background("wire", "n1", "tcpdump", "-Uni", "any", "-w", "-",
@@ -230,7 +243,8 @@ class Story(PairTest):
         self.assertEqual(code, 0, said)
         self.assertIn("already has a copy", said)
 
-    def test_ha_an_eavesdropper_between_the_nodes_learns_nothing(self):
+    @given("a pair")
+    def test_an_eavesdropper_between_the_nodes_learns_nothing(self):
         self.assertEqual(self.pair.sql("n2", "SELECT no FROM demo.cards"), [[CARD]])
         self.pair.sql("n1", f"UPDATE demo.cards SET no = '{CARD[::-1]}'")
         wait_until(lambda: self.pair.sql("n2", "SELECT no FROM demo.cards") == [[CARD[::-1]]], 10, "the change")
@@ -243,7 +257,8 @@ class Story(PairTest):
         for secret in (CARD, CARD[::-1], "systole_replication", account[0][0]):
             self.assertNotIn(secret.encode(), heard)
 
-    def test_ha_an_upgrade_takes_the_replica_out_and_back(self):
+    @given("a pair")
+    def test_an_upgrade_takes_the_replica_out_and_back(self):
         before = self.servers()
         for node, words, wanted, fact in (("n1", ("--begin", "--yes"), 1, "on n2 first"),
                                           ("n2", ("--yes",), 0, "no upgrade is under way"),
@@ -262,7 +277,8 @@ class Story(PairTest):
         self.assertRegex(said, r"version +MariaDB [\d.]+\n")
         self.assertEqual(self.servers()["n1"], before["n1"])
 
-    def test_i_rolling_restart_under_load_loses_no_write(self):
+    @given("a pair", leaves="n2 is the primary")
+    def test_rolling_restart_under_load_loses_no_write(self):
         before = self.servers()
         code, said = self.systole("n2", "restart")
         self.assertEqual(code, 1, said)
@@ -285,7 +301,8 @@ class Story(PairTest):
         for query in ("SELECT User, Host, Priv FROM mysql.global_priv ORDER BY 1, 2", "CHECKSUM TABLE demo.ledger"):
             self.assertEqual(self.pair.sql("n1", query), self.pair.sql("n2", query), query)
 
-    def test_j_the_password_is_nowhere_but_in_its_file(self):
+    @given("n2 is the primary")
+    def test_the_password_is_nowhere_but_in_its_file(self):
         text = self.pair.file("n1", CREDENTIALS)
         self.assertEqual(text, self.pair.file("n2", CREDENTIALS))
         password = text.split('password="')[1].split('"')[0]
@@ -301,12 +318,14 @@ class Story(PairTest):
                 done = self.pair.at(node, "grep", "-rlF", "-e", password, f"/{folder}", check=False)
                 self.assertEqual(done.stdout, "", f"{node}: {folder}")
 
-    def test_ja_a_report_has_the_log_but_no_secrets(self):
+    @given("n2 is the primary")
+    def test_a_report_has_the_log_but_no_secrets(self):
         password = self.pair.file("n1", CREDENTIALS).split('password="')[1].split('"')[0]
         log = re.search(r"--log-error=(\S+)", self.pair.at("n1", "pgrep", "-a", "mariadbd").stdout)[1]
         options = self.pair.rig.disk("n1", "etc/mysql/mariadb.conf.d/70-secret.cnf")
         options.write_text("[mysqld]\nloose-vault-login = Sesame4711\n")
         self.addCleanup(options.unlink)
+        self.addCleanup(self.pair.at, "n1", "sed", "-i", "/Sesame4711/d", log)
         self.pair.at("n1", "tee", "-a", log, data=f"refused Sesame4711 and {password} today\n")
         self.pair.at("n1", "systole", "report", "/var/tmp/r.tar.gz")
         with tarfile.open(self.pair.rig.disk("n1", "var/tmp/r.tar.gz")) as archive:
@@ -316,7 +335,8 @@ class Story(PairTest):
         self.assertIn("--log-bin=mysql-bin\n", files["database-db.options"])
         self.assertFalse([name for name, text in files.items() if "Sesame" in text or password in text])
 
-    def test_k_each_goes_back_to_its_own_service(self):
+    @given("n2 is the primary", leaves=SPENT)
+    def test_each_goes_back_to_its_own_service(self):
         code, said = self.systole("n2", "leave", "--yes")
         self.assertEqual(code, 1, said)
         self.assertIn("n2 is the primary", said)

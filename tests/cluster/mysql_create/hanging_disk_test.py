@@ -17,7 +17,6 @@ PAST_FAILOVER = 17  # seconds
 
 
 class HangingDisk(PairTest):
-    """The second test continues with the state that the first one left."""
     build, primary = build_folder(), "n1"
 
     @classmethod
@@ -26,6 +25,13 @@ class HangingDisk(PairTest):
         cls.pair.at("n1", "crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false")
         cls.pair.at("n1", "systole", "mysql", "create", "--ip", f"{VIP}/24", "--yes")
         cls.pair.at("n2", "systole", "mysql", "join", "--yes")
+
+    def setUp(self):
+        for node in ("n2", "n1"):
+            if not self.pair.rig.disk(node, "var/lib/disk.img").exists():
+                self.give_own_disk(node)
+        self.pair.empty_ledger(wait_until(self.pair.redundant, 60, "two copies"), 60)
+        self.pair.start_writers()
 
     def give_own_disk(self, node):
         self.pair.at(node, "systole", "standby", node, "--wait")
@@ -48,10 +54,7 @@ class HangingDisk(PairTest):
         wait_until(lambda: len(self.pair.acknowledged()) > before + 20, 60, "writes", 0.1,
                    lambda: self.cluster_status()[1])
 
-    def test_a_the_primary_survives_maintenance_and_two_hanging_disks(self):
-        for node in ("n2", "n1"):
-            self.give_own_disk(node)
-        self.pair.start_writers()
+    def test_the_primary_survives_maintenance_and_two_hanging_disks(self):
         primary, servers = wait_until(self.pair.redundant, 60, "two copies"), self.servers()
         maintenance = ("n1", "crm_attribute", "--type", "crm_config", "--name", "maintenance-mode", "--update")
         self.pair.at(*maintenance, "true")
@@ -66,8 +69,9 @@ class HangingDisk(PairTest):
         self.wait_for_writes()
         self.assertEqual(self.servers()[primary], servers[primary])  # the replica may fail its monitor
         self.wait_for_cluster(0, "All is well.", 60)
+        self.pair.end_children("writers")
 
-    def test_b_the_replica_takes_over_from_either_node(self):
+    def test_the_replica_takes_over_from_either_node(self):
         for _ in range(2):  # one of the nodes leads the cluster
             wait_until(self.pair.redundant, 60, "two copies")
             primary = self.pair.redundant()

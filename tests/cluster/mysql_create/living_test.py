@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What happens to a replicated pair while it runs: changed settings and passwords, data that differs, damaged and full
-disks, a replaced machine, cuts. In the beginning n2 is the primary.
+disks, a replaced machine, cuts. Each test begins with n2 as the primary.
 
 usage: living_test.py BUILD_FOLDER [unittest's arguments]"""
 import re
@@ -10,6 +10,7 @@ import unittest
 from harness.cluster import VIP
 from harness.debian import PairTest
 from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 DROP_IN = "etc/mysql/mariadb.conf.d/90-systole.cnf"
@@ -17,8 +18,7 @@ CREDENTIALS = "etc/systole/mysql-db.cnf"
 DATADIR = "var/lib/mysql"
 
 
-class Living(PairTest):
-    """The tests run in the order of their names. Each begins with the state that the previous one left."""
+class Living(PairTest, Scenarios):
     build, primary = build_folder(), "n2"
 
     @classmethod
@@ -30,6 +30,12 @@ class Living(PairTest):
         cls.pair.start_writers()
         wait_until(lambda: len(cls.pair.acknowledged()) > 100, 60, "100 writes")
         cls.pair.end_children("writers")
+
+    def setUp(self):
+        super().setUp()
+        self.pair.at("n2", "systole", "cleanup", "db")  # an earlier test's copy counts as a failure for a minute
+        wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to be in sync", state=self.pair.summary)
+        self.wait_for_cluster(0, "All is well.", 60)
 
     def wait_for_status(self, node, words, seconds, exit_code):
         def said():
@@ -58,7 +64,7 @@ class Living(PairTest):
         found = re.search(r"leader (n[12])", self.cluster_status()[1])
         return found and found[1]
 
-    def test_a_settings_that_are_changed_by_hand_are_reset(self):
+    def test_settings_that_are_changed_by_hand_are_reset(self):
         servers = self.servers()
         for name, wrong, right in (("slave_run_triggers_for_rbr", "YES", "NO"), ("read_only", "OFF", "1"),
                                    ("default_storage_engine", "MyISAM", "InnoDB")):
@@ -68,7 +74,7 @@ class Living(PairTest):
         self.assertEqual(self.servers(), servers, "a server was restarted")
         wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to be in sync")
 
-    def test_b_a_runtime_filter_leads_to_a_new_copy(self):
+    def test_a_runtime_filter_leads_to_a_new_copy(self):
         def filtered():
             for statement in ("STOP SLAVE SQL_THREAD", "SET GLOBAL replicate_do_db='demo'", "START SLAVE SQL_THREAD"):
                 self.pair.sql("n1", statement)
@@ -86,20 +92,20 @@ class Living(PairTest):
         self.pair.at("n1", "sh", "-c", f"""sed -i "s/rest_until=[0-9]*/rest_until=0/" /{DATADIR}/systole_manifest
             kill -9 $(cut -d ' ' -f 1 /run/resource-agents/systole-mysql-db.helper.compare.pid)""")
 
-    def test_c_the_comparison_finds_an_unlogged_row_change(self):
+    def test_the_comparison_finds_an_unlogged_row_change(self):
         self.wait_for_status("n2", "full comparison", 300, 0)
         self.pair.sql("n1", "SET STATEMENT sql_log_bin=0 FOR DELETE FROM demo.ledger LIMIT 1")
         self.compare_now()
         self.wait_for_status("n2", "table demo.ledger differs", 300, 1)
         self.wait_for_a_copy_on_n1()
 
-    def test_d_the_primary_reports_tables_that_are_not_compared(self):
+    def test_the_primary_reports_tables_that_are_not_compared(self):
         self.pair.sql("n2", "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY")
         self.compare_now()
         self.wait_for_status("n2", "demo.cache (MEMORY)", 120, 0)
         self.pair.sql("n2", "DROP TABLE demo.cache")
 
-    def test_e_a_table_without_transactions_is_compared_too(self):
+    def test_a_table_without_transactions_is_compared_too(self):
         self.pair.sql("n2", "CREATE TABLE demo.old (a INT PRIMARY KEY) ENGINE=MyISAM AS SELECT 1 AS a UNION SELECT 2")
         wait_until(lambda: self.pair.sql("n1", "SELECT COUNT(*) FROM demo.old") == [["2"]], 60, "the table")
         self.pair.sql("n1", "SET STATEMENT sql_log_bin=0 FOR DELETE FROM demo.old WHERE a = 2")
@@ -109,7 +115,7 @@ class Living(PairTest):
         self.assertEqual(self.pair.sql("n1", "SELECT COUNT(*) FROM demo.old"), [["2"]])
         self.pair.sql("n2", "DROP TABLE demo.old")  # the status would name it as a problem
 
-    def test_f_an_administrator_replaces_a_replica_without_a_known_fault(self):
+    def test_an_administrator_replaces_a_replica_without_a_known_fault(self):
         code, said = self.systole("n2", "reseed", "--yes")
         self.assertNotEqual(code, 0, said)
         self.assertIn("n2 is the primary", said)
@@ -124,10 +130,8 @@ class Living(PairTest):
         self.wait_for_a_copy_on_n1()
         self.assertEqual(self.servers()["n2"], before["n2"])
 
-    def test_g_a_damaged_database_is_replaced_before_its_failure_expires(self):
+    def test_a_damaged_database_is_replaced_before_its_failure_expires(self):
         expiry = "db-clone-meta-failure-timeout"
-        self.pair.at("n2", "systole", "cleanup", "db")  # the earlier copies count as failures for a minute
-        self.wait_for_cluster(0, "All is well.", 60)
         self.pair.at("n2", "cibadmin", "--modify", "--xml-text", f'<nvpair id="{expiry}" value="1h"/>')
         self.pair.at("n1", "sh", "-c", f"""dd if=/dev/urandom of=/{DATADIR}/ibdata1 bs=16k count=64 conv=notrunc
                                            kill -9 $(pidof mariadbd)""")
@@ -138,7 +142,7 @@ class Living(PairTest):
         self.pair.at("n2", "cibadmin", "--modify", "--xml-text", f'<nvpair id="{expiry}" value="60s"/>')
         self.wait_for_a_copy_on_n1()
 
-    def test_h_root_with_a_password_stops_no_server(self):
+    def test_root_with_a_password_stops_no_server(self):
         before = self.servers()
         self.pair.sql("n2", "ALTER USER root@localhost IDENTIFIED BY 'secret'")
         wait_until(lambda: 'rc-code="191"' in self.pair.cib(), 30, "the monitor of the primary to report it")
@@ -148,7 +152,7 @@ class Living(PairTest):
                      "ALTER USER root@localhost IDENTIFIED VIA unix_socket")
         self.assertEqual(self.pair.systole("n2", "status")[0], 0)
 
-    def test_i_a_new_password_of_replication_interrupts_nothing(self):
+    def test_a_new_password_of_replication_interrupts_nothing(self):
         before, record = self.pair.file("n1", CREDENTIALS), self.pair.lineage()
         rights = "SELECT PRIVILEGE_TYPE FROM information_schema.USER_PRIVILEGES WHERE GRANTEE LIKE " \
                  "'_systole_replication_@%' ORDER BY 1"
@@ -171,7 +175,7 @@ class Living(PairTest):
         code, said = self.systole("n1", "password", "--yes")
         self.assertEqual(code, 1, said)
 
-    def test_j_a_reinstalled_machine_gets_a_new_copy(self):
+    def test_a_reinstalled_machine_gets_a_new_copy(self):
         # In standby, because otherwise the cluster's agent would stop the server that the package starts.
         self.pair.at("n2", "systole", "standby", "n1", "--force", "--wait")
         for path in (DROP_IN, CREDENTIALS):
@@ -192,7 +196,7 @@ class Living(PairTest):
         self.assertEqual(self.pair.sql("n1", "CHECKSUM TABLE demo.ledger"),
                          self.pair.sql("n2", "CHECKSUM TABLE demo.ledger"))
 
-    def test_k_one_primary_follows_the_other_after_a_split_brain(self):
+    def test_one_primary_follows_the_other_after_a_split_brain(self):
         for leads in ("primary", "replica"):  # the other node elects itself and has the later configuration
             with self.subTest(leads=leads):
                 self.wait_for_cluster(0, "All is well.")
@@ -210,8 +214,7 @@ class Living(PairTest):
             code, said = self.systole("n1", "switch")
             self.assertEqual(code, 0, said)
 
-    def test_l_status_names_a_replica_that_cannot_take_over(self):
-        self.wait_for_cluster(0, "All is well.")
+    def test_status_names_a_replica_that_cannot_take_over(self):
         # Not an existing table: the data would differ, and the replica would get a new copy automatically.
         self.pair.at("n1", "chmod", "555", f"/{DATADIR}/demo")
         self.pair.sql("n2", "CREATE TABLE demo.x (a INT)")
@@ -224,7 +227,7 @@ class Living(PairTest):
         self.assertEqual(code, 0, said)
         self.wait_for_cluster(0, "All is well.", 90)
 
-    def test_la_status_says_why_a_replica_receives_nothing(self):
+    def test_status_says_why_a_replica_receives_nothing(self):
         good = self.pair.file("n1", CREDENTIALS)
         wrong = good.replace('password="', 'password="not-')
         drop = "add table ip shut; add chain ip shut in { type filter hook input priority 0; }; " \
@@ -244,7 +247,8 @@ class Living(PairTest):
                 cure()
                 self.wait_for_cluster(0, "All is well.", 30)
 
-    def test_m_a_primary_with_a_full_disk_gives_way(self):
+    @given(NEW, leaves=SPENT)
+    def test_a_primary_with_a_full_disk_gives_way(self):
         """Puts the database of n1 on a small file system, fills it, and expects n2 to take over."""
         self.pair.at("n2", "systole", "standby", "n1", "--wait")
         self.pair.at("n1", "sh", "-c", f"""set -e
@@ -263,7 +267,8 @@ class Living(PairTest):
         self.pair.at("n1", "sh", "-c", f"rm /{DATADIR}/big; mount -o remount,size=1g /{DATADIR}")
         self.wait_for_cluster(0, "All is well.", 180)  # the failure expires after 60 s
 
-    def test_n_a_replica_with_a_new_address_can_take_over(self):
+    @given(NEW, leaves=SPENT)
+    def test_a_replica_with_a_new_address_can_take_over(self):
         """Changes the address in the order that docs/quick-start.md recommends."""
         old, new = self.pair.rig.address("n1"), "10.77.0.61"
         self.pair.at("n1", "sh", "-c", f"""set -e

@@ -16,6 +16,7 @@ from harness.debian import USER_SQL, Debian
 from harness.fencing import Fenced
 from harness.mariadb import MARIADB
 from harness.programs import SOURCES, build_folder, logs_of
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -48,9 +49,7 @@ class BareMachines(Fenced, Debian, Cluster):
         script.chmod(0o755)
 
 
-class Case(unittest.TestCase):
-    """The tests run in the order of their names. Each begins with the state that the previous one left."""
-
+class Case(Scenarios):
     @classmethod
     def setUpClass(cls):
         cls.pair = BareMachines(BUILD, f"oc{os.getpid() % 10000}", logs_of(cls, BUILD), nodes=4,
@@ -90,7 +89,8 @@ class Case(unittest.TestCase):
 
 
 class Story(Case):
-    def test_a_init_adopts_the_server_and_can_be_repeated(self):
+    @given(NEW, leaves="one node")
+    def test_init_adopts_the_server_and_can_be_repeated(self):
         self.systole("n1", "init", "--database", "nonsense", code=65)
         self.assertIsNone(self.pair.file("n1", CONF))
         said = self.systole("n1", *INIT)
@@ -102,7 +102,8 @@ class Story(Case):
         self.assertIn("db has no second server", self.systole("n1", "status"))
         self.pair.start_writers(rate=40, writers=2)
 
-    def test_b_wrong_tokens_admit_no_node(self):
+    @given("one node")
+    def test_wrong_tokens_admit_no_node(self):
         other = "10.77.0.1/" + self.systole("n2", "node", "secret").strip()
         self.assertIn("does not know this token", self.systole("n2", "join", other, code=1))
         self.assertIn("--witness", self.systole("n2", "join", self.witness, code=65))
@@ -110,7 +111,8 @@ class Story(Case):
         self.assertIn("has made the token", self.systole("n1", "join", self.node, code=65))
         self.assertIsNone(self.pair.file("n2", KEY))
 
-    def test_c_a_closed_port_is_named_before_anything_changes(self):
+    @given("one node")
+    def test_a_closed_port_is_named_before_anything_changes(self):
         before = self.pair.file("n1", CONF)
         for closed in ("n1", "n3"):
             self.pair.at(closed, "nft", "-f", "-", data="table inet wall { chain in { type filter hook input "
@@ -121,7 +123,8 @@ class Story(Case):
         self.assertEqual(self.pair.file("n1", CONF), before)
         self.assertIsNone(self.pair.file("n3", KEY))
 
-    def test_d_the_witness_may_come_first(self):
+    @given("one node", leaves="a pair and a witness")
+    def test_the_witness_may_come_first(self):
         self.assertEqual(self.result("n3", "join", "--witness", self.witness), "changed")
         self.assertNotIn("n3", self.pair.file("n1", CONF), "the only node must not depend on a witness")
         self.assertIn("has been used", self.systole("n4", "join", "--witness", self.witness, code=1))
@@ -133,12 +136,14 @@ class Story(Case):
         self.until_lossless()
         self.assert_nothing_moved()
 
-    def test_e_a_second_run_changes_nothing(self):
+    @given("a pair and a witness")
+    def test_a_second_run_changes_nothing(self):
         wait_until(lambda: self.pair.file("n1", INVITATION) is None, PATIENCE, "the invitation to end")
         self.assertEqual([self.result("n1", *INIT), self.result("n2", "join", self.node),
                           self.result("n3", "join", "--witness", self.witness)], ["unchanged"] * 3)
 
-    def test_f_times_change_on_all_members_and_back(self):
+    @given("a pair and a witness")
+    def test_times_change_on_all_members_and_back(self):
         said = self.systole("n2", "config", "set", "deadtime=7000", code=107)
         self.assertIn("+deadtime=7000", said)
         self.assertEqual(self.systole("n2", "config", "get", "deadtime"), "5000\n")
@@ -154,7 +159,8 @@ class Story(Case):
         self.assertIn("deadtime: 5000", self.pair.file("n3", CONF))
         self.assert_nothing_moved()
 
-    def test_fa_no_lease_ever_outlasts_another_members_patience(self):
+    @given("a pair and a witness")
+    def test_no_lease_ever_outlasts_another_members_patience(self):
         self.systole("n1", "config", "set", "lease=6001", "--yes")
         starts = sorted((line[:15], node, int(found[1]), int(found[2])) for node in ("n1", "n2", "n3")
                         for line in self.pair.file(node, "var/log/systole.log").splitlines()
@@ -165,7 +171,8 @@ class Story(Case):
             self.assertLess(max(leases.values()), min(patience.values()), starts)
         self.assert_nothing_moved()
 
-    def test_g_invalid_settings_and_a_witness_change_nothing(self):
+    @given("a pair and a witness")
+    def test_invalid_settings_and_a_witness_change_nothing(self):
         before = self.systole("n1", "config", "show")
         for node, setting in (("n1", "deadtime=1"), ("n1", "mode=nonsense"), ("n1", "deadtme=2000"),
                               ("n1", "db.no_such=1"), ("n1", "stonith-enabled=perhaps"), ("n1", "lease=1"),
@@ -175,7 +182,8 @@ class Story(Case):
             self.assertNotEqual(done.returncode, 0, setting)
         self.assertEqual(self.systole("n1", "config", "show"), before)
 
-    def test_h_parameters_are_edited_without_xml(self):
+    @given("a pair and a witness")
+    def test_parameters_are_edited_without_xml(self):
         said = self.systole("n2", "config", "set", "db-vip.cidr_netmask=25", code=107)
         self.assertRegex(said, r"would do.*\n.*db-vip")
         self.pair.at("n2", "env", "EDITOR=sed -i $adb-vip.meta.priority=3", "systole", "config", "edit", "--yes")
@@ -183,7 +191,8 @@ class Story(Case):
         self.systole("n2", "config", "undo", "--yes")
         self.systole("n1", "config", "get", "db-vip.meta.priority", code=105)
 
-    def test_h_parameters_that_the_agent_fails_on_are_refused(self):
+    @given("a pair and a witness")
+    def test_parameters_that_the_agent_fails_on_are_refused(self):
         for node in ("n1", "n2"):
             self.pair.at(node, "sh", "-c", f"mount -t tmpfs none {AGENTS} && install /dev/stdin {AGENTS}/Moody",
                          data=MOODY)
@@ -200,7 +209,8 @@ class Story(Case):
         self.pair.at("n1", "cibadmin", "--delete", "--xml-text", '<primitive id="moody"/>')
         self.until_lossless()
 
-    def test_i_the_key_is_replaced(self):
+    @given("a pair and a witness", leaves="a new key")
+    def test_the_key_is_replaced(self):
         before = {node: self.pair.file(node, KEY).split()[-1] for node in ("n1", "n2", "n3")}
         self.systole("n1", "node", "add")
         self.systole("n2", "keygen", "--rotate")
@@ -210,7 +220,8 @@ class Story(Case):
         self.until_lossless()
         self.assert_nothing_moved()
 
-    def test_j_without_its_witness_the_pair_is_warned_once(self):
+    @given("a new key", leaves="no witness")
+    def test_without_its_witness_the_pair_is_warned_once(self):
         self.systole("n2", "node", "remove", "n3", code=107)
         self.pair.at("n3", "mkdir", f"/{CONF}.removed")  # so it refuses to leave
         self.systole("n2", "node", "remove", "n3", "--yes")
@@ -220,7 +231,8 @@ class Story(Case):
         self.until_status("mode none", "All is well")
         self.assert_nothing_moved()
 
-    def test_k_the_witness_may_come_last(self):
+    @given("no witness", leaves="n4 is the witness")
+    def test_the_witness_may_come_last(self):
         secret = self.systole("n4", "node", "secret").strip()
         self.systole("n2", "node", "add", "--secret", secret)
         self.systole("n4", "join", "--witness", f"10.77.0.2/{secret}")
@@ -228,7 +240,8 @@ class Story(Case):
         self.until_lossless()
         self.assert_nothing_moved()
 
-    def test_l_a_dead_server_is_removed_before_anything_else_changes(self):
+    @given("n4 is the witness", leaves="n2 is removed")
+    def test_a_dead_server_is_removed_before_anything_else_changes(self):
         self.assertIn("mysql leave", self.systole("n1", "node", "remove", "n2", "--yes", code=1))
         self.pair.rig.poweroff("n2")
         self.until_status("n2 +(is )?(OFFLINE|offline)")
@@ -239,7 +252,8 @@ class Story(Case):
         self.assertNotIn("n2", self.pair.file("n1", CONF))
         self.assert_nothing_moved()
 
-    def test_m_another_machine_takes_its_place(self):
+    @given("n2 is removed", leaves="n3 is the replica")
+    def test_another_machine_takes_its_place(self):
         self.pair.at("n3", "sh", "-c", "rm -r /etc/systole/* /var/lib/systole/*")
         self.pair.install("n3")
         self.systole("n1", "mysql", "password", "--yes")  # the key has changed
@@ -247,7 +261,8 @@ class Story(Case):
         self.until_lossless()
         self.assert_nothing_moved()
 
-    def test_n_the_replica_and_the_witness_leave(self):
+    @given("n3 is the replica", leaves=SPENT)
+    def test_the_replica_and_the_witness_leave(self):
         self.systole("n3", "mysql", "leave", "--yes")
         for member in ("n3", "n4"):
             self.systole("n1", "node", "remove", member, "--yes")
@@ -263,23 +278,28 @@ class Modes(Case):
         self.until_status(verdict, f"mode {mode}", "2 usable copies")
         self.assert_nothing_moved()
 
-    def test_a_a_pair_begins_without_a_witness(self):
+    @given(NEW, leaves="a pair")
+    def test_a_pair_begins_without_a_witness(self):
         self.assertIn("accept-split-brain", self.systole("n2", "join", self.tokens("n1", *INIT)[0]))
         self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
         type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.lineage()["e"]
         self.pair.start_writers(rate=40, writers=2)
 
-    def test_b_what_a_mode_lacks_is_named(self):
+    @given("a pair")
+    def test_what_a_mode_lacks_is_named(self):
         for mode, missing in (("ping", "ping_target"), ("witness", "witness")):
             self.assertIn(missing, self.systole("n2", "config", "set", f"mode={mode}", "--yes", code=65))
         self.change_mode("ping", "ping_target=10.77.0.99", verdict="cannot reach any ping_target")
         self.change_mode("fencing", verdict="fencing is not enabled")
+        self.change_mode("none", "ping_target=")
 
-    def test_c_ping(self):
+    @given("a pair")
+    def test_ping(self):
         self.change_mode("ping", f"ping_target={self.pair.rig.address('gw')}")
         self.change_mode("none", "ping_target=")
 
-    def test_d_fencing(self):
+    @given("a pair", leaves="fencing")
+    def test_fencing(self):
         for node in ("n1", "n2"):
             self.systole("n1", "fence", "add", node, "fence_systole_test")
         self.assertIn("config set mode=fencing", self.systole("n1", "fence", "enable"))
@@ -287,7 +307,8 @@ class Modes(Case):
         self.until_status("durability lossless")
         self.assertEqual(self.pair.switch.cut, [])
 
-    def test_e_majority_and_a_third_server(self):
+    @given("fencing", leaves=SPENT)
+    def test_majority_and_a_third_server(self):
         self.change_mode("majority", verdict="loses its quorum")
         self.pair.install("n3")
         self.systole("n3", "join", self.tokens("n2", "node", "add")[0])
@@ -312,6 +333,7 @@ class Killed(Case):
         self.assertGreater(kills, 3)
         print(f"{kills} kills", flush=True)
 
+    @given(NEW, leaves=SPENT)
     def test_each_command_continues_after_a_kill(self):
         self.kill_at_each_step("n1", *INIT)
         node, witness = self.tokens("n1", *INIT)

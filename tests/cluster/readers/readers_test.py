@@ -19,6 +19,7 @@ import unittest
 from harness.cluster import EXAMPLES, Cluster
 from harness.programs import build_folder
 from harness.readers import READERS, Asker, WithReaders
+from harness.scenarios import NEW, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -30,9 +31,7 @@ class ReaderCluster(WithReaders, Cluster):
     """The cluster manager is crmd."""
 
 
-class Readers(unittest.TestCase):
-    """The tests run in the order of their names. Each begins with the state that the previous one left."""
-
+class Readers(Scenarios):
     @classmethod
     def setUpClass(cls):
         cls.cluster = ReaderCluster(BUILD, PREFIX, BUILD / "readers-logs", keepalive=400, deadtime=3000)
@@ -68,11 +67,12 @@ class Readers(unittest.TestCase):
                    "the endpoints to report the roles")
         return primary
 
-    def test_a_the_endpoint_reports_unknown_before_the_cluster_exists(self):
+    def test_the_endpoint_reports_unknown_before_the_cluster_exists(self):
         wait_until(lambda: self.status("n1", "/") == 503, 20, "the endpoint to listen")
         self.assertIn("unknown", self.reason("n1", "/health"))
 
-    def test_b_the_example_is_sound_and_the_cluster_takes_it(self):
+    @given(NEW, leaves="configured")
+    def test_the_example_is_sound_and_the_cluster_takes_it(self):
         example = EXAMPLES / "readers.xml"
         done = self.cluster.at("n1", "systole", "verify", "--cib", example)
         self.assertIn("ok       " + str(example), done.stdout)
@@ -86,7 +86,8 @@ class Readers(unittest.TestCase):
         self.cluster.configure()
         self.heals()
 
-    def test_c_each_node_has_one_reader_address(self):
+    @given("configured")
+    def test_each_node_has_one_reader_address(self):
         wait_until(self.cluster.parted, 30, "one reader address on each node", state=self.cluster.readers)
         for node in self.cluster.names:
             said = self.cluster.at("n1", "crm_attribute", "--type", "status", "--node", node, "--name", "readable",
@@ -94,8 +95,9 @@ class Readers(unittest.TestCase):
             self.assertIn("value=1", said)
         self.assertIn("readers-apart", self.cluster.at("n1", "systole", "why", "reader-2").stdout)
 
-    def test_d_the_endpoints_answer_by_role(self):
-        primary = self.heals()
+    @given("configured")
+    def test_the_endpoints_answer_by_role(self):
+        primary = self.heals(in_sync=True)
         replica = self.cluster.other(primary)
         for path, by_primary, by_replica in (("/primary", 200, 503), ("/replica", 503, 200), ("/read-only", 200, 200),
                                              ("/replica?lag_ms=5000", 503, 200), ("/read-only?lag_ms=0", 200, 200),
@@ -115,7 +117,8 @@ class Readers(unittest.TestCase):
             self.assertRegex(told[node]["gtid"], r"^0-\d+-\d+")
         self.assertIn(f"a replica of {primary}", self.reason(replica, "/primary"))
 
-    def test_e_many_checks_cost_the_database_nothing(self):
+    @given("configured")
+    def test_many_checks_cost_the_database_nothing(self):
         primary = self.heals()
         counted = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Connections', 'Com_select')"
         begin = time.monotonic()
@@ -145,7 +148,8 @@ class Readers(unittest.TestCase):
                                "-uapp", "-papp", "-BNe", "SELECT @@hostname", check=False)
         return done.stdout.strip() == node
 
-    def test_f_a_switchover_swaps_the_answers_without_two_primaries(self):
+    @given("configured")
+    def test_a_switchover_swaps_the_answers_without_two_primaries(self):
         primary = self.heals(in_sync=True)
         replica = self.cluster.other(primary)
         balanced = self.begin_haproxy()
@@ -184,7 +188,8 @@ class Readers(unittest.TestCase):
             wait_until(lambda: self.haproxy_leads(3307, primary), 30, "HAProxy to follow the replica")
             self.cluster.end_children("haproxy")
 
-    def test_h_a_rejected_account_is_reported_without_its_name(self):
+    @given("configured")
+    def test_a_rejected_account_is_reported_without_its_name(self):
         node = self.heals()
         real = self.cluster.at(node, "which", "cibadmin").stdout.strip()
         script = (f"#!/bin/sh\nunset SYSTOLE_RUNDIR\n{real} \"$@\" | "
@@ -210,7 +215,8 @@ class Readers(unittest.TestCase):
         wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the same answer again")
         self.cluster.end_children("refused")
 
-    def test_i_a_broken_replica_loses_its_readers_until_repaired(self):
+    @given("configured")
+    def test_a_broken_replica_loses_its_readers_until_repaired(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         row = "INSERT INTO demo.ledger (id, writer, seq, mark) VALUES (424242, 1, 1, {})"
@@ -227,7 +233,8 @@ class Readers(unittest.TestCase):
         wait_until(lambda: self.status(replica, "/replica") == 200, 60, "the endpoint to recover")
         wait_until(self.cluster.parted, 30, "the reader address to return")
 
-    def test_j_a_disconnected_replica_fails_the_replica_check(self):
+    @given("configured")
+    def test_a_disconnected_replica_fails_the_replica_check(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         rules = ("add table inet cut; add chain inet cut in { type filter hook input priority 0; }\n"
@@ -242,7 +249,8 @@ class Readers(unittest.TestCase):
             self.cluster.at(replica, "nft", "delete", "table", "inet", "cut")
         self.heals()
 
-    def test_k_a_server_that_hangs_is_503_in_bounded_time(self):
+    @given("configured")
+    def test_a_server_that_hangs_is_503_in_bounded_time(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         pid = self.cluster.server(replica)
@@ -259,7 +267,8 @@ class Readers(unittest.TestCase):
         self.assertTrue(any("did not answer within 1000 ms" in answer["body"] for answer in answers), answers)
         self.heals()
 
-    def test_l_a_node_without_a_server_loses_its_readers(self):
+    @given("configured")
+    def test_a_node_without_a_server_loses_its_readers(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         self.cluster.at(replica, "systole", "standby", replica, "--wait")
@@ -271,7 +280,9 @@ class Readers(unittest.TestCase):
         self.heals()
         wait_until(self.cluster.parted, 30, "the reader address to return")
 
-    def test_m_sigterm_ends_it_at_once_and_cleanly(self):
+    @given("configured", leaves="no endpoints")
+    def test_sigterm_ends_it_at_once_and_cleanly(self):
+        self.heals()
         for node in self.cluster.names:
             name = f"endpoint-{node}"
             os.kill(self.cluster.program_of(name), signal.SIGTERM)
@@ -279,7 +290,8 @@ class Readers(unittest.TestCase):
             errors = (self.cluster.logs / f"{name}.err").read_text()
             self.assertNotIn("Sanitizer", errors)
 
-    def test_n_the_endpoint_runs_as_a_clone_and_is_restarted(self):
+    @given("no endpoints")
+    def test_the_endpoint_runs_as_a_clone_and_is_restarted(self):
         page = (EXAMPLES.parent / "readers.md").read_text()
         clone = page[page.index('<clone id="endpoint-clone">'):]
         clone = clone[:clone.index("</clone>") + len("</clone>")]

@@ -23,13 +23,13 @@ class BesideCluster(story.Beside, Cluster):
     """ocf:systole:mysql manages the servers."""
 
 
-class OnItsOwn(story.OnItsOwn, unittest.TestCase):
+class OnItsOwn(story.OnItsOwn):
     @classmethod
     def setUpClass(cls):
         cls.begin(WatchedCluster(BUILD, PREFIX, BUILD / "watchers-logs", **TIMES))
 
 
-class BesideTheDatabase(story.BesideTheDatabase, unittest.TestCase):
+class BesideTheDatabase(story.BesideTheDatabase):
     @classmethod
     def setUpClass(cls):
         cls.begin(BesideCluster(BUILD, PREFIX, BUILD / "watchers-beside-logs", **TIMES))

@@ -18,8 +18,6 @@ DEADTIME_MS = 3000  # so that a busy machine is not mistaken for a failure
 
 
 class ShopCase(unittest.TestCase):
-    """The tests of a class depend on each other and run in the order of their names."""
-
     @classmethod
     def open_shop(cls, packages, release=None, more=(), shared=None):
         """Boots db1, db2, mon and web. Call this in setUpClass."""
