@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""MariaDB servers that no resource manages, each with its own datadir, socket and loopback address, and a test case for
-them. The agent is called as a cluster would call it. Rig.close() kills the servers and deletes all files."""
+"""Nodes with MariaDB servers that no resource manages, and a test case for them. There is no crmd: the tests call the
+agent as a cluster would call it."""
 import os
 import pathlib
 import shutil
@@ -11,15 +11,25 @@ import tempfile
 import unittest
 
 from harness import mariadb
-from harness.programs import SOURCES
+from harness.machines import Machines
+from harness.programs import SOURCES, build_folder
 from harness.waiting import Failure, wait_until
 
+AGENT = "/usr/lib/ocf/resource.d/systole/mysql-replication"
 TOOLS = SOURCES / "tests/agents/mysql/tools"
 PASSWORD = "se'cret"
 SYSTEM = "/usr/sbin:/usr/bin:/sbin:/bin"
 PATIENCE = 15  # s
 NEVER = "-INFINITY"
 DEGRADED = 190
+DATABASE_SQL = """FLUSH PRIVILEGES;
+CREATE USER repl@'10.77.%' IDENTIFIED BY 'se''cret';
+GRANT REPLICATION SLAVE ON *.* TO repl@'10.77.%';
+CREATE DATABASE d;
+CREATE TABLE d.t(k INT PRIMARY KEY, v INT) ENGINE=InnoDB;
+CREATE USER watcher@localhost IDENTIFIED BY 'watch';
+GRANT SLAVE MONITOR, BINLOG MONITOR, PROCESS, SELECT ON *.* TO watcher@localhost;
+"""
 
 
 class Answer:
@@ -28,11 +38,16 @@ class Answer:
 
 
 class Server:
-    """A mariadbd process."""
+    """The mariadbd of a node."""
+    port = 3306
 
-    def __init__(self, home, address, port, server_id):
-        self.home, self.address, self.port, self.id = home, address, port, server_id
-        self.process = None
+    def __init__(self, rig, node, home):
+        self.rig, self.node, self.home = rig, node, home
+        self.address, self.id = rig.address(node), rig.octet(node)
+        self.pid = None  # in the node
+
+    def at(self, *command, **more):
+        return self.rig.at(self.node, *command, **more)
 
     @property
     def socket(self):
@@ -46,11 +61,10 @@ class Server:
                 "--binlog-format=ROW", "--gtid-strict-mode=ON", "--skip-name-resolve", "--skip-slave-start",
                 "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--innodb-flush-log-at-trx-commit=0",
                 "--slave-net-timeout=10", "--sync-binlog=0"]
-        with open(f"{self.home}/error.log", "a") as log:
-            self.process = subprocess.Popen([*base, *options], stdout=log, stderr=log, cwd=self.home)
-        wait_until(lambda: self.answers() or self.process.poll() is not None, 60, "mariadbd to start",
-                   state=self.error_log)
-        if self.process.poll() is not None:
+        in_background = ("sh", "-c", f'"$@" </dev/null >>{self.home}/error.log 2>&1 & echo $!', "sh")
+        self.pid = int(self.at(*in_background, *base, *options).stdout)
+        wait_until(lambda: self.answers() or not self.runs(), 60, "mariadbd to start", state=self.error_log)
+        if not self.runs():
             raise Failure(f"mariadbd did not start: {self.error_log()}")
         return self
 
@@ -79,68 +93,41 @@ class Server:
                 return value.strip()
         return ""
 
-    def signal(self, number):
-        os.kill(self.process.pid, number)
+    def runs(self):
+        return os.path.exists(f"/proc/{self.rig.pid(self.node)}/root/proc/{self.pid}")
 
-    def kill(self):
-        if self.process is None:
-            return
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
-        self.process = None
+    def signal(self, number):
+        self.at("kill", f"-{int(number)}", self.pid)
 
     def end(self):
-        self.process.send_signal(signal.SIGTERM)
-        self.process.wait()
-        self.process = None
+        self.end_by(signal.SIGTERM)
+
+    def kill(self):
+        self.end_by(signal.SIGKILL)
+
+    def end_by(self, number):
+        self.signal(number)
+        wait_until(lambda: not self.runs(), 60, "mariadbd to end", 0.01)
 
 
-class Rig:
-    """Nodes n1, n2, …: n1 is the primary, and the others replicate from it."""
+class Unmanaged(Machines):
+    """n1 is the primary, and the others replicate from it."""
+    tools, agents = (), ("mysql-replication",)
 
-    template = None
+    def __init__(self, build, nodes):
+        super().__init__(build, f"um{os.getpid()}", nodes)
+        self.root = self.stage / "files"  # has the same path on this machine and in all nodes
+        self.servers = {node: Server(self.rig, node, f"{self.root}/{node}") for node in self.names}
+        self.primary, self.replica = self.servers["n1"], self.servers["n2"]
 
-    def __init__(self, agent, count=2, options=(), replica_options=(), before_start=None):
-        self.agent = agent
-        self.root = tempfile.mkdtemp(prefix="systole-replication-test-")
-        port = 30000 + os.getpid() % 10000
-        self.servers = {}
-        try:
-            for number in range(1, count + 1):
-                home = f"{self.root}/n{number}"
-                os.makedirs(f"{home}/tmp")
-                shutil.copytree(f"{self.fresh_database()}/data", f"{home}/data")
-                server = Server(home, f"127.0.{1 + os.getpid() % 200}.{number}", port, number)
-                self.servers[f"n{number}"] = server
-                if before_start is not None:
-                    before_start(server)
-                server.start(*options, *(replica_options if number > 1 else ()))
-            self.primary, self.replica = self.servers["n1"], self.servers.get("n2")
-            for node in list(self.servers)[1:]:
-                self.follow(node)
-        except BaseException:
-            self.close()
-            raise
-
-    @classmethod
-    def fresh_database(cls):
-        """Creates the template of all datadirs, once per program. forget_database() deletes it."""
-        if cls.template is None:
-            folder = tempfile.mkdtemp(prefix="systole-replication-template-")
-            cls.template = folder
-            setup = "FLUSH PRIVILEGES;\nCREATE USER repl@'127.%' IDENTIFIED BY 'se''cret';\n" \
-                    "GRANT REPLICATION SLAVE ON *.* TO repl@'127.%';\nCREATE DATABASE d;\n" \
-                    "CREATE TABLE d.t(k INT PRIMARY KEY, v INT) ENGINE=InnoDB;\n" \
-                    "CREATE USER watcher@localhost IDENTIFIED BY 'watch';\n" \
-                    "GRANT SLAVE MONITOR, BINLOG MONITOR, PROCESS, SELECT ON *.* TO watcher@localhost;\n"
-            mariadb.create_database(pathlib.Path(folder, "data"), setup, pathlib.Path(folder, "log"))
-        return cls.template
-
-    @classmethod
-    def forget_database(cls):
-        if cls.template is not None:
-            shutil.rmtree(cls.template, ignore_errors=True)
-            cls.template = None
+    def boot(self, datadir):
+        """Switches the nodes on. Each has a copy of the datadir."""
+        self.create()
+        for node, server in self.servers.items():
+            os.makedirs(f"{server.home}/tmp")
+            shutil.copytree(datadir, f"{server.home}/data")
+            self.rig.poweron(node)
+            self.at(node, "mount", "--bind", "--mkdir", "/opt/systole/files", self.root)
 
     def follow(self, node, more="MASTER_USE_GTID=slave_pos", read_only=True):
         server = self.servers[node]
@@ -171,7 +158,11 @@ class Rig:
                 "OCF_RESKEY_CRM_meta_interval": "2000", **reskeys}
 
     def call(self, node, action, **params):
-        return Answer(subprocess.run([self.agent, action], env=self.environment(node, params), text=True,
+        return self.run(node, self.environment(node, params), AGENT, action)
+
+    def run(self, node, environment, *command):
+        variables = (f"{name}={value}" for name, value in environment.items())
+        return Answer(subprocess.run(self.rig.enter(node, "env", "-i", *variables, *command), text=True,
                                      capture_output=True, timeout=60))
 
     def attribute(self, node, name):
@@ -195,59 +186,56 @@ class Rig:
         path = pathlib.Path(self.servers[node].home, "agent.log")
         return path.read_text() if path.exists() else ""
 
-    def close(self):
-        for node, server in self.servers.items():
-            beat = pathlib.Path(server.home, "state.heartbeat")
-            if beat.exists():  # the heartbeat's writer, if a test failed before it stopped the agent
-                try:
-                    os.kill(int(beat.read_text().split()[0]), signal.SIGKILL)
-                except (OSError, ValueError, IndexError):
-                    pass
-            if server.process is not None:
-                server.process.send_signal(signal.SIGCONT)
-                server.kill()
-        for server in self.servers.values():
-            if os.path.ismount(f"{server.home}/small"):
-                subprocess.run(["umount", "-l", f"{server.home}/small"], check=False)
-        shutil.rmtree(self.root, ignore_errors=True)
-
 
 class Case(unittest.TestCase):
     """Starts fresh servers for each test. The agent runs only where a test calls watch()."""
 
-    agent = ""
-    count, options, replica_options = 2, (), ()
-    before_start = None
+    build = None
+    count, options = 2, ()
+
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        cls.datadir = folder / "data"
+        mariadb.create_database(cls.datadir, DATABASE_SQL, folder / "log")
+
+    def start_server(self, server):
+        server.start(*self.options)
 
     def setUp(self):
-        self.rig = Rig(self.agent, self.count, self.options, self.replica_options, self.before_start)
+        self.nodes = Unmanaged(self.build, self.count)
         self.addCleanup(self.close)
-        self.primary, self.replica = self.rig.primary, self.rig.replica
+        self.nodes.boot(self.datadir)
+        self.primary, self.replica = self.nodes.primary, self.nodes.replica
+        for server in self.nodes.servers.values():
+            self.start_server(server)
+        for node in self.nodes.names[1:]:
+            self.nodes.follow(node)
         self.primary.sql("INSERT INTO d.t VALUES (1, 1), (2, 2)")
-        self.rig.catch_up()
+        self.nodes.catch_up()
 
     def close(self):
         outcome = self._outcome
         failed = any(problem for _, problem in getattr(outcome, "errors", [])) or \
             any(test is self for test, _ in outcome.result.failures + outcome.result.errors)
         if failed:
-            for node in self.rig.servers:
-                print(f"--- {node}\n{self.rig.log(node)}", file=sys.stderr)
-        self.rig.close()
+            for node in self.nodes.servers:
+                print(f"--- {node}\n{self.nodes.log(node)}", file=sys.stderr)
+        self.nodes.rig.down()
 
     def watch(self, *nodes, **params):
         for node in nodes or ("n2",):
-            answer = self.rig.call(node, "start", **params)
+            answer = self.nodes.call(node, "start", **params)
             self.assertEqual(answer.code, 0, answer.err)
 
     def monitor(self, node="n2", **params):
-        return self.rig.call(node, "monitor", **params)
+        return self.nodes.call(node, "monitor", **params)
 
     def expect(self, condition, code, readable, score, node="n2", **params):
         answer = self.monitor(node, **params)
-        memory = self.rig.memory(node)
-        seen = (memory.get("condition"), answer.code, self.rig.attribute(node, "readable"),
-                self.rig.attribute(node, "master-db"))
+        memory = self.nodes.memory(node)
+        seen = (memory.get("condition"), answer.code, self.nodes.attribute(node, "readable"),
+                self.nodes.attribute(node, "master-db"))
         self.assertEqual(seen, (condition, code, readable, score), f"{answer.err}\n{memory}")
         return answer
 
@@ -258,8 +246,8 @@ class Case(unittest.TestCase):
 
     def hold(self, count, *options, first=""):
         """Opens this many connections that only sleep."""
-        holders = [subprocess.Popen(["mariadb", "--no-defaults", *options, "-e", first + "SELECT SLEEP(60)"],
-                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for _ in range(count)]
+        client = self.nodes.rig.enter("cl", "mariadb", "--no-defaults", *options, "-e", first + "SELECT SLEEP(60)")
+        holders = [subprocess.Popen(client, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for _ in range(count)]
         self.addCleanup(lambda: [(holder.kill(), holder.wait()) for holder in holders])
 
     def fill(self, server, *options):
@@ -280,8 +268,5 @@ def main(usage):
     if shutil.which("mariadbd", path="/usr/sbin:/usr/bin") is None or os.geteuid() != 0:
         print("skipped: needs root and mariadbd (Debian package mariadb-server-core)")
         sys.exit(77)
-    Case.agent = os.path.abspath(sys.argv.pop(1))
-    try:
-        unittest.main(verbosity=2)
-    finally:
-        Rig.forget_database()
+    Case.build = build_folder()
+    unittest.main(verbosity=2)

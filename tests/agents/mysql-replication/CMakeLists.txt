@@ -1,17 +1,13 @@
-# Real servers that no resource manages, on private datadirs, sockets and loopback addresses. The tests inject one fault
-# after the other.
+# Real servers that no resource manages, on nodes made of namespaces; needs root.
 foreach(part Watching Receiver Applier OwnServer FullDisk SemiSync)
-  add_test(NAME mysql_replication_faults_${part} COMMAND ${contained} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/faults_test.py
-    ${product}/lib/ocf/resource.d/systole/mysql-replication ${part})
+  add_test(NAME mysql_replication_faults_${part} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/faults_test.py ${product} ${part})
   set_tests_properties(mysql_replication_faults_${part} PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)
 endforeach()
 foreach(part Heartbeat Blocked Readers)
-  add_test(NAME mysql_replication_${part} COMMAND ${contained} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/readers_test.py
-    ${product}/lib/ocf/resource.d/systole/mysql-replication ${part})
+  add_test(NAME mysql_replication_${part} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/readers_test.py ${product} ${part})
   set_tests_properties(mysql_replication_${part} PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)
 endforeach()
-add_test(NAME mysql_replication_forgetful COMMAND ${contained} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/forgetful_test.py
-  ${product}/lib/ocf/resource.d/systole/mysql-replication)
+add_test(NAME mysql_replication_forgetful COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/forgetful_test.py ${product})
 set_tests_properties(mysql_replication_forgetful PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)
 # For each guarantee, one test always runs; the long ones run only with the full suite.
 set_tests_properties(mysql_replication_faults_Applier mysql_replication_Heartbeat mysql_replication_Readers

@@ -3,16 +3,14 @@
 """Replication failures on real servers: what the agent reports for each (condition, exit code, readable, promotion
 score), and what it repairs.
 
-usage: faults_test.py AGENT [unittest arguments]"""
-import os
+usage: faults_test.py BUILD_FOLDER [unittest arguments]"""
 import pathlib
 import shutil
 import signal
-import subprocess
 import time
 import unittest
 
-from harness.replication import DEGRADED, NEVER, PATIENCE, Case, main
+from harness.replication import AGENT, DEGRADED, NEVER, PATIENCE, Case, main
 from harness.waiting import wait_until
 
 
@@ -21,24 +19,24 @@ class Watching(Case):
         self.watch("n1", "n2")
         self.expect("primary", 0, "1", "1000", "n1")
         self.expect("replicating", 0, "1", "100")
-        self.assertEqual(self.rig.attribute("n1", "writable"), "1")
-        self.assertEqual(self.rig.attribute("n2", "writable"), "0")
+        self.assertEqual(self.nodes.attribute("n1", "writable"), "1")
+        self.assertEqual(self.nodes.attribute("n2", "writable"), "0")
 
     def test_a_monitor_with_nothing_new_runs_no_program(self):
         self.healthy()
-        before = self.rig.tool_calls()
+        before = self.nodes.tool_calls()
         for _ in range(3):
             self.assertEqual(self.monitor().code, 0)
-        self.assertEqual(self.rig.tool_calls(), before)
+        self.assertEqual(self.nodes.tool_calls(), before)
 
     def test_stop_withdraws_the_attributes_and_monitor_then_returns_7(self):
         self.healthy(heartbeat="true")
-        self.assertEqual(self.rig.call("n2", "stop", heartbeat="true").code, 0)
-        self.assertEqual(self.rig.attribute("n2", "readable"), "0")
-        self.assertEqual(self.rig.attribute("n2", "writable"), "0")
-        self.assertIsNone(self.rig.attribute("n2", "master-db"))
+        self.assertEqual(self.nodes.call("n2", "stop", heartbeat="true").code, 0)
+        self.assertEqual(self.nodes.attribute("n2", "readable"), "0")
+        self.assertEqual(self.nodes.attribute("n2", "writable"), "0")
+        self.assertIsNone(self.nodes.attribute("n2", "master-db"))
         self.assertEqual(self.monitor().code, 7)
-        self.assertEqual(self.rig.call("n2", "stop").code, 0)
+        self.assertEqual(self.nodes.call("n2", "stop").code, 0)
         self.assertEqual(sorted(p.name for p in pathlib.Path(self.replica.home).glob("state*")), [])
 
     def test_a_damaged_state_file_is_harmless(self):
@@ -53,10 +51,9 @@ class Watching(Case):
     def test_a_monitor_with_nothing_new_starts_no_process(self):
         self.healthy()
         trace = f"{self.replica.home}/trace"
-        env = {**self.rig.environment("n2", {}), "ASAN_OPTIONS": "detect_leaks=0"}
-        command = ["strace", "-o", trace, "-e", "trace=process", self.agent, "monitor"]
-        done = subprocess.run(command, env=env, timeout=60)
-        self.assertEqual(done.returncode, 0)
+        env = {**self.nodes.environment("n2", {}), "ASAN_OPTIONS": "detect_leaks=0"}
+        command = ["strace", "-o", trace, "-e", "trace=process", AGENT, "monitor"]
+        self.assertEqual(self.nodes.run("n2", env, *command).code, 0)
         self.assertNotRegex(pathlib.Path(trace).read_text(), r"\b(?:clone|clone3|fork|vfork)\(")
 
     def test_bad_parameters_are_told_before_anything_happens(self):
@@ -73,11 +70,11 @@ class Watching(Case):
                              (2, {"credentials": broken})):
             with self.subTest(params=params):
                 for action in ("validate-all", "start"):
-                    answer = self.rig.call("n2", action, **params)
+                    answer = self.nodes.call("n2", action, **params)
                     self.assertEqual(answer.code, code, answer.err)
                     self.assertIn("ocf-exit-reason:", answer.err)
                     self.assertNotIn("QQ", answer.err)
-                self.assertEqual(self.rig.call("n2", "stop", **params).code, 0)
+                self.assertEqual(self.nodes.call("n2", "stop", **params).code, 0)
         self.assertEqual(self.monitor().code, 7)
 
 
@@ -97,10 +94,10 @@ class Receiver(Case):
         self.primary.kill()
         self.wait_slave("Slave_IO_Running", "Connecting")
         self.expect("disconnected", 0, "1", "100", repair="reconnect")
-        self.assertIn("connection", self.rig.memory("n2")["reason"])
+        self.assertIn("connection", self.nodes.memory("n2")["reason"])
 
     def test_losing_the_primary_beyond_max_slave_lag_counts_as_lag(self):
-        self.rig.set_attribute("n1", "readable", "1")
+        self.nodes.set_attribute("n1", "readable", "1")
         self.healthy(max_slave_lag="1s")
         self.primary.kill()
         self.wait_slave("Slave_IO_Running", "Connecting")
@@ -114,7 +111,7 @@ class Receiver(Case):
         self.replica.sql("STOP SLAVE; CHANGE MASTER TO MASTER_PASSWORD='wrong'; START SLAVE")
         self.wait_slave("Last_IO_Errno", "1045")
         answer = self.expect("disconnected", 0, "1", "100", replication_passwd="wrong too", repair="reconnect")
-        self.assertIn("credentials", self.rig.memory("n2")["reason"])
+        self.assertIn("credentials", self.nodes.memory("n2")["reason"])
         self.assertNotIn("wrong", answer.err)
         time.sleep(1.1)
         self.expect("disconnected", 0, "1", "100", repair="reconnect")
@@ -169,7 +166,7 @@ class Receiver(Case):
         self.replica.sql("STOP SLAVE; SET GLOBAL server_id=1; START SLAVE")
         self.wait_slave("Last_IO_Errno", "1593")
         self.expect("disconnected", 0, "1", "100")
-        self.assertIn("server_id", self.rig.memory("n2")["reason"])
+        self.assertIn("server_id", self.nodes.memory("n2")["reason"])
 
 
 class Applier(Case):
@@ -201,7 +198,7 @@ class Applier(Case):
         # These servers flush once per second. This one must not forget what it has applied.
         self.replica.sql("SET GLOBAL innodb_flush_log_at_trx_commit=1")
         self.primary.sql("INSERT INTO d.t VALUES (3, 3)")
-        self.rig.catch_up()
+        self.nodes.catch_up()
         self.replica.sql("STOP SLAVE SQL_THREAD")
         self.primary.sql("INSERT INTO d.t VALUES (10, 0)")
         position = self.primary.sql("SELECT @@gtid_binlog_pos")
@@ -274,7 +271,7 @@ class Applier(Case):
         wait_until(lambda: not self.replica.sql(held), PATIENCE, "the lock to be released")
         self.expect("standing", DEGRADED, "1", "5", repair="reconnect")
         self.wait_slave("Slave_SQL_Running", "Yes")
-        self.rig.catch_up()
+        self.nodes.catch_up()
 
     def damage_relay_log(self):
         self.replica.sql("STOP SLAVE SQL_THREAD")
@@ -297,7 +294,7 @@ class Applier(Case):
         self.expect("standing", DEGRADED, "1", "5")
         self.expect("standing", DEGRADED, "1", "5", repair="reconnect")
         self.wait_slave("Slave_SQL_Running", "Yes")
-        self.rig.catch_up()
+        self.nodes.catch_up()
 
     def test_a_damaged_relay_log_is_kept_without_a_primary(self):
         self.healthy()
@@ -305,7 +302,7 @@ class Applier(Case):
         self.primary.kill()
         self.expect("standing", DEGRADED, "1", "5", repair="reconnect")
         self.assertEqual(self.replica.slave("Slave_SQL_Running"), "No")
-        self.assertIn("not repaired", self.rig.log("n2"))
+        self.assertIn("not repaired", self.nodes.log("n2"))
 
     def test_reading_or_promoting_a_delayed_replica_must_be_enabled(self):
         self.replica.sql("STOP SLAVE; CHANGE MASTER TO MASTER_DELAY=3600; START SLAVE")
@@ -322,27 +319,27 @@ class OwnServer(Case):
         self.healthy()
         self.replica.sql("SET GLOBAL read_only=0")
         answer = self.expect("writable replica", DEGRADED, "1", "100")
-        self.assertEqual(self.rig.attribute("n2", "writable"), "0")
+        self.assertEqual(self.nodes.attribute("n2", "writable"), "0")
         self.assertIn("read_only", answer.err)
 
     def test_a_stopped_writable_replica_is_not_a_second_primary(self):
         self.replica.sql("STOP SLAVE; SET GLOBAL read_only=0")
         self.watch()
         self.expect("writable replica", DEGRADED, "0", NEVER)
-        self.assertEqual(self.rig.attribute("n2", "writable"), "0")
+        self.assertEqual(self.nodes.attribute("n2", "writable"), "0")
         self.primary.sql("SET GLOBAL read_only=1")  # a manual switchover that keeps the replication settings
         time.sleep(1)
         self.expect("primary", 0, "1", "1000")
         self.primary.sql("SET GLOBAL read_only=0")  # the former primary returns unchanged
         self.expect("primary", 0, "1", "1000")
-        self.assertEqual(self.rig.attribute("n2", "writable"), "1")
+        self.assertEqual(self.nodes.attribute("n2", "writable"), "1")
 
     def test_a_server_that_is_down_loses_readers_and_its_score(self):
         self.healthy()
         # These servers flush once per second. This one must not forget what it has applied.
         self.replica.sql("SET GLOBAL innodb_flush_log_at_trx_commit=1")
         self.primary.sql("INSERT INTO d.t VALUES (3, 3)")
-        self.rig.catch_up()
+        self.nodes.catch_up()
         self.replica.kill()
         self.expect("down", DEGRADED, "0", None)
         self.assertEqual(self.monitor(fault_code="ok").code, 0)
@@ -364,7 +361,7 @@ class OwnServer(Case):
         self.expect("replicating", 0, "1", "100")
 
     def test_a_refused_account_is_not_the_fault_of_the_server(self):
-        self.rig.set_attribute("n1", "readable", "0")
+        self.nodes.set_attribute("n1", "readable", "0")
         self.healthy(user="watcher", password="watch")
         answer = self.expect("blind", DEGRADED, "1", "100", user="watcher", password="wrong", replication_user="")
         self.assertIn("account", answer.err)
@@ -409,14 +406,9 @@ class OwnServer(Case):
 class FullDisk(Case):
     """The relay logs are on a disk of 3 MiB."""
 
-    def before_start(self, server):
-        os.makedirs(f"{server.home}/small")
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=3m", "none", f"{server.home}/small"],
-                                 capture_output=True)
-        if mounted.returncode != 0:
-            self.skipTest(f"cannot mount here: {mounted.stderr}")
-        real_start = server.start
-        server.start = lambda *more: real_start(*more, f"--relay-log={server.home}/small/relay")
+    def start_server(self, server):
+        server.at("mount", "--mkdir", "-t", "tmpfs", "-o", "size=3m", "none", f"{server.home}/small")
+        server.start(f"--relay-log={server.home}/small/relay")
 
     def test_a_status_query_blocked_by_a_full_disk_is_reported(self):
         self.healthy()

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """After a crash, a replica may have forgotten what it had applied. It must not apply anything beyond that gap.
 
-usage: forgetful_test.py AGENT [unittest arguments]"""
+usage: forgetful_test.py BUILD_FOLDER [unittest arguments]"""
 import os
 import pathlib
 import shutil
@@ -28,10 +28,10 @@ class Forgetful(Case):
         self.replica.start("--read-only")
         self.replica.sql("START SLAVE")
         self.primary.sql("INSERT INTO d.t VALUES (3, 3)")
-        self.rig.catch_up()
+        self.nodes.catch_up()
         self.replica.sql("FLUSH RELAY LOGS")
         self.primary.sql("INSERT INTO d.t VALUES (4, 4)")
-        self.rig.catch_up()
+        self.nodes.catch_up()
         self.replica.sql("STOP SLAVE SQL_THREAD")
         self.primary.sql("INSERT INTO d.t VALUES (100, 0)")
         position = self.primary.sql("SELECT @@gtid_binlog_pos")
@@ -51,7 +51,7 @@ class Forgetful(Case):
         self.expect("standing", 0, "1", "5")
         time.sleep(1.1)
         answer = self.expect("standing", 0, "1", "5", repair="reconnect")
-        self.assertIn("innodb_flush_log_at_trx_commit", answer.err + self.rig.log("n2"))
+        self.assertIn("innodb_flush_log_at_trx_commit", answer.err + self.nodes.log("n2"))
         self.assertEqual(self.replica.sql("SELECT GROUP_CONCAT(k ORDER BY k) FROM d.t"), "1,2")
         self.assertEqual(self.replica.slave("Slave_IO_Running"), "No")
 
@@ -61,7 +61,7 @@ class Forgetful(Case):
         self.expect("standing", 0, "1", "5")
         time.sleep(1.1)
         self.expect("standing", 0, "1", "5", repair="reconnect")
-        self.rig.catch_up()
+        self.nodes.catch_up()
         self.assertEqual(self.replica.sql("SELECT GROUP_CONCAT(k ORDER BY k) FROM d.t"), "1,2,3,4,100")
 
 

@@ -3,8 +3,7 @@
 """The lag in milliseconds from the heartbeat, what the heartbeat must never do, and that one replica always keeps its
 readers.
 
-usage: readers_test.py AGENT [unittest arguments]"""
-import os
+usage: readers_test.py BUILD_FOLDER [unittest arguments]"""
 import pathlib
 import time
 
@@ -22,7 +21,7 @@ class Heartbeat(Case):
 
     def lag(self, **params):
         self.assertIn(self.monitor(**{**BEAT, **params}).code, (0, 190))
-        return int(self.rig.memory("n2")["lag"])
+        return int(self.nodes.memory("n2")["lag"])
 
     def test_lag_grows_in_milliseconds_while_the_applier_is_stopped(self):
         self.start_beats()
@@ -65,28 +64,28 @@ class Heartbeat(Case):
 
     def test_a_stopped_heartbeat_writer_does_not_cause_lag(self):
         self.start_beats()
-        self.assertEqual(self.rig.call("n1", "stop", **BEAT).code, 0)
-        self.rig.catch_up()
+        self.assertEqual(self.nodes.call("n1", "stop", **BEAT).code, 0)
+        self.nodes.catch_up()
         time.sleep(2.5)
         self.assertEqual(self.lag(max_slave_lag="2s"), 0)
         self.primary.sql("INSERT INTO d.t VALUES (30, 0)")
-        self.rig.catch_up()
+        self.nodes.catch_up()
         self.assertEqual(self.lag(max_slave_lag="2s"), 0)
 
     def test_a_missed_writer_is_launched_again(self):
         self.start_beats()
         path = pathlib.Path(self.primary.home, "state.heartbeat")
         pid = int(path.read_text().split()[0])
-        os.kill(pid, 9)
+        self.primary.at("kill", "-KILL", pid)
         self.assertEqual(self.monitor("n1", **BEAT).code, 0)
         self.assertNotEqual(int(path.read_text().split()[0]), pid)
-        self.assertEqual(self.rig.call("n1", "stop", **BEAT).code, 0)
+        self.assertEqual(self.nodes.call("n1", "stop", **BEAT).code, 0)
         self.assertFalse(path.exists())
 
     def test_clocks_that_differ_are_measured(self):
         self.start_beats()
         self.lag()
-        memory = self.rig.memory("n2")
+        memory = self.nodes.memory("n2")
         self.assertGreater(int(memory["round_trip_us"]), 0)
         self.assertLess(abs(int(memory["offset_us"])), 1_000_000)  # both servers use the same clock
 
@@ -125,13 +124,13 @@ class Readers(Case):
 
     def test_a_server_id_that_another_replica_has_too_is_suspected(self):
         self.healthy()
-        self.rig.servers["n3"].sql("STOP SLAVE; SET GLOBAL server_id=2; START SLAVE")
-        wait_until(lambda: self.monitor().code == 0 and "server_id 2" in self.rig.memory("n2")["reason"], 40,
+        self.nodes.servers["n3"].sql("STOP SLAVE; SET GLOBAL server_id=2; START SLAVE")
+        wait_until(lambda: self.monitor().code == 0 and "server_id 2" in self.nodes.memory("n2")["reason"], 40,
                    "the agent to find the conflict")
-        self.assertEqual(self.rig.attribute("n2", "readable"), "1")
+        self.assertEqual(self.nodes.attribute("n2", "readable"), "1")
 
     def late(self, node, seconds):
-        server = self.rig.servers[node]
+        server = self.nodes.servers[node]
         server.sql("STOP SLAVE SQL_THREAD")
         time.sleep(seconds)
 
@@ -139,33 +138,33 @@ class Readers(Case):
         params = {**BEAT, "max_slave_lag": "1s"}
         self.watch("n1", "n2", "n3", **params)
         for node in ("n2", "n3"):
-            server = self.rig.servers[node]
+            server = self.nodes.servers[node]
             wait_until(lambda s=server: s.client("SELECT ts FROM systole.heartbeat").stdout.strip(), PATIENCE,
                        f"a heartbeat on {node}")
-        self.assertEqual(self.rig.call("n1", "stop", **params).code, 0)  # the primary must have no readers here
+        self.assertEqual(self.nodes.call("n1", "stop", **params).code, 0)  # the primary must have no readers here
         self.primary.kill()
         self.late("n2", 1.5)
         self.late("n3", 1.5)
-        self.rig.servers["n2"].sql("START SLAVE SQL_THREAD")
+        self.nodes.servers["n2"].sql("START SLAVE SQL_THREAD")
         end, seen, changes, last = time.monotonic() + 25, set(), {"n2": [], "n3": []}, {}
         while time.monotonic() < end:
             for node in ("n2", "n3"):
                 self.monitor(node, **params)
-                now = self.rig.attribute(node, "readable")
+                now = self.nodes.attribute(node, "readable")
                 if last.get(node) not in (None, now):
                     changes[node].append(time.monotonic())
                 last[node] = now
-                seen.add((self.rig.attribute("n2", "readable"), self.rig.attribute("n3", "readable")))
+                seen.add((self.nodes.attribute("n2", "readable"), self.nodes.attribute("n3", "readable")))
             time.sleep(0.3)
         self.assertNotIn(("0", "0"), seen)
         self.assertIn(sorted((last["n2"], last["n3"])), [["0", "1"]], f"{seen} {last}")
         self.assertLessEqual(max(len(c) for c in changes.values()), 1)
         stays = "n2" if last["n2"] == "1" else "n3"
         other = "n3" if stays == "n2" else "n2"
-        self.rig.servers[stays].kill()  # this takes effect at once, and the late replica gets readers again
+        self.nodes.servers[stays].kill()  # this takes effect at once, and the late replica gets readers again
         self.monitor(stays, **params)
-        self.assertEqual(self.rig.attribute(stays, "readable"), "0")
-        wait_until(lambda: self.monitor(other, **params) and self.rig.attribute(other, "readable") == "1", PATIENCE,
+        self.assertEqual(self.nodes.attribute(stays, "readable"), "0")
+        wait_until(lambda: self.monitor(other, **params) and self.nodes.attribute(other, "readable") == "1", PATIENCE,
                    f"{other} to be readable")
 
 
