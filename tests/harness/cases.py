@@ -1,19 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Test cases for clusters that the tests found and configure themselves, without databases."""
-import json
 import os
+import secrets
 import shutil
 import subprocess
 import unittest
 
-from harness.machines import TOOLS, Machines
+from harness.machines import CONF, KEY, TOOLS, Machines  # noqa: F401 (the tests need the paths, too)
 from harness.waiting import wait_until
 
 PATIENCE = 120  # s: sanitized programs on a busy machine
-CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
-TOTEM = "totem {\n  cluster_name: shop\n%s}\n"
 PATIENT_TOTEM = "  deadtime: 3000\n"  # so that a busy machine is not mistaken for a failure
-LOGGING = "logging {\n  to_syslog: no\n  to_stderr: yes\n}\n"
 GATEWAY = ("setpriv", "--reuid", "hacluster", "--regid", "haclient", "--clear-groups", "systole-pacemaker-ipc")
 NO_FENCING = """<cluster_property_set id="options">
   <nvpair id="options-stonith" name="stonith-enabled" value="false"/>
@@ -100,10 +97,8 @@ class MachineTest(unittest.TestCase):
             self.wait_for_end(node)
 
     def sees_all(self, node, names):
-        text = self.rig.at(node, "systole", "status", "--json", check=False).stdout
-        if not text:
-            return False
-        nodes = {one["name"]: one["up"] and (one["joined"] or one["witness"]) for one in json.loads(text)["nodes"]}
+        listed = (self.machines.status(node, PATIENCE) or {}).get("nodes", [])
+        nodes = {one["name"]: one["up"] and (one["joined"] or one["witness"]) for one in listed}
         return nodes == {name: True for name in names}
 
     def wait_to_see(self, node, names):
@@ -121,17 +116,9 @@ class ClusterTest(MachineTest):
 
     def set_up_cluster(self, addresses, totem=PATIENT_TOTEM, quorum="mode: majority"):
         """addresses: {node: the addresses of its links}."""
-        conf = TOTEM % totem + "nodelist {\n"
-        for number, (node, own) in enumerate(addresses.items(), 1):
-            rings = "".join(f" ring{i}_addr: {address}\n" for i, address in enumerate(own))
-            conf += f"  node {{\n name: {node}\n nodeid: {number}\n{rings}  }}\n"
-        conf += "}\nquorum {\n" + quorum + "\n}\n" + LOGGING
-        code, said = self.run_at("n1", "systole", "keygen", "/" + KEY)
-        self.assertEqual(code, 0, said)
-        for node in list(addresses)[1:]:
-            shutil.copy2(self.rig.disk("n1", KEY), self.rig.disk(node, KEY))
+        key = secrets.token_hex(32)
         for node in addresses:
-            self.rig.disk(node, CONF).write_text(conf)
+            self.machines.write_cluster_conf(node, key, totem, quorum + "\n", addresses, "    to_stderr: yes\n")
             self.rig.disk(node, "var/log/crmd.log").write_text("")
             self.start_crmd(node)
         for node in addresses:

@@ -6,7 +6,6 @@ The demo, the benchmarks and other tests use it. It gets the state of the cluste
 network, not only from `systole status`."""
 import fcntl
 import itertools
-import json
 import os
 import pathlib
 import re
@@ -24,24 +23,6 @@ from harness.waiting import Failure, wait_until
 
 VIP = "10.77.0.100"
 EXAMPLES = SOURCES / "docs/examples"
-
-CLUSTER_CONF = """totem {{
-    version: 2
-    cluster_name: {name}
-    keepalive: {keepalive}
-    deadtime: {deadtime}
-    initdead: 5000
-}}
-nodelist {{
-{nodes}}}
-quorum {{
-{quorum}}}
-logging {{
-    to_syslog: no
-    to_logfile: yes
-    logfile: /var/log/systole.log
-}}
-"""
 
 
 def configuration(nodes, example="database-and-address.xml"):
@@ -83,7 +64,6 @@ class Cluster(Machines):
 
     example = "database-and-address.xml"
     database_sql = mariadb.DATABASE_SQL
-    witness = None  # the name of a node that only votes
     semi_sync = True  # redundancy requires a replica that acknowledges
     product = "mariadb"  # one of mysql.SERVERS
     watch_ms = 10   # how often the client asks who owns the address
@@ -136,16 +116,8 @@ class Cluster(Machines):
         self.logs.mkdir()
 
     def write_settings(self, node, number, key):
-        etc = self.rig.disk(node, "etc")
-        nodes = ""
-        for i, name in enumerate(self.names, 1):
-            role = "        witness: yes\n" if name == self.witness else ""
-            links = "".join(f"        ring{k}_addr: {self.rig.address(name, k)}\n" for k in range(self.links))
-            nodes += f"    node {{\n        nodeid: {i}\n        name: {name}\n{links}{role}    }}\n"
-        (etc / "systole/cluster.conf").write_text(CLUSTER_CONF.format(
-            name=self.rig.prefix, keepalive=self.keepalive, deadtime=self.deadtime, nodes=nodes, quorum=self.quorum))
-        (etc / "systole/authkey").write_text(key + "\n")
-        (etc / "systole/authkey").chmod(0o400)
+        totem = f"    keepalive: {self.keepalive}\n    deadtime: {self.deadtime}\n    initdead: 5000\n"
+        self.write_cluster_conf(node, key, totem, self.quorum)
         self.write_server_settings(node, number)
 
     def write_server_settings(self, node, number):
@@ -296,14 +268,6 @@ class Cluster(Machines):
         if not record or self.semi_sync_clients(primary) != 1:
             return False
         return all(self.acknowledges(n) == (n == record["s"]) for n in self.others(primary))
-
-    def status(self, node, seconds=3):
-        """Returns the output of `systole status --json`, or None."""
-        done = self.at(node, "timeout", str(seconds), "systole", "status", "--json", check=False)
-        try:
-            return json.loads(done.stdout)
-        except ValueError:
-            return None
 
     def summary(self):
         words = []

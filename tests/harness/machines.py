@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Nodes on a rig that have the programs of a build, but no settings yet."""
+"""Machines made of namespaces that have the programs of a build, and what makes them a cluster of crmd. All tests
+with such machines use this class; harness.system has the machines that boot."""
+import json
 import pathlib
 import shutil
 
@@ -7,11 +9,14 @@ from harness.programs import find_program, need_programs
 from harness.rig import Rig
 
 TOOLS = ("crmd", "systole-guardian", "systole", "cibadmin", "crm_attribute", "crm_master", "attrd_updater", "crm_node")
+CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
+TO_FILE = "    to_logfile: yes\n    logfile: /var/log/systole.log\n"
 
 
 class Machines:
     tools = TOOLS
     agents = ("IPaddr", "mysql", "mysql-replication")
+    witness = None  # the name of a node that only votes
 
     def __init__(self, build, prefix, nodes=2, links=1):
         self.build, self.rig, self.links = pathlib.Path(build).resolve(), Rig(prefix), links
@@ -41,6 +46,29 @@ class Machines:
             (self.stage / "agents" / agent).rename(self.stage / "agents" / f"{agent}-real")
             (self.stage / "agents" / agent).write_text(script)
             (self.stage / "agents" / agent).chmod(0o755)
+
+    def write_cluster_conf(self, node, key, totem, quorum, addresses=None, logging=TO_FILE):
+        """Writes the node's cluster.conf and key. totem, quorum and logging are lines of those sections.
+        addresses: {member: the addresses of its links}; by default, all nodes with all links."""
+        addresses = addresses or {name: [self.rig.address(name, k) for k in range(self.links)] for name in self.names}
+        nodes = ""
+        for number, (name, own) in enumerate(addresses.items(), 1):
+            links = "".join(f"        ring{k}_addr: {address}\n" for k, address in enumerate(own))
+            role = "        witness: yes\n" if name == self.witness else ""
+            nodes += f"    node {{\n        nodeid: {number}\n        name: {name}\n{links}{role}    }}\n"
+        sections = {"totem": f"    version: 2\n    cluster_name: {self.rig.prefix}\n{totem}", "nodelist": nodes,
+                    "quorum": quorum, "logging": f"    to_syslog: no\n{logging}"}
+        self.rig.disk(node, CONF).write_text("".join(f"{name} {{\n{lines}}}\n" for name, lines in sections.items()))
+        self.rig.disk(node, KEY).write_text(key + "\n")
+        self.rig.disk(node, KEY).chmod(0o400)
+
+    def status(self, node, seconds=3):
+        """Returns the output of `systole status --json`, or None."""
+        done = self.at(node, "timeout", str(seconds), "systole", "status", "--json", check=False)
+        try:
+            return json.loads(done.stdout)
+        except ValueError:
+            return None
 
     def at(self, node, *command, **more):
         return self.rig.at(node, *command, **more)
