@@ -285,20 +285,19 @@ class Modes(Case):
         type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.lineage()["e"]
         self.pair.start_writers(rate=40, writers=2)
 
-    @given("a pair")
+    @given("a pair", leaves="an unreachable ping target")
     def test_what_a_mode_lacks_is_named(self):
         for mode, missing in (("ping", "ping_target"), ("witness", "witness")):
             self.assertIn(missing, self.systole("n2", "config", "set", f"mode={mode}", "--yes", code=65))
         self.change_mode("ping", "ping_target=10.77.0.99", verdict="cannot reach any ping_target")
         self.change_mode("fencing", verdict="fencing is not enabled")
-        self.change_mode("none", "ping_target=")
 
-    @given("a pair")
+    @given("an unreachable ping target", leaves="mode none again")
     def test_ping(self):
         self.change_mode("ping", f"ping_target={self.pair.rig.address('gw')}")
         self.change_mode("none", "ping_target=")
 
-    @given("a pair", leaves="fencing")
+    @given("mode none again", leaves="fencing")
     def test_fencing(self):
         for node in ("n1", "n2"):
             self.systole("n1", "fence", "add", node, "fence_systole_test")
