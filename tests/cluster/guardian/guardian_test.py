@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests the real guardian with a fake crmd, in separate network and mount namespaces, with addresses on a veth and
 processes in a cgroup. The fake crmd is a process that the tests kill or stop. The times at which addresses and
-processes disappear come from the kernel (netlink, pidfd), not from the guardian.
+processes disappear come from the kernel (netlink, pidfd), not from the guardian. There is no lease until a test sets
+one, so none can expire while the machine is busy.
 
 usage: guardian_test.py GUARDIAN [--measure N] [unittest arguments]; exits with 77 if it cannot create namespaces.
 --measure N: kills N crmds and prints how long after the end of the lease the address and the process were gone."""
@@ -26,8 +27,8 @@ GUARDIAN = ""
 RUN = "/run/systole"
 VIP, VIP6 = "198.51.100.7", "fd00:77::7"
 PATIENCE = 30  # s
-LEASE_MS = 3000  # a busy machine does not delay a renewal for so long
-UNTIL, SEEN = 56, 64  # offsets in the lease page
+LEASE, LASTING_LEASE = 1, 3600  # s; the guardian reads the lease page at least twice in the shorter one
+UNTIL = 56  # offset in the lease page
 
 
 def boot_now():
@@ -53,25 +54,24 @@ def connect():
             time.sleep(0.005)
 
 
-def page_value(offset):
-    with open(f"{RUN}/lease", "rb") as page:
-        return struct.unpack_from("q", page.read(), offset)[0]
+def set_lease(seconds):
+    """Writes the lease page as crmd does, and returns the end of the lease."""
+    until = boot_now() + seconds * 1_000_000_000
+    with open(f"{RUN}/lease", "r+b") as file, mmap.mmap(file.fileno(), 4096) as page:
+        page[UNTIL:UNTIL + 8] = struct.pack("q", until)
+    return until
 
 
-# ---- The fake crmd, a separate process. It reads commands from standard input: "feed MS" (keep renewing the lease by
-# this time), "hold LINES" ('|' for line ends) and "done". It prints the guardian's messages, with '|' for line ends.
+# ---- The fake crmd, a separate process. It reads commands from standard input: "hold LINES" ('|' for line ends) and
+# "done". It prints the guardian's messages, with '|' for line ends.
 
 def fake_crmd():
     link = connect()
     link.send(b"hello 3\n")
-    with open(f"{RUN}/lease", "r+b") as file:
-        page = mmap.mmap(file.fileno(), 4096)
-    lease = number = 0
+    number = 0
     asked = b""  # not sys.stdin.readline(), which could buffer a second line that select() does not report
     while True:
-        ready, _, _ = select.select([link, 0], [], [], 0.01)
-        if lease:
-            page[UNTIL:UNTIL + 8] = struct.pack("q", boot_now() + lease)
+        ready, _, _ = select.select([link, 0], [], [])
         if link in ready:
             said = link.recv(1 << 18).decode()
             if not said:
@@ -87,9 +87,6 @@ def fake_crmd():
         while b"\n" in asked:
             line, asked = asked.split(b"\n", 1)
             word, _, rest = line.decode().partition(" ")
-            if word == "feed":
-                lease = int(rest) * 1_000_000
-                page[UNTIL:UNTIL + 8] = struct.pack("q", boot_now() + lease)
             if word == "hold":
                 number += 1
                 link.send(f"hold {number}\n{rest.replace('|', chr(10))}".encode())
@@ -115,8 +112,17 @@ class Crmd:
         self.say("hold " + "".join(line + "|" for line in lines))
         return self.hear()
 
-    def signal(self, number):
-        self.process.send_signal(number)
+    def freeze(self, lease=LEASE):
+        """Stops the process, and returns the end of its last lease."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED)
+        return set_lease(lease)
+
+    def crash(self, lease=LEASE):
+        """Kills the process, and returns the end of its last lease."""
+        until = self.freeze(lease)
+        self.end()
+        return until
 
     def end(self):
         self.process.kill()
@@ -189,8 +195,10 @@ class Guarded(unittest.TestCase):
         self.log.flush()
         return pathlib.Path("/run/guardian.log").read_text()
 
-    def hold_all(self, crmd, lease_ms=LEASE_MS):
-        crmd.say(f"feed {lease_ms}")
+    def wait_for_log(self, fact):
+        wait_until(lambda: fact in self.logged(), PATIENCE, f"the guardian to log '{fact}'", state=self.logged)
+
+    def hold_all(self, crmd):
         self.assertEqual(crmd.hold("resource vip", f"address {VIP}", "resource db", f"cgroup {self.cgroup}"), "ack 1|")
 
 
@@ -199,9 +207,7 @@ def gone_times(crmd, child):
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as news:
         news.bind((0, 0x10 | 0x100))  # RTMGRP_IPV4_IFADDR, RTMGRP_IPV6_IFADDR
         handle = os.pidfd_open(child.pid)
-        crmd.signal(signal.SIGKILL)
-        crmd.process.wait()
-        until, address, process = page_value(UNTIL), 0, 0
+        until, address, process = crmd.crash(), 0, 0
         end = boot_now() + PATIENCE * 1_000_000_000
         while not (address and process) and boot_now() < end:
             ready, _, _ = select.select([news] * (not address) + [handle] * (not process), [], [], 1)
@@ -227,31 +233,30 @@ class WhenTheLeaseEnds(Guarded):
     def test_a_new_crmd_that_renews_in_time_inherits_active_resources(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd)
-        crmd.signal(signal.SIGKILL)
+        until = crmd.crash(lease=PATIENCE)
         second = self.begin_crmd()
+        set_lease(LASTING_LEASE)
         self.assertIn(f"resource vip|address {VIP}|resource db|cgroup {self.cgroup}|", second.state)
         self.assertNotIn("laddered", second.state)
-        second.say(f"feed {LEASE_MS}")
-        time.sleep(1.5 * LEASE_MS / 1000)
+        time.sleep((until - boot_now()) / 1e9 + LEASE)
         self.assertTrue(self.has(VIP), self.logged())
         self.assertIsNone(child.poll())
 
     def test_a_stopped_crmd_hears_of_it_when_it_wakes_up(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd)
-        crmd.signal(signal.SIGSTOP)
+        crmd.freeze()
         wait_until(lambda: not self.has(VIP), PATIENCE, "the address to be removed", state=self.logged)
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        crmd.signal(signal.SIGCONT)
+        crmd.process.send_signal(signal.SIGCONT)
         news = crmd.hear()
         self.assertRegex(news, r"^laddered \d+ yes .*vip, db")
 
     def test_a_teardown_is_reported_to_the_next_crmd_once(self):
         crmd, _ = self.begin_crmd(), self.victim()
         self.hold_all(crmd)
-        crmd.end()
-        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
-                   state=self.logged)
+        crmd.crash()
+        self.wait_for_log("these are gone after")
         second = self.begin_crmd()
         self.assertRegex(second.state, r"laddered \d+ yes ")
         self.assertNotIn("resource", second.state)
@@ -261,12 +266,10 @@ class WhenTheLeaseEnds(Guarded):
 
     def test_a_resource_registered_after_lease_expiry_is_torn_down(self):
         crmd, child = self.begin_crmd(), self.victim()
-        with open(f"{RUN}/lease", "r+b") as page:
-            page.seek(UNTIL)
-            page.write(struct.pack("q", boot_now() - 1_000_000_000))
+        set_lease(-1)
         self.assertRegex(crmd.hold("resource db", f"cgroup {self.cgroup}"), r"^laddered \d+ yes ")
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        crmd.say("feed 5000")
+        set_lease(LASTING_LEASE)
         self.assertEqual(crmd.hold("resource db", f"cgroup {self.cgroup}"), "ack 2|")
 
     def test_an_ipv6_address_goes_too_and_others_stay(self):
@@ -274,9 +277,8 @@ class WhenTheLeaseEnds(Guarded):
         self.address("198.51.100.8")
         self.address("fd00:77::8")
         crmd = self.begin_crmd()
-        crmd.say(f"feed {LEASE_MS}")
         crmd.hold("resource vip", f"address {VIP}", f"address {VIP6}")
-        crmd.signal(signal.SIGKILL)
+        crmd.crash()
         wait_until(lambda: not self.has(VIP) and not self.has(VIP6), PATIENCE, "both addresses to be removed",
                    state=self.logged)
         time.sleep(0.2)
@@ -286,10 +288,9 @@ class WhenTheLeaseEnds(Guarded):
         again = f"while :; do ip address replace {VIP}/32 dev guard0; done"
         crmd, child = self.begin_crmd(), self.victim("sh", "-c", again)
         self.hold_all(crmd)
-        crmd.signal(signal.SIGKILL)
+        crmd.crash()
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
-                   state=self.logged)
+        self.wait_for_log("these are gone after")
         time.sleep(0.2)
         self.assertFalse(self.has(VIP))
 
@@ -300,14 +301,12 @@ class WhenTheLeaseEnds(Guarded):
         for name, words in (("one", "1\n"), ("none", "abc\n"), ("self", f"{self.guardian.pid}\n"), ("huge", "9" * 30)):
             pathlib.Path(f"/run/{name}.pid").write_text(words)
         crmd = self.begin_crmd()
-        crmd.say(f"feed {LEASE_MS}")
         crmd.hold("resource db", f"group {group.pid}", "pidfile /run/server.pid", "pidfile /run/one.pid",
                   "pidfile /run/none.pid", "pidfile /run/self.pid", "pidfile /run/huge.pid", "pidfile /run/not.there")
-        crmd.signal(signal.SIGKILL)
+        crmd.crash()
         self.assertEqual(group.wait(PATIENCE), -signal.SIGKILL)
         self.assertEqual(server.wait(PATIENCE), -signal.SIGKILL)
-        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
-                   state=self.logged)
+        self.wait_for_log("these are gone after")
         self.assertIsNone(self.guardian.poll())
 
     def test_a_full_disk_does_not_matter(self):
@@ -321,7 +320,7 @@ class WhenTheLeaseEnds(Guarded):
             except OSError:
                 pass
         self.addCleanup(os.unlink, "/run/filler")
-        crmd.signal(signal.SIGKILL)
+        crmd.crash()
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         wait_until(lambda: not self.has(VIP), PATIENCE, "the address to be removed")
 
@@ -335,9 +334,9 @@ class WhoMayDisturbIt(Guarded):
                 stranger.send(bytes_)
                 self.assertEqual(stranger.recv(100), b"", bytes_[:20])
         self.assertIsNone(self.guardian.poll())
-        crmd.signal(signal.SIGKILL)
+        crmd.crash()
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        self.assertIn(": not a valid message between crmd and the guardian", self.logged())
+        self.wait_for_log(": not a valid message between crmd and the guardian")
 
     def test_many_idle_connections_do_not_keep_crmd_out(self):
         for stranger in [connect() for _ in range(20)]:
@@ -346,7 +345,8 @@ class WhoMayDisturbIt(Guarded):
 
     def test_signals_end_it_only_without_active_resources(self):
         crmd = self.begin_crmd()
-        self.hold_all(crmd, 5000)
+        self.hold_all(crmd)
+        set_lease(LASTING_LEASE)
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             self.guardian.send_signal(number)
         wait_until(lambda: self.logged().count("must stay to end vip, db") == 3, PATIENCE, "three refusals",
@@ -364,7 +364,8 @@ class WhoMayDisturbIt(Guarded):
 
     def test_without_its_folder_it_still_guards_active_resources(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 60_000)
+        self.hold_all(crmd)
+        set_lease(LASTING_LEASE)
         shutil.rmtree(RUN)
         time.sleep(1.5)
         crmd.end()
@@ -379,7 +380,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertIsNone(self.guardian.poll(), "it must keep running while its crmd runs")
         crmd.end()
         self.assertEqual(self.guardian.wait(PATIENCE), 0)
-        self.assertIn("crmd can no longer reach this guardian, which guards nothing", self.logged())
+        self.wait_for_log("crmd can no longer reach this guardian, which guards nothing")
 
     def test_it_does_not_remove_its_successors_socket(self):
         self.begin_crmd().end()
@@ -395,15 +396,15 @@ class WhoMayDisturbIt(Guarded):
     def test_its_successor_tears_down_what_a_killed_guardian_left(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd)
-        crmd.signal(signal.SIGKILL)
+        self.guardian.send_signal(signal.SIGSTOP)
+        crmd.crash()
         self.end(self.guardian)
         self.assertEqual(os.stat(f"{RUN}/held").st_mode & 0o777, 0o600)
         self.guardian = self.start_guardian()
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
-                   state=self.logged)
+        self.wait_for_log("these are gone after")
         self.assertFalse(self.has(VIP))
-        self.assertFalse(os.path.exists(f"{RUN}/held"))
+        wait_until(lambda: not os.path.exists(f"{RUN}/held"), PATIENCE, "the list of resources to be removed")
 
     def test_only_root_gets_at_socket_and_page(self):
         self.begin_crmd()
@@ -425,7 +426,7 @@ class WhoMayDisturbIt(Guarded):
         os.set_blocking(write, True)  # the guardian shares this open file
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd)
-        crmd.signal(signal.SIGKILL)
+        crmd.crash()
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         os.close(read)
         os.close(write)
@@ -453,7 +454,7 @@ class TheWatchdog(Guarded):
     def test_it_is_fed_and_disarmed_at_an_orderly_end(self):
         crmd = self.begin_crmd()
         self.assertIn("watchdog /run/fake-watchdog, 3 s, not confirmed by the device", crmd.state)
-        self.assertIn("cannot set its timeout", self.logged())
+        self.wait_for_log("cannot set its timeout")
         fed = bytearray()
         wait_until(lambda: fed.extend(self.written()) or len(fed) >= 3, PATIENCE, "the watchdog to be fed three times")
         self.assertEqual(set(fed), set(b"p"))
@@ -464,10 +465,10 @@ class TheWatchdog(Guarded):
     def test_it_is_still_fed_where_the_folder_is_gone(self):
         self.begin_crmd().end()
         shutil.rmtree(RUN)
-        self.written()
         time.sleep(2.5)
+        self.written()
+        wait_until(lambda: b"p" in self.written(), PATIENCE, "the watchdog to be fed")
         self.assertIsNone(self.guardian.poll())
-        self.assertIn(b"p", self.written())
 
     def test_a_killed_guardian_leaves_it_armed(self):
         self.begin_crmd()
@@ -477,20 +478,17 @@ class TheWatchdog(Guarded):
 
     def test_it_is_not_fed_while_something_cannot_be_ended(self):
         crmd = self.begin_crmd()
-        crmd.say(f"feed {LEASE_MS}")
         stubborn = subprocess.Popen(["sleep", "60"], user=65534, start_new_session=True)
         self.addCleanup(self.end, stubborn)
         crmd.hold("resource db", f"group {stubborn.pid}")
-        crmd.signal(signal.SIGKILL)
-        wait_until(lambda: "no longer feeding the watchdog" in self.logged(), PATIENCE, "the end of feeding",
-                   state=self.logged)
-        self.assertIn(f"this is left: process group {stubborn.pid}; retrying", self.logged())
+        crmd.crash()
+        self.wait_for_log("no longer feeding the watchdog")
+        self.wait_for_log(f"this is left: process group {stubborn.pid}; retrying")
         self.written()
         time.sleep(1.5)
         self.assertEqual(self.written(), b"")
         stubborn.kill()
-        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
-                   state=self.logged)
+        self.wait_for_log("these are gone after")
         wait_until(lambda: b"p" in self.written(), PATIENCE, "the watchdog to be fed again")
 
 
@@ -498,7 +496,7 @@ def measure(runs):
     class Measure(Guarded):  # defined here, so that unittest does not run it as a test
         def runTest(self):
             crmd, child = self.begin_crmd(), self.victim()
-            self.hold_all(crmd, 200)
+            self.hold_all(crmd)
             self.times = gone_times(crmd, child)
 
     # High priority, so that this process is not late itself on a busy machine.
