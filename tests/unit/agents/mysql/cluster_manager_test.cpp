@@ -42,7 +42,7 @@ TEST_F(InTheCluster, an_unanswered_write_has_an_unknown_outcome) {
   EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::refused);
   fake("cibadmin", "exit 102");
   EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::unknown);
-  fake("cibadmin", "sleep 60");
+  fake("cibadmin", "exec sleep 60");
   EXPECT_EQ(shared().replace_record(old_one, new_one, boot_time() + 200ms), Outcome::unknown);
 }
 

@@ -243,11 +243,10 @@ TEST_F(AgentCalls, death_by_signal_is_an_error_that_names_the_signal) {
 }
 
 TEST_F(AgentCalls, a_child_keeping_our_pipes_open_does_not_delay_completion) {
-  agent("(trap '' HUP; sleep 5) & echo started; exit 0");
-  const Time begin = boot_time();
+  agent("(trap '' HUP; while [ -d " + folder + " ]; do sleep 0.1; done) & echo started; exit 0");  // outlives the test
   const executor::Outcome outcome = result_of(call_of("start"));
   EXPECT_EQ(outcome.rc, 0);
-  EXPECT_LT(boot_time() - begin, 3s) << "we waited for the server's end";
+  EXPECT_EQ(outcome.status, cib::OpStatus::done);
   EXPECT_TRUE(logged("debug: start of thing: started"));
 }
 

@@ -66,6 +66,23 @@ struct GuardianClientTest : test::Scratch {
     return std::ranges::any_of(lines, [&words](const std::string& line) { return line.find(words) != line.npos; });
   }
 
+  /// Keeps renewing a lease that lasts until `end`, and returns its new end, which is `last` or later. If a busy
+  /// machine delays a renewal for too long, this returns the end that it has missed instead.
+  Time renew_until(Crmd& crmd, Duration lease, Time last, Time end = never) {
+    for (;;) {
+      const Time next = boot_time() + lease;
+      crmd.client.feed(next);
+      if (boot_time() >= end) return end;
+      end = next;
+      if (end >= last) return end;
+      run_until([pause_ends = boot_time() + 10ms] { return boot_time() > pause_ends; });
+    }
+  }
+  void guard_without_lease(Crmd& crmd, const guardian::ActiveResource& resource) {
+    const auto number = crmd.client.guard({resource});
+    ASSERT_TRUE(run_until([&] { return crmd.active == number; })) << ::testing::PrintToString(lines);
+  }
+
   /// Returns how often the process has gone to sleep.
   static int sleeps_of(pid_t pid) {
     std::ifstream status("/proc/" + std::to_string(pid) + "/status");
@@ -86,7 +103,7 @@ const guardian::ActiveResource nothing_real{"vip", {"198.51.100.77"}, "", {}, {}
 
 TEST_F(GuardianClientTest, starts_a_guardian_and_sends_it_the_active_resources) {
   Crmd crmd(*this);
-  crmd.client.feed(boot_time() + 10s);
+  crmd.client.feed(never);
   const auto number = crmd.client.guard({nothing_real});
   ASSERT_TRUE(run_until([&] { return crmd.active == number; })) << ::testing::PrintToString(lines);
   EXPECT_TRUE(crmd.states.at(0).active.empty());
@@ -98,7 +115,7 @@ TEST_F(GuardianClientTest, the_next_crmd_learns_its_predecessors_active_resource
   pid_t first = 0;
   {
     Crmd crmd(*this);
-    crmd.client.feed(boot_time() + 10s);
+    crmd.client.feed(never);
     crmd.client.guard({nothing_real});
     ASSERT_TRUE(run_until([&] { return crmd.active == 1; }));
     first = crmd.client.pid();
@@ -112,7 +129,7 @@ TEST_F(GuardianClientTest, the_next_crmd_learns_its_predecessors_active_resource
 
 TEST_F(GuardianClientTest, a_killed_guardian_is_replaced_and_gets_the_list_again) {
   Crmd crmd(*this);
-  crmd.client.feed(boot_time() + 10s);
+  crmd.client.feed(never);
   crmd.client.guard({nothing_real});
   ASSERT_TRUE(run_until([&] { return crmd.active == 1; }));
   crmd.active = 0;
@@ -129,7 +146,7 @@ TEST_F(GuardianClientTest, a_killed_guardian_is_replaced_and_gets_the_list_again
 
 TEST_F(GuardianClientTest, a_hung_guardian_is_killed_and_replaced) {
   Crmd crmd(*this);
-  crmd.client.feed(boot_time() + 60s);
+  crmd.client.feed(never);
   crmd.client.guard({nothing_real});
   ASSERT_TRUE(run_until([&] { return crmd.active == 1; }));
   crmd.active = 0;
@@ -145,7 +162,7 @@ TEST_F(GuardianClientTest, a_guardian_that_is_idle_is_not_taken_for_stuck) {
   ASSERT_TRUE(run_until([&] { return crmd.client.ready(); }));
   const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(1500);
   run_until([&] { return std::chrono::steady_clock::now() > end; });
-  crmd.client.feed(boot_time() + 60s);
+  crmd.client.feed(never);
   crmd.client.guard({nothing_real});
   const auto later = std::chrono::steady_clock::now() + std::chrono::milliseconds(1500);
   run_until([&] { return std::chrono::steady_clock::now() > later; });
@@ -171,38 +188,27 @@ TEST_F(GuardianClientTest, lease_expiry_kills_active_resources_and_notifies_crmd
 TEST_F(GuardianClientTest, a_lease_renewed_in_time_causes_no_teardown) {
   make_victim();
   Crmd crmd(*this);
-  crmd.client.feed(boot_time() + 300ms);
-  crmd.client.guard({{"db", {}, "", {victim}, {}}});
-  const Time end = boot_time() + 1s;
-  run_until([&] {
-    crmd.client.feed(boot_time() + 300ms);
-    return boot_time() > end;
-  });
-  EXPECT_TRUE(crmd.teardowns.empty());
-  EXPECT_EQ(::waitpid(victim, nullptr, WNOHANG), 0);
+  ASSERT_NO_FATAL_FAILURE(guard_without_lease(crmd, {"db", {}, "", {victim}, {}}));
+  const Time end = renew_until(crmd, 300ms, boot_time() + 1500ms);
+  ASSERT_TRUE(run_until([&] { return ::waitpid(victim, nullptr, WNOHANG) == victim; }));
+  victim = 0;
+  EXPECT_GE(boot_time(), end);
+  ASSERT_TRUE(run_until([&] { return !crmd.teardowns.empty(); })) << ::testing::PrintToString(lines);
+  EXPECT_GE(crmd.teardowns[0].at, end);
 }
 
 TEST_F(GuardianClientTest, the_guardian_sleeps_through_renewals_but_notices_the_expiry) {
   Crmd crmd(*this);
-  int sleeps = 0;
-  Time end{};
-  // If the machine stalls for longer than this short lease, the lease ends too early, and the test tries again.
-  for (int attempt = 0; attempt < 5; ++attempt) {
-    crmd.teardowns.clear();
-    crmd.client.feed(boot_time() + 1s);
-    const auto number = crmd.client.guard({nothing_real});
-    ASSERT_TRUE(run_until([&] { return crmd.active == number; })) << ::testing::PrintToString(lines);
-    run_until([&, until = boot_time() + 900ms] { return boot_time() > until; });
-    sleeps = -sleeps_of(crmd.client.pid());
-    for (const Time until = boot_time() + 2s; boot_time() < until && crmd.teardowns.empty();) {
-      crmd.client.feed(end = boot_time() + 150ms);
-      run_until([&, next = boot_time() + 10ms] { return boot_time() > next; });
-    }
-    sleeps += sleeps_of(crmd.client.pid());
-    if (crmd.teardowns.empty()) break;
-  }
+  ASSERT_NO_FATAL_FAILURE(guard_without_lease(crmd, nothing_real));
+  const Time warm = boot_time() + guardian::check_while_active + 200ms, last = warm + 2s;
+  Time end = renew_until(crmd, 150ms, warm);  // the guardian has seen the first lease by then
+  int sleeps = -sleeps_of(crmd.client.pid());
+  if (end >= warm) end = renew_until(crmd, 150ms, last, end);
+  sleeps += sleeps_of(crmd.client.pid());
+  const bool has_expired = boot_time() >= end;
   ASSERT_TRUE(run_until([&] { return !crmd.teardowns.empty(); })) << ::testing::PrintToString(lines);
   EXPECT_GE(crmd.teardowns[0].at, end);
+  if (has_expired) GTEST_SKIP() << "the machine was too busy for so short a lease, so the sleeps cannot be counted";
   EXPECT_LT(sleeps, 10) << "it looks five times by itself; at the end of each lease it knew it would be fourteen";
   RecordProperty("late_us", static_cast<int>((crmd.teardowns[0].at - end) / 1us));
 }
@@ -211,9 +217,8 @@ TEST_F(GuardianClientTest, a_returning_crmd_learns_of_the_teardown_it_missed) {
   make_victim();
   {
     Crmd crmd(*this);
+    ASSERT_NO_FATAL_FAILURE(guard_without_lease(crmd, {"db", {}, "", {victim}, {}}));
     crmd.client.feed(boot_time() + 200ms);
-    crmd.client.guard({{"db", {}, "", {victim}, {}}});
-    ASSERT_TRUE(run_until([&] { return crmd.active == 1; }));
   }
   int status = 0;
   ASSERT_TRUE(run_until([&] { return ::waitpid(victim, &status, WNOHANG) == victim; }));
@@ -232,7 +237,7 @@ TEST_F(GuardianClientTest, a_returning_crmd_learns_of_the_teardown_it_missed) {
 
 TEST_F(GuardianClientTest, an_orderly_end_ends_the_guardian_too) {
   Crmd crmd(*this);
-  crmd.client.feed(boot_time() + 10s);
+  crmd.client.feed(never);
   crmd.client.guard({nothing_real});
   ASSERT_TRUE(run_until([&] { return crmd.active == 1; }));
   const pid_t pid = crmd.client.pid();

@@ -26,10 +26,11 @@ struct LinksTest : testing::Test {
   /// Each process uses a port of its own, so that tests can run at the same time.
   static std::uint16_t port() { return static_cast<std::uint16_t>(20'000 + ::getpid() % 20'000); }
 
-  Result<std::unique_ptr<Links>> open(const std::string& address, const std::string& interface = "") {
+  Result<std::unique_ptr<Links>> open(const std::string& address, const std::string& interface = "",
+                                      BeatTimes times = {}) {
     const std::map<NodeId, std::vector<std::string>> peers{{NodeId{1}, {"127.0.0.1"}}, {NodeId{2}, {"127.0.0.2"}}};
     return Links::open(address == "127.0.0.2" ? NodeId{2} : NodeId{1}, {{address, port(), interface}}, peers,
-                       Sealer({key_of(1)}), BeatTimes{}, log, [] {});
+                       Sealer({key_of(1)}), times, log, [] {});
   }
   static wire::Packet packet_to_two() {
     wire::Packet packet;
@@ -38,14 +39,26 @@ struct LinksTest : testing::Test {
     packet.session = 77;
     return packet;
   }
-  /// Waits up to 1 s for packets.
-  static std::vector<Received> taken(Links& links) {
-    for (int i = 0; i < 500; ++i) {
-      auto received = links.take();
-      if (!received.empty()) return received;
-      std::this_thread::sleep_for(2ms);
-    }
-    return {};
+  /// Waits until `count` packets have arrived, and returns all that have.
+  std::vector<Received> taken(Links& links, std::size_t count = 1) {
+    std::vector<Received> all;
+    test::run_until(context, [&] {
+      std::this_thread::sleep_for(1ms);
+      for (Received& received : links.take()) all.push_back(std::move(received));
+      return all.size() >= count;
+    });
+    return all;
+  }
+  /// Sends one packet of an established session, and does nothing else, as a busy core would. Returns the time.
+  static Time send_last_packet(Links& links) {
+    wire::Packet packet = packet_to_two();
+    packet.to_session = 78;
+    packet.seq = 1;
+    const Time now = boot_time();
+    packet.echo = now.time_since_epoch();
+    links.fed(now);
+    links.transmit(NodeId{2}, 0, packet, never);
+    return now;
   }
   /// Sends bytes to node 2, by default from the address of node 1.
   void send_raw(const std::string& bytes, const char* from = "127.0.0.1") {
@@ -74,7 +87,7 @@ TEST_F(LinksTest, another_run_takes_over_the_bound_port_without_old_packets) {
   ASSERT_TRUE(second) << second.error().what;
   EXPECT_EQ((*second)->sockets().front(), socket);
   send_raw("new");
-  for (int i = 0; i < 500 && (*second)->refused().truncated == 0; ++i) std::this_thread::sleep_for(2ms);
+  test::run_until(context, [&] { return (*second)->refused().truncated > 0; });
   EXPECT_EQ((*second)->refused().truncated, 1U) << "the old one was discarded";
 }
 
@@ -106,7 +119,6 @@ TEST_F(LinksTest, the_core_is_told_once_until_it_takes) {
   const auto one = open("127.0.0.1");
   ASSERT_TRUE(one);
   wire::Packet packet = packet_to_two();
-  std::size_t came = 0;
   for (int n = 1; n <= 3; ++n) {
     packet.seq = static_cast<std::uint64_t>(n);
     (*one)->transmit(NodeId{2}, 0, packet, never);
@@ -114,34 +126,35 @@ TEST_F(LinksTest, the_core_is_told_once_until_it_takes) {
   ASSERT_TRUE(test::run_until(context, [&] { return reported > 0; }));
   std::this_thread::sleep_for(20ms);
   EXPECT_EQ(reported, 1);
-  came += taken(**two).size();
+  ASSERT_EQ(taken(**two, 3).size(), 3u);
+  const int before = reported;
   packet.seq = 4;
   (*one)->transmit(NodeId{2}, 0, packet, never);
-  ASSERT_TRUE(test::run_until(context, [&] { return reported == 2; }));
-  EXPECT_EQ(came + taken(**two).size(), 4u);
+  ASSERT_TRUE(test::run_until(context, [&] { return reported > before; }));
+  EXPECT_EQ(taken(**two).size(), 1u);
 }
 
-TEST_F(LinksTest, heartbeats_continue_for_a_busy_core_until_it_hangs) {
+TEST_F(LinksTest, heartbeats_continue_for_a_busy_core) {
+  const auto one = open("127.0.0.1", "", {.lost_after = 1h, .silent_after = 1h}), two = open("127.0.0.2");
+  ASSERT_TRUE(one);
+  ASSERT_TRUE(two);
+  send_last_packet(**one);
+  const auto all = taken(**two, 2);
+  ASSERT_GE(all.size(), 2u);
+  EXPECT_GT(all[1].packet.seq, all[0].packet.seq);
+  EXPECT_EQ(all[1].packet.session, 77u);
+}
+
+TEST_F(LinksTest, heartbeats_end_when_the_core_hangs) {
   const auto one = open("127.0.0.1"), two = open("127.0.0.2");
   ASSERT_TRUE(one);
   ASSERT_TRUE(two);
-  wire::Packet packet = packet_to_two();
-  packet.to_session = 78;
-  packet.seq = 1;
-  const Time begin = boot_time();
-  packet.echo = begin.time_since_epoch();
-  (*one)->fed(begin);
-  (*one)->transmit(NodeId{2}, 0, packet, never);  // keepalive 200 ms; the heartbeats end after 500 ms
-  std::vector<Received> all;
-  while (boot_time() < begin + 1'200ms) {
-    for (Received& received : (*two)->take()) all.push_back(std::move(received));
-    std::this_thread::sleep_for(5ms);
-  }
-  ASSERT_GE(all.size(), 2u);
+  const Time begin = send_last_packet(**one);  // keepalive 200 ms; the heartbeats end after 500 ms
+  std::this_thread::sleep_for(1'200ms);
+  const auto all = taken(**two);
+  ASSERT_FALSE(all.empty());
   EXPECT_LE(all.size(), 3u);
-  EXPECT_LT(all.back().packet.sent, (begin + 500ms).time_since_epoch());
-  EXPECT_GT(all[1].packet.seq, all[0].packet.seq);
-  EXPECT_EQ(all[1].packet.session, 77u);
+  for (std::size_t n = 1; n < all.size(); ++n) EXPECT_LT(all[n].packet.sent, (begin + 500ms).time_since_epoch());
 }
 
 TEST_F(LinksTest, invalid_datagrams_are_counted_by_kind_and_dropped) {

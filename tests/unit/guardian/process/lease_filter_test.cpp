@@ -84,19 +84,19 @@ struct LeaseFilterTest : testing::Test {
 
 TEST_F(LeaseFilterTest, an_active_address_answers_only_while_the_lease_is_valid) {
   in_own_network([this] {
+    const auto set_lease = [this](Duration span) { until = (boot_time() + span).time_since_epoch().count(); };
+    renewed = false;
+    set_lease(1s);
     LeaseFilter filter(lease);
     filter.guard({vip, vip6});
-    ASSERT_TRUE(becomes_true([] { return !output_of("nft list ruleset").empty(); })) << filter.take_complaint();
-    EXPECT_TRUE(answers(vip));
-    EXPECT_TRUE(answers(vip6));
-    renewed = false;
-    EXPECT_TRUE(becomes_true([this] { return !answers(vip) && !answers(vip6); }));
+    EXPECT_TRUE(becomes_true([this] { return !answers(vip) || !answers(vip6); })) << filter.take_complaint();
     EXPECT_GE(boot_time().time_since_epoch().count(), until - 20'000'000) << "not before the end";
+    EXPECT_TRUE(becomes_true([this] { return !answers(vip) && !answers(vip6); }));
     EXPECT_TRUE(answers(other)) << "this address belongs to no active resource";
-    renewed = true;
+    set_lease(1h);
     EXPECT_TRUE(becomes_true([this] { return answers(vip) && answers(vip6); }));
+    EXPECT_NE(output_of("nft list ruleset"), "");
     filter.guard({});
-    renewed = false;
     EXPECT_TRUE(becomes_true([] { return output_of("nft list ruleset").empty(); }));
     EXPECT_EQ(filter.take_complaint(), "");
   });
@@ -114,8 +114,7 @@ TEST_F(LeaseFilterTest, a_firewall_that_is_loaded_again_does_not_end_it) {
     };
     ASSERT_TRUE(becomes_true(is_there)) << output_of("nft list ruleset");
     ASSERT_EQ(std::system("nft flush ruleset"), 0);
-    EXPECT_TRUE(becomes_true(is_there));
-    EXPECT_TRUE(answers(vip));
+    EXPECT_TRUE(becomes_true([&] { return is_there() && answers(vip); }));
   });
 }
 
