@@ -62,7 +62,7 @@ class ByFileAndPosition : public ::testing::Test {
       }
       return rig.record().in_sync == "n2";
     };
-    EXPECT_TRUE(eventually(is_in_sync) || eventually(is_in_sync) || eventually(is_in_sync));  // a copy takes its time
+    EXPECT_TRUE(eventually(is_in_sync));
     EXPECT_EQ(rig.slave("n2", "Using_Gtid"), "Slave_Pos");
     EXPECT_EQ(rig.server("n1")->pid(), primary);
     return restarts;

@@ -264,7 +264,8 @@ std::vector<std::string> beside_datadir(Rig& rig, const std::string& node) {
 TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"CREATE TABLE d.mine (a INT)"}));
   Log log;
   std::vector<std::string> reported;
   const auto done = reseed(rig, log, reported);
@@ -313,7 +314,8 @@ TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {
 TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archived) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)", "FLUSH BINARY LOGS"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"CREATE TABLE d.mine (a INT)", "FLUSH BINARY LOGS"}));
   const std::string newest = words(rig.sql("n2", "SHOW MASTER STATUS")).front();
   // The server keeps older binary logs until InnoDB has written a checkpoint.
   ASSERT_TRUE(eventually([&] {
@@ -331,7 +333,7 @@ TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archiv
   EXPECT_TRUE(receipts(rig, "n2").empty());
 
   // The old database must survive a second copy as well.
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
   ASSERT_TRUE(reseed(rig, log, reported));
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
@@ -364,7 +366,8 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
   ASSERT_NO_FATAL_FAILURE(mount_on_datadir(rig));
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"CREATE TABLE d.mine (a INT)"}));
   Log log;
   std::vector<std::string> reported;
   const auto done = reseed(rig, log, reported);
@@ -397,7 +400,8 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
 TEST(MysqlReseed, may_die_at_any_step_and_is_retried) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"CREATE TABLE d.mine (a INT)"}));
   int deaths = 0;
   for (bool died = true; died;) {
     const pid_t child = ::fork();

@@ -230,7 +230,7 @@ TEST(EachCall, of_sql_may_fail_in_a_promotion) {
 TEST(EachCall, of_sql_may_fail_in_a_rejoin) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", changes));
   FailingProxy proxy(rig, "n2");
   proxy.arm_for_all();

@@ -295,6 +295,7 @@ TEST(MysqlFailover, yields_to_a_node_that_received_more) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.call("n3", "start", joining("n1")).code, 0);
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
+  rig.release("n2");
   for (int k = 1; k <= 5; ++k) ASSERT_EQ(rig.sql("n1", fmt::format("INSERT INTO d.t VALUES ({})", k)), "");
   ASSERT_TRUE(eventually([&] { return rig.sql("n3", "SELECT COUNT(*) FROM d.t") == "5"; }));
   rig.kill_server("n1");
@@ -331,8 +332,7 @@ TEST(MysqlEvents, run_on_the_primary_and_only_there) {
   };
   EXPECT_TRUE(eventually([&] { return ticks_of("n1") == "1"; }));
 
-  ASSERT_EQ(rig.call("n1", "demote").code, 0);
-  ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n1 n2")).code, 0);
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
   EXPECT_EQ(scheduler("n1") + scheduler("n2"), "OFFON");
   EXPECT_TRUE(eventually([&] { return ticks_of("n2") == "1"; })) << "an event that came by replication";
   EXPECT_EQ(rig.sql("n2", "SELECT DEFINER, ON_COMPLETION FROM information_schema.EVENTS"), "app@localhost PRESERVE");
@@ -341,12 +341,9 @@ TEST(MysqlEvents, run_on_the_primary_and_only_there) {
   static_cast<void>(rig.call("n1", "monitor"));
   EXPECT_EQ(scheduler("n1"), "OFF") << "a replica's events would write";
 
-  ASSERT_EQ(rig.call("n1", "notify", Rig::after_promotion("n2", "n1 n2")).code, 0);
-  ASSERT_TRUE(rig.has_in_sync("n1"));
   ASSERT_EQ(rig.sql("n2", "ALTER EVENT d.`a tick` DISABLE"), "");
   ASSERT_EQ(rig.sql("n2", "SET GLOBAL event_scheduler=OFF"), "");
-  ASSERT_EQ(rig.call("n2", "demote").code, 0);
-  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n2", "n1"));
   EXPECT_EQ(rig.call("n1", "monitor").code, 8);
   EXPECT_EQ(rig.sql("n1", "SELECT STATUS FROM information_schema.EVENTS"), "DISABLED");
   EXPECT_EQ(scheduler("n1"), "OFF") << "the administrator's setting counts, not the configuration";
@@ -358,11 +355,8 @@ TEST(MysqlEvents, keep_a_manual_scheduler_setting_across_switchovers) {
   ASSERT_EQ(rig.sql("n1", "CREATE EVENT d.tick ON SCHEDULE EVERY 1 HOUR DO DO 1"), "");
   ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) FROM information_schema.EVENTS") == "1"; }));
   const auto switch_over = [&](const std::string& from, const std::string& to) {
-    EXPECT_EQ(rig.call(from, "demote").code, 0);
-    EXPECT_EQ(rig.call(to, "promote", Rig::promotion(to, "n1 n2")).code, 0);
+    rig.switch_over(from, to);
     EXPECT_EQ(rig.call(to, "monitor").code, 8);
-    EXPECT_EQ(rig.call(from, "notify", Rig::after_promotion(to, "n1 n2")).code, 0);
-    EXPECT_TRUE(rig.has_in_sync(from));
     return rig.sql(to, "SELECT @@event_scheduler");
   };
   EXPECT_EQ(switch_over("n1", "n2"), "OFF");

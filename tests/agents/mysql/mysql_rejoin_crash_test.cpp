@@ -40,7 +40,7 @@ class Bench {
                                .between_steps = [&] { at_step(++step); }},
                      .notify = [&](const std::string& text) { return reported ? reported(text) : void(); }},
                     log);
-      const auto done = rejoin.run({.host = rig_.address("n1"), .port = rig_.port()}, Deadline::in(30s));
+      const auto done = rejoin.run({.host = rig_.address("n1"), .port = rig_.port()}, Deadline::in(wait_timeout));
       if (!done) fmt::print(stderr, "rejoin: {}\n", done.error().what);
       ::_exit(!done ? 1 : done->needs_copy.empty() ? 0 : 2);
     }
@@ -58,7 +58,7 @@ class Bench {
 
 /// Makes n2 diverge by writing to it while it does not replicate.
 void diverge(Rig& rig) {
-  ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
   for (const std::string& change : changes) ASSERT_EQ(rig.sql("n2", change), "") << change;
 }
 
@@ -105,8 +105,8 @@ TEST(MysqlRejoinCrash, does_not_follow_after_a_write_during_the_rollback) {
 TEST(MysqlRejoinCrash, needs_a_copy_if_stored_columns_were_not_logged) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  ASSERT_NO_FATAL_FAILURE(
-      run_each(rig, "n2", {"STOP SLAVE", "SET STATEMENT binlog_row_image=MINIMAL FOR DELETE FROM d.wide"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_EQ(rig.sql("n2", "SET STATEMENT binlog_row_image=MINIMAL FOR DELETE FROM d.wide"), "");
   EXPECT_EQ(Bench(rig).run([](int) {}), 2);
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.wide"), "0") << "no incomplete row was restored";
 }
@@ -117,7 +117,7 @@ TEST(MysqlRejoinCrash, waits_until_local_writes_have_stopped) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   Bench bench(rig);
-  ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
   std::thread writer([&] {
     for (const std::string& change : changes) {
       EXPECT_EQ(rig.sql("n2", change), "") << change;

@@ -184,6 +184,7 @@ TEST(MysqlRejoin, of_a_replica_with_local_writes_needs_no_restart) {
   const pid_t before = rig.server("n2")->pid();
   ASSERT_EQ(rig.sql("n2", "INSERT INTO d.t VALUES (900)"), "") << "root may, read-only or not";
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
+  rig.release("n2");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (901)"), "");
   EXPECT_EQ(rig.call("n2", "monitor").code, 190);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <thread>
 
 #include "agents/mysql/replication/server.hpp"
 #include "common/base/text.hpp"
@@ -116,9 +115,9 @@ TEST(MysqlReplication, is_repaired_by_the_monitor) {
   for (const char* const damage :
        {"STOP SLAVE IO_THREAD", "STOP SLAVE SQL_THREAD", "STOP SLAVE", "STOP SLAVE; RESET SLAVE ALL",
         "STOP SLAVE; CHANGE MASTER TO MASTER_HOST='127.0.250.250'; START SLAVE"}) {
-    const auto runs = [&](const std::string& statement) { return rig.sql("n2", statement).empty(); };
-    // The helper may be restarting the receiver, so that it acknowledges again.
-    ASSERT_TRUE(eventually([&] { return std::ranges::all_of(split(damage, ';'), runs); })) << damage;
+    ASSERT_TRUE(rig.has_in_sync("n2"));
+    for (const std::string& statement : split(damage, ';')) ASSERT_EQ(rig.sql("n2", statement), "") << damage;
+    rig.release("n2");
     ASSERT_EQ(rig.sql("n1", fmt::format("INSERT INTO d.t VALUES ({})", ++rows)), "");
     EXPECT_EQ(rig.call("n2", "monitor").code, 0) << damage;
     EXPECT_TRUE(has_all(rig, "n2", std::to_string(rows))) << damage;
@@ -200,10 +199,10 @@ TEST(MysqlReplication, has_the_rows_that_a_temporary_table_provided) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   auto session = sql::Connection::open({.socket = rig.folder("n1") + "/run/socket", .host = {}, .port = 0, .tls = {}},
-                                       {.user = "app", .password = {}}, Deadline::in(5s));
+                                       {.user = "app", .password = {}}, Deadline::in(wait_timeout));
   ASSERT_TRUE(session) << session.error().what;
   const auto run = [&](const char* statement) {
-    const auto done = session->query(statement, Deadline::in(10s));
+    const auto done = session->query(statement, Deadline::in(wait_timeout));
     EXPECT_TRUE(done) << statement << ": " << done.error().what;
   };
   run("CREATE TEMPORARY TABLE d.draft (k INT)");
@@ -234,10 +233,12 @@ TEST(MysqlPreflight, names_long_transactions_and_a_replica_that_does_not_apply) 
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE SQL_THREAD"), "");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
-  std::thread reader([&] { static_cast<void>(rig.sql("n1", "SELECT SLEEP(8) FROM d.t LIMIT 1 FOR UPDATE")); });
-  static_cast<void>(rig.sql("n1", "SELECT SLEEP(5)"));
+  auto client = sql::Connection::open({.socket = rig.folder("n1") + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                                      {.user = "app", .password = {}}, Deadline::in(wait_timeout));
+  ASSERT_TRUE(client) << client.error().what;
+  for (const char* const statement : {"BEGIN", "SELECT k FROM d.t FOR UPDATE", "DO SLEEP(5)"})
+    ASSERT_TRUE(client->query(statement, Deadline::in(wait_timeout))) << statement;
   const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
-  reader.join();
   EXPECT_EQ(asked.code, 1);
   EXPECT_TRUE(tests::has_facts(asked.err, {"1 running", "lacks 1"}));
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "0") << "it was only a question";

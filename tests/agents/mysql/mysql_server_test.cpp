@@ -371,8 +371,7 @@ TEST(MysqlServer, ends_in_time_though_the_cluster_manager_is_silent) {
     fs::permissions(tools + "/" + name, fs::perms::owner_all);
   }
   ASSERT_EQ(rig.call("n1", "start").code, 0);
-  const Answer stop = rig.call(
-      "n1", "stop", {{"CRM_meta_timeout", "4000"}, {"durability", "crash-safe"}, {"PATH", tools + ":/usr/bin:/bin"}});
+  const Answer stop = rig.call("n1", "stop", {{"CRM_meta_timeout", "4000"}, {"PATH", tools + ":/usr/bin:/bin"}});
   EXPECT_EQ(stop.code, 0) << stop.err;
   EXPECT_FALSE(rig.server("n1"));
 }

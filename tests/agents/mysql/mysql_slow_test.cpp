@@ -190,14 +190,17 @@ TEST_P(Slow, a_resuming_primary_waits_for_its_starting_replica) {
   EXPECT_NE(rig->attribute("n2", "db-history"), "");
 }
 
+/// With a witness, the primary releases a replica as soon as one commit has waited for ack_timeout.
+Extra with_witness(Extra extra) {
+  extra.insert({{"SYSTOLE_RUNDIR", "/nowhere"}, {"SYSTOLE_MODE", "witness"}});
+  return extra;
+}
+
 /// Each of these transactions takes the replica 50 ms. A writer that is not slowed down adds 20 s to the backlog for
 /// every second.
 TEST_P(Slow, writers_are_slowed_down_for_a_weak_replica) {
-  const Extra limit{{"max_failover_time", "6s"}};
-  rig->end_background("n1");  // or it would release n2 when a busy machine delays one acknowledgement for a second
-  rig->end_background("n2");
-  ASSERT_EQ(rig->call("n2", "monitor", limit).code, 0);
-  ASSERT_TRUE(rig->has_in_sync("n2"));
+  rig.emplace(std::vector<std::string>{"n1", "n2"}, GetParam(), with_witness({{"max_failover_time", "6s"}}));
+  ASSERT_NO_FATAL_FAILURE(rig->make_pair_of("n1", "n2"));
   auto writer = connect_as(*rig, rig->environment("n1", "start").at("OCF_RESKEY_test_user"), "n1");
   ASSERT_TRUE(writer);
   const auto run = [&](const std::string& statement) { return writer->query(statement, Deadline::in(2min)); };
@@ -237,11 +240,11 @@ TEST_P(Slow, the_replica_loads_what_the_primary_reads) {
   ASSERT_NO_FATAL_FAILURE(rig->make_pair_of("n1", "n2"));
   ASSERT_EQ(rig->sql("n1", "SELECT SUM(LENGTH(v)) FROM d.hot"), "3600000");
   const auto is_warm = [&] { return cached("n2", "hot") >= cached("n1", "hot") * 3 / 4; };
-  EXPECT_TRUE(eventually(is_warm) || eventually(is_warm) || eventually(is_warm));
+  EXPECT_TRUE(eventually(is_warm));
 }
 
 TEST(SlowLink, a_replica_stays_in_sync_during_a_large_transaction) {
-  Rig rig({"n1", "n2"});
+  Rig rig({"n1", "n2"}, Product::mariadb, with_witness({{"ack_timeout", "2s"}}));
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.wide (k INT PRIMARY KEY, v TEXT)"), "");
   ASSERT_EQ(rig.sql("n2", "SET GLOBAL read_binlog_speed_limit=200"), "");  // KB/s

@@ -127,10 +127,11 @@ TEST(MysqlUpgrade, an_older_series_does_not_follow_a_newer_one) {
 TEST(MysqlUpgrade, of_versioned_tables_comes_before_replication) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  ASSERT_NO_FATAL_FAILURE(run_each(
-      rig, "n2",
-      {"STOP SLAVE", "SET STATEMENT sql_log_bin=0 FOR CREATE TABLE d.old (a INT) ENGINE=MyISAM WITH SYSTEM VERSIONING",
-       "FLUSH LOCAL TABLES"}));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(
+      run_each(rig, "n2",
+               {"SET STATEMENT sql_log_bin=0 FOR CREATE TABLE d.old (a INT) ENGINE=MyISAM WITH SYSTEM VERSIONING",
+                "FLUSH LOCAL TABLES"}));
   fs::resize_file(rig.folder("n2") + "/data/d/old.MYI", 100);  // CHECK TABLE fails, as for a table of an older series
   make_data_of(rig, "n2", 100611);
   const Answer monitored = rig.call("n2", "monitor");

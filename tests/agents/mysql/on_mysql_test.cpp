@@ -52,7 +52,7 @@ class OnMysql : public ::testing::Test {
       if (rig().call(node, "monitor").code == 7 && rig().call(node, "stop").code == 0) rig().call(node, "start");
       return condition();
     };
-    return eventually(step) || eventually(step) || eventually(step) || eventually(step);
+    return eventually(step);
   }
   bool follows(const std::string& node) {
     return monitored_until(
@@ -150,8 +150,7 @@ TEST_F(OnMysql, a_myisam_table_prevents_the_cut_and_the_copy) {
   ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM d.old", "0"));
   auto converted = std::async(std::launch::async, [&] {
     const auto is_refused = [&] { return rig().log("n1").find("these would be empty: d.old") != std::string::npos; };
-    return (eventually(is_refused) || eventually(is_refused)) &&
-           rig().sql("n2", "ALTER TABLE d.old ENGINE=InnoDB").empty();
+    return eventually(is_refused) && rig().sql("n2", "ALTER TABLE d.old ENGINE=InnoDB").empty();
   });
   ASSERT_NO_FATAL_FAILURE(fail_over_with_tail({"INSERT INTO d.old VALUES (1)"}));
   EXPECT_TRUE(converted.get());
@@ -311,8 +310,7 @@ TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
   run("n1", "CREATE EVENT d.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO d.t SELECT IFNULL(MAX(k), 0) + 1 FROM d.t");
   ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM systole.events", "1"));
   ASSERT_TRUE(shows("n2", "SELECT COUNT(*) > 0 FROM d.t", "1"));
-  ASSERT_EQ(rig().call("n1", "demote", Rig::promotion("n2", "n1 n2")).code, 0);
-  ASSERT_EQ(rig().call("n2", "promote", Rig::promotion("n2", "n1 n2")).code, 0);
+  ASSERT_NO_FATAL_FAILURE(rig().switch_over("n1", "n2"));
   const std::string before = rig().sql("n2", "SELECT COUNT(*) FROM d.t");
   ASSERT_TRUE(follows("n1"));
   EXPECT_TRUE(

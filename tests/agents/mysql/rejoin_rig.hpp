@@ -25,6 +25,13 @@ inline void run_each(Rig& rig, const std::string& node, const std::vector<std::s
   for (const std::string& statement : statements) ASSERT_EQ(rig.sql(node, statement), "") << statement;
 }
 
+/// Stops replication on the in-sync replica, and lets the primary continue alone.
+inline void stop_replication(Rig& rig, const std::string& replica) {
+  ASSERT_TRUE(rig.has_in_sync(replica));
+  ASSERT_EQ(rig.sql(replica, "STOP SLAVE"), "");
+  rig.release(replica);
+}
+
 /// Makes n1 the primary and n2 its replica, and creates tables of several kinds with some rows.
 inline void make_pair_with_tables(Rig& rig) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));

@@ -15,6 +15,7 @@
 #include <sstream>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -54,6 +55,13 @@ Environment plain_environment(const std::string& temporary) {
   return {{"PATH", "/usr/sbin:/usr/bin:/sbin:/bin"}, {"LC_ALL", "C"}, {"TMPDIR", temporary}};
 }
 
+void add_to(Environment& env, const Extra& extra) {
+  for (const auto& [name, value] : extra) {
+    const bool parameter = name.starts_with("CRM_") || (!name.empty() && name.front() >= 'a' && name.front() <= 'z');
+    env[parameter ? "OCF_RESKEY_" + name : name] = value;
+  }
+}
+
 std::string fresh_folder() {
   std::string pattern = std::filesystem::temp_directory_path() / "systole-mysql-test-XXXXXX";
   if (::mkdtemp(pattern.data()) == nullptr || ::chmod(pattern.c_str(), 0755) != 0) ADD_FAILURE() << "mkdtemp";
@@ -87,7 +95,7 @@ struct Template {
         run_program({"mariadb-install-db", "--no-defaults", std::string("--user=") + server_user().pw_name,
                      "--datadir=" + folder + "/data", "--auth-root-authentication-method=socket",
                      "--auth-root-socket-user=" + user_name(), "--skip-test-db", "--innodb-log-file-size=16M"},
-                    plain_environment(folder + "/tmp"), boot_time() + 60s);
+                    plain_environment(folder + "/tmp"), boot_time() + wait_timeout);
     if (!made || made->code != 0)
       ADD_FAILURE() << "mariadb-install-db (package mariadb-server-core): "
                     << (made ? made->err + made->out : made.error().what);
@@ -105,7 +113,7 @@ struct Template {
          fmt::format(
              "mariadbd --no-defaults --user={} --datadir={}/data --innodb-log-file-size=16M --bootstrap < {}/setup.sql",
              server_user().pw_name, folder, folder)},
-        plain_environment(folder + "/tmp"), boot_time() + 60s);
+        plain_environment(folder + "/tmp"), boot_time() + wait_timeout);
     if (!filled || filled->code != 0) ADD_FAILURE() << "bootstrap: " << (filled ? filled->err : filled.error().what);
   }
   ~Template() { fs::remove_all(folder); }
@@ -137,11 +145,12 @@ void give_to_server(const std::string& path) {
     for (const auto& entry : fs::recursive_directory_iterator(path)) give(entry.path());
 }
 
-Rig::Rig(const std::vector<std::string>& nodes, Product product)
+Rig::Rig(const std::vector<std::string>& nodes, Product product, Extra common)
     : root_(fresh_folder()),
       nodes_(nodes),
       port_(20'000 + static_cast<unsigned>(::getpid()) % 10'000),
-      product_(product) {
+      product_(product),
+      common_(std::move(common)) {
   for (const std::string& node : nodes_) make_node(node);
   set_attribute("cluster", "members", join(nodes_, " "));
   set_attribute("cluster", "stonith-enabled", "false");
@@ -210,13 +219,14 @@ Environment Rig::environment(const std::string& node, const std::string& action)
       {"OCF_RESKEY_log", home + "/error.log"},
       {"OCF_RESKEY_pid", home + "/run/pid"},
       {"OCF_RESKEY_socket", home + "/run/socket"},
-      {"OCF_RESKEY_durability", "available"},  // a primary continues alone, although all nodes stay members
+      {"OCF_RESKEY_ack_timeout", "5s"},
       {"OCF_RESKEY_replication_user", "repl"},
       {"OCF_RESKEY_replication_passwd", "se'cret"},
       {"OCF_RESKEY_replication_port", std::to_string(port_)},
   };
   if (product_ == Product::mysql) env["OCF_RESKEY_binary"] = mysql_prefix() + "/bin/mysqld";
   if (action == "monitor") env["OCF_RESKEY_CRM_meta_interval"] = "10000";
+  add_to(env, common_);
   return env;
 }
 
@@ -227,23 +237,24 @@ Answer Rig::call(const std::string& node, const std::string& action, const Extra
 Answer Rig::call_program(const std::string& program, const std::string& node, const std::string& action,
                          const Extra& extra) {
   Environment env = environment(node, action);
-  for (const auto& [name, value] : extra) {
-    const bool parameter = name.starts_with("CRM_") || (!name.empty() && name.front() >= 'a' && name.front() <= 'z');
-    env[parameter ? "OCF_RESKEY_" + name : name] = value;
-  }
+  add_to(env, extra);
   if (action == "promote" && !record().exists()) prepare_first_promotion(node);
   const Time begin = boot_time();
-  const auto ran = run_program({program, action}, env, begin + 60s, Secrets::handed_on);
+  const auto ran = run_program({program, action}, env, begin + wait_timeout, Secrets::handed_on);
   if (!ran) return {.code = -1, .out = {}, .err = ran.error().what};
   return {.code = ran->code, .out = ran->out, .err = ran->err, .took = boot_time() - begin};
 }
 
-std::string Rig::sql(const std::string& node, const std::string& statement) {
-  const Deadline deadline = Deadline::in(10s);
+sql::Reply Rig::query(const std::string& node, const std::string& statement) const {
+  const Deadline deadline = Deadline::in(wait_timeout);
   auto connection = sql::Connection::open({.socket = folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                           {.user = user_name(), .password = {}}, deadline);
-  if (!connection) return "error: " + connection.error().what;
-  const auto answer = connection->query(statement, deadline);
+  if (!connection) return sql::Failure{connection.error()};
+  return connection->query(statement, deadline);
+}
+
+std::string Rig::sql(const std::string& node, const std::string& statement) {
+  const auto answer = query(node, statement);
   if (!answer) return "error: " + answer.error().what;
   std::vector<std::string> cells;
   for (const auto& row : answer->rows)
@@ -252,12 +263,7 @@ std::string Rig::sql(const std::string& node, const std::string& statement) {
 }
 
 std::string Rig::slave(const std::string& node, const std::string& column) {
-  const Deadline deadline = Deadline::in(10s);
-  auto connection = sql::Connection::open({.socket = folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
-                                          {.user = user_name(), .password = {}}, deadline);
-  if (!connection) return "error: " + connection.error().what;
-  const auto answer =
-      connection->query(product_ == Product::mysql ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS", deadline);
+  const auto answer = query(node, product_ == Product::mysql ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS");
   return answer ? answer->text(0, column) : "error: " + answer.error().what;
 }
 
@@ -274,7 +280,7 @@ std::optional<ServerProcess> Rig::server(const std::string& node) const {
 void Rig::kill_server(const std::string& node) {
   while (const auto process = server(node)) {
     ASSERT_TRUE(process->signal(SIGKILL));
-    ASSERT_TRUE(process->ended_by(Deadline::in(10s)));
+    ASSERT_TRUE(process->ended_by(Deadline::in(wait_timeout)));
   }
 }
 
@@ -297,15 +303,27 @@ Record Rig::record() const {
   return parse_record(attribute("cluster", "db")).value();
 }
 
+bool Rig::knows(const std::string& node, const Record& record) const {
+  const auto notice = parse_notice(attribute(node, "db-lineage"));
+  return notice && notice->epoch == record.epoch && notice->sequence == record.sequence;
+}
+
 bool Rig::has_in_sync(const std::string& replica) const {
   return eventually([&] {
     const Record now = record();
-    const auto knows = [&](const std::string& node) {
-      const auto notice = parse_notice(attribute(node, "db-lineage"));
-      return notice && notice->epoch == now.epoch && notice->sequence == now.sequence;
-    };
-    return now.in_sync == replica && knows(now.primary) && (replica.empty() || knows(replica));
+    return now.in_sync == replica && knows(now.primary, now) && (replica.empty() || knows(replica, now));
   });
+}
+
+void Rig::release(const std::string& replica) const {
+  const Environment env = environment(replica, "monitor");
+  Log log;
+  const ClusterManager manager(env, log, "db");
+  EXPECT_TRUE(eventually([&] {
+    const Record now = record();
+    if (now.in_sync == replica) manager.replace_record(now, with_in_sync(now, ""), boot_time() + wait_timeout);
+    return now.in_sync != replica && knows(now.primary, now) && knows(replica, now);
+  }));
 }
 
 void Rig::force(const std::string& node) const {
@@ -360,6 +378,18 @@ void Rig::make_pair_of(const std::string& primary, const std::string& replica) {
   ASSERT_EQ(call(replica, "monitor").code, 0);
 }
 
+void Rig::switch_over(const std::string& primary, const std::string& replica) {
+  const std::string live = join(nodes_, " ");
+  const Extra plan = promotion(replica, live);
+  ASSERT_TRUE(has_in_sync(replica));
+  const Answer demoted = call(primary, "demote", plan);
+  ASSERT_EQ(demoted.code, 0) << demoted.err;
+  const Answer promoted = call(replica, "promote", plan);
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  ASSERT_EQ(call(primary, "notify", after_promotion(replica, live)).code, 0);
+  ASSERT_TRUE(has_in_sync(primary));
+}
+
 Writer::Writer(Rig& rig, const std::string& node, int first)
     : thread_([this, socket = rig.folder(node) + "/run/socket", first] { work(socket, first); }) {}
 
@@ -379,21 +409,21 @@ std::unique_lock<std::mutex> Writer::hold() {
 void Writer::work(const std::string& socket, int first) {
   std::unique_lock working(at_work_);
   auto connection = sql::Connection::open({.socket = socket, .host = {}, .port = 0, .tls = {}},
-                                          {.user = "app", .password = {}}, Deadline::in(5s));
+                                          {.user = "app", .password = {}}, Deadline::in(wait_timeout));
   for (int key = first; connection && !stop_; ++key) {
     if (wanted_) {
       working.unlock();
       while (wanted_) std::this_thread::sleep_for(1ms);
       working.lock();
     }
-    if (!connection->query(fmt::format("INSERT INTO d.t VALUES ({})", key), Deadline::in(5s))) return;
+    if (!connection->query(fmt::format("INSERT INTO d.t VALUES ({})", key), Deadline::in(wait_timeout))) return;
     acknowledged_.insert(key);
     ++count_;
   }
 }
 
 bool eventually(const std::function<bool()>& question) {
-  const Time end = boot_time() + 30s;
+  const Time end = boot_time() + wait_timeout;
   do {
     if (question()) return true;
   } while (pause_for(10ms, end));

@@ -21,6 +21,9 @@ namespace systole::mysql {
 
 using Extra = std::map<std::string, std::string, std::less<>>;
 
+/// The limit of a wait for something that must happen. Only a failing test waits that long.
+inline constexpr Duration wait_timeout = 2min;
+
 struct Answer {
   int code = -1;
   std::string out, err;
@@ -34,7 +37,10 @@ inline constexpr const char* no_mysql = "MySQL is not installed: see docs/buildi
 
 class Rig {
  public:
-  explicit Rig(const std::vector<std::string>& nodes, Product product = Product::mariadb);
+  /// The cluster has neither a majority nor fencing, so the durability is crash-safe by default. A replica keeps its
+  /// place in sync until it gives it up, which it does not do unless commits have waited for 10 s or more. `common` is
+  /// added to each call of the agent.
+  explicit Rig(const std::vector<std::string>& nodes, Product product = Product::mariadb, Extra common = {});
   ~Rig();
   Rig(const Rig&) = delete;
   Rig& operator=(const Rig&) = delete;
@@ -63,6 +69,9 @@ class Rig {
   Record record() const;
   /// Waits until the record names this replica, and both nodes know it. "": until it names none.
   bool has_in_sync(const std::string& replica) const;
+  /// Takes the in-sync replica out of the record at once, as its helper would after commits have waited for it. Returns
+  /// when both nodes know that. The replica must have stopped replicating, or it gets its place back.
+  void release(const std::string& replica) const;
   /// Does what `systole mysql force` does, so that the node can be promoted whatever the record says.
   void force(const std::string& node) const;
   /// Ends the resident helper, and all other background processes of the agent on the node but the receiver's proxy.
@@ -77,6 +86,9 @@ class Rig {
   /// Starts both servers, promotes the first, and waits until the second is in sync. The table d.t(k INT PRIMARY KEY)
   /// exists.
   void make_pair_of(const std::string& primary, const std::string& replica);
+  /// Swaps the roles as a manager would, and waits until the former primary is in sync. The notification comes before
+  /// any monitor, because it restarts replication in the background, which can cost a replica its place in sync.
+  void switch_over(const std::string& primary, const std::string& replica);
   /// Returns what the cluster tells an agent when `node` is promoted while the instances on the nodes `live` run.
   static Extra promotion(const std::string& node, const std::string& live);
   static Extra after_promotion(const std::string& node, const std::string& live);
@@ -86,11 +98,14 @@ class Rig {
 
  private:
   void prepare_first_promotion(const std::string& node) const;
+  bool knows(const std::string& node, const Record& record) const;
   void make_node(const std::string& node);
+  sql::Reply query(const std::string& node, const std::string& statement) const;
   std::string root_;
   std::vector<std::string> nodes_;
   unsigned port_;
   Product product_;
+  Extra common_;
 };
 
 /// Inserts `first`, `first` + 1, … through its own connection until it is stopped, and records what was acknowledged.
@@ -117,7 +132,7 @@ class Writer {
 /// Gives the file, or the folder with all its contents, to the user who runs the servers.
 void give_to_server(const std::string& path);
 
-/// Waits up to 30 s until `question` returns true.
+/// Waits until `question` returns true, for at most `wait_timeout`.
 bool eventually(const std::function<bool()>& question);
 
 }  // namespace systole::mysql
