@@ -4,6 +4,7 @@ writes were acknowledged.
 
 The demo, the benchmarks and other tests use it. It gets the state of the cluster from the databases, the kernel and the
 network, not only from `systole status`."""
+import contextlib
 import fcntl
 import itertools
 import json
@@ -14,6 +15,7 @@ import secrets
 import shutil
 import signal
 import subprocess
+import threading
 from xml.etree import ElementTree
 
 from harness import mariadb, mysql
@@ -88,7 +90,7 @@ class Cluster(Machines):
     product = "mariadb"  # one of mysql.SERVERS
     watch_ms = 10   # how often the client asks who owns the address
 
-    def __init__(self, build, prefix, logs, nodes=2, keepalive=200, deadtime=1000):
+    def __init__(self, build, prefix, logs, nodes=2, keepalive=200, deadtime=3000):
         super().__init__(build, prefix, nodes)
         self.logs, self.logs_lock = pathlib.Path(logs).resolve(), None
         self.count, self.keepalive, self.deadtime = nodes, keepalive, deadtime
@@ -235,6 +237,8 @@ class Cluster(Machines):
             return False
         shown = subprocess.run(["ip", "-n", self.rig.netns(node), "-4", "-o", "addr", "show", "dev", "eth0"],
                                capture_output=True, text=True)
+        if shown.returncode != 0 and self.rig.pid(node) is not None:
+            raise Failure(f"the addresses of {node} cannot be listed: {shown.stderr}")
         return f" {VIP}/" in shown.stdout
 
     def primary(self):
@@ -364,13 +368,32 @@ class Cluster(Machines):
                    seconds, "an empty table on all nodes", 0.2)
         self.ledger.unlink(missing_ok=True)
 
+    @contextlib.contextmanager
+    def paced(self):
+        """Meanwhile, the writers pause whenever a replica is a second behind; the probes continue. On a busy machine, a
+        replica may never catch up with a fixed rate."""
+        pause, ended = pathlib.Path(f"{self.ledger}.pause"), threading.Event()
+
+        def is_behind(node):
+            return re.search(r"Seconds_Behind_\w+: [1-9]", self.ask(node, "-e", "SHOW SLAVE STATUS\\G") or "")
+
+        def watch():
+            while not ended.wait(0.3):
+                pause.touch() if any(map(is_behind, self.names)) else pause.unlink(missing_ok=True)
+
+        watcher = threading.Thread(target=watch)
+        watcher.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            watcher.join()
+            pause.unlink(missing_ok=True)
+
     def switch_over(self, systole, source, target):
-        """Moves the primary under writers. On a busy machine the replica may not keep up with them, and the command
-        refuses. Then this insists, which must not lose a write either."""
-        command = ("timeout", "90", systole, "mysql", "switch", "--to", target)
-        done = self.at(source, *command, check=False)
-        if re.search("nothing was changed: .*(wait until it has applied them|try again under less load)", done.stderr):
-            done = self.at(source, *command, "--yes", check=False)
+        """Moves the primary under writers that the replica can keep up with, so that a refusal is a failure."""
+        with self.paced():
+            done = self.at(source, "timeout", "90", systole, "mysql", "switch", "--to", target, check=False)
         if done.returncode != 0:
             raise Failure(f"the switchover to {target} exited with {done.returncode}: {done.stdout}{done.stderr}")
 

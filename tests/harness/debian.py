@@ -7,6 +7,7 @@ import threading
 import time
 import unittest
 
+from harness.cases import PATIENCE
 from harness.cluster import Cluster
 from harness.mariadb import DATABASE_SQL, MARIADB
 from harness.programs import logs_of
@@ -148,7 +149,7 @@ class PairTest(unittest.TestCase):
             cls.pair.rig.poweron(node)
         cls.pair.at_once(cls.pair.install)
         cls.pair.at(cls.primary, *MARIADB, data=USER_SQL)
-        wait_until(lambda: 'uname="n2"' in cls.pair.cib(), 30, "both nodes to be in the configuration")
+        wait_until(lambda: 'uname="n2"' in cls.pair.cib(), PATIENCE, "both nodes to be in the configuration")
 
     def systole(self, node, *words):
         return self.pair.systole(node, *words)

@@ -103,7 +103,7 @@ int main(int argc, char** argv) {
   std::vector<std::string> nodes;
 
   CLI::App* write = app.add_subcommand("write", "write until SIGTERM");
-  write->add_option("--ledger", path, "file to append to")->required();
+  write->add_option("--ledger", path, "file to append to; while FILE.pause exists, only probes write")->required();
   write->add_option("--host", plan.target.host, "address to write to")->required();
   write->add_option("--port", plan.target.port);
   write->add_option("--user", plan.target.user);
@@ -124,6 +124,7 @@ int main(int argc, char** argv) {
 
   CLI11_PARSE(app, argc, argv);
   plan.probe_every = Milliseconds(probe_ms);
+  plan.pause_file = path + ".pause";
   plan.limit = Milliseconds(limit_ms);
   return write->parsed() ? run_write(path, plan) : run_verify(path, nodes, plan.target, settle);
 }

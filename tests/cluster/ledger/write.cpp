@@ -3,6 +3,7 @@
 #include "tests/cluster/ledger/write.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <optional>
@@ -37,6 +38,7 @@ void writer(const std::atomic<bool>& stop, const Plan& plan, Book& book, int num
   while (!stop) {
     rest_until(stop, next);
     next = std::max(next + pace, Clock::now() - pace);  // an outage is not made up for by a burst
+    if (::access(plan.pause_file.c_str(), F_OK) == 0) continue;
     if (!session) {
       auto opened = Session::open(plan.target, plan.limit);
       if (!opened) continue;

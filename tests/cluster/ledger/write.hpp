@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <string>
 
 #include "tests/cluster/ledger/book.hpp"
 #include "tests/cluster/ledger/session.hpp"
@@ -21,6 +22,7 @@ struct Plan {
   Milliseconds probe_every{20};   // 0: no probes
   Milliseconds limit{200};        // of each connect and of each answer
   std::int64_t first_writer = 0;  // two programs on one ledger table use different numbers
+  std::string pause_file;         // while it exists, only the probes write
 };
 
 /// Runs the clients until `stop` is set; returns when the last answer is in or late.

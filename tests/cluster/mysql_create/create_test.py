@@ -12,6 +12,7 @@ import tarfile
 import time
 import unittest
 
+from harness.cases import PATIENCE
 from harness.cluster import VIP
 from harness.debian import Onlooker, PairTest
 from harness.programs import build_folder
@@ -94,7 +95,7 @@ class Story(PairTest):
 
     def test_c_ctrl_c_after_the_configuration_was_written_undoes_everything(self):
         self.begin("interrupted", "n1", *CREATE)
-        wait_until(lambda: "the cluster has 'db-clone'" in self.output("interrupted"), 30,
+        wait_until(lambda: "the cluster has 'db-clone'" in self.output("interrupted"), PATIENCE,
                    "the configuration to be written", 0.01)
         code = self.end("interrupted", signal.SIGINT)
         self.assertEqual(code, 130, self.output("interrupted"))
@@ -104,7 +105,7 @@ class Story(PairTest):
 
     def test_d_killed_in_the_middle_it_continues_where_it_was(self):
         self.begin("killed", "n1", *CREATE)
-        wait_until(lambda: self.pair.file("n1", DROP_IN), 30, "the drop-in", 0.002)
+        wait_until(lambda: self.pair.file("n1", DROP_IN), PATIENCE, "the drop-in", 0.002)
         self.end("killed", signal.SIGKILL)
         self.pair.at("n1", "/etc/init.d/mariadb", "stop")  # `create` must be able to prepare a stopped server
         code, said = self.systole("n1", *CREATE)
@@ -115,7 +116,7 @@ class Story(PairTest):
         self.assertFalse(self.pair.service_begins_at_boot("n1"))
         self.assertEqual(self.pair.systole("n1", "status")[0], 1, "there is only one copy")
         self.assertIn("n2 has no copy of db", self.cluster_status("n1")[1])
-        wait_until(lambda: self.pair.holds_address("n1"), 20, "the address on n1")
+        wait_until(lambda: self.pair.holds_address("n1"), PATIENCE, "the address on n1")
 
     def test_e_a_second_time_it_says_that_it_is_done(self):
         code, said = self.systole("n1", *CREATE)
@@ -221,7 +222,7 @@ class Story(PairTest):
             self.assertEqual(servers, "1")
         self.assertIn('name="clone-max" value="2"', self.pair.cib())
         # Pacemaker's tools and many scripts read these properties.
-        wait_until(lambda: 'name="dc-version" value="2.1.5' in self.pair.cib(), 30, "the leader's version")
+        wait_until(lambda: 'name="dc-version" value="2.1.5' in self.pair.cib(), PATIENCE, "the leader's version")
         self.assertIn('name="cluster-infrastructure" value="systole"', self.pair.cib())
         self.assertFalse(self.pair.rig.disk("n2", f"{DATADIR}/systole_seeded").exists())
         aside = list(self.pair.rig.disk("n2", "var/lib").glob("mysql.before-systole-*"))
@@ -233,7 +234,7 @@ class Story(PairTest):
     def test_ha_an_eavesdropper_between_the_nodes_learns_nothing(self):
         self.assertEqual(self.pair.sql("n2", "SELECT no FROM demo.cards"), [[CARD]])
         self.pair.sql("n1", f"UPDATE demo.cards SET no = '{CARD[::-1]}'")
-        wait_until(lambda: self.pair.sql("n2", "SELECT no FROM demo.cards") == [[CARD[::-1]]], 10, "the change")
+        wait_until(lambda: self.pair.sql("n2", "SELECT no FROM demo.cards") == [[CARD[::-1]]], PATIENCE, "the change")
         self.pair.end_children("wire")
         heard = (self.pair.logs / "wire.out").read_bytes()
         self.assertIn(b"mysql_native_password", heard, "no greeting of a server was recorded")
@@ -267,15 +268,17 @@ class Story(PairTest):
         code, said = self.systole("n2", "restart")
         self.assertEqual(code, 1, said)
         self.assertIn("run it on n1", said)
-        code, said = self.systole("n1", "restart")
+        with self.pair.paced():
+            code, said = self.systole("n1", "restart")
         self.assertEqual(code, 0, said)
         self.assertIn("n2 is the primary now", said)
         self.assertNotIn("restart-on", self.pair.cib())
         for node, server in self.servers().items():
             self.assertNotEqual(server, before[node], node)
         now = time.monotonic()
-        wait_until(lambda: self.pair.first_write_after(now), 20, "a write after the switchover")
-        wait_until(lambda: self.pair.redundant() == "n2", 30, "n2 with n1 in sync", state=self.pair.summary)
+        wait_until(lambda: self.pair.first_write_after(now), PATIENCE, "a write after the switchover")
+        with self.pair.paced():
+            wait_until(lambda: self.pair.redundant() == "n2", PATIENCE, "n2 with n1 in sync", state=self.pair.summary)
         self.pair.end_children("writers")
         found = self.pair.verify()
         self.assertGreater(len(self.pair.acknowledged()), 100)

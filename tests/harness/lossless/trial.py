@@ -46,7 +46,8 @@ class Trial:
         wait_until(self.cluster.acknowledged, REDUNDANCY_LIMIT, "the first acknowledged write through the address")
         time.sleep(STEADY)
         # On a busy machine, the first writes may have cost the replica its place.
-        self.wait_for_redundancy(REDUNDANCY_LIMIT)
+        with self.cluster.paced():
+            self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.said_before = {node: len(self.said_on(node)) for node in self.cluster.names}
 
     def wait_for_redundancy(self, seconds):
