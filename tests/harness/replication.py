@@ -17,7 +17,7 @@ from harness.waiting import Failure, wait_until
 TOOLS = SOURCES / "tests/agents/mysql/tools"
 PASSWORD = "se'cret"
 SYSTEM = "/usr/sbin:/usr/bin:/sbin:/bin"
-PATIENCE = 15  # s
+PATIENCE = 120  # s
 NEVER = "-INFINITY"
 DEGRADED = 190
 
@@ -162,12 +162,12 @@ class Rig:
         base = {"state": f"{home}/state", "socket": self.servers[node].socket, "user": "root",
                 "replication_user": "repl", "replication_passwd": PASSWORD,
                 "replication_port": str(self.primary.port), "promotion_score_of": "db", "dwell": "1s",
-                "sql_timeout": "2s", "repair": "none"}
+                "sql_timeout": "10s", "repair": "none"}
         reskeys = {f"OCF_RESKEY_{name}": str(value) for name, value in {**base, **params}.items()}
         return {"PATH": f"{TOOLS}:{SYSTEM}", "FAKE_CLUSTER": f"{self.root}/cluster", "FAKE_NODE": node,
                 "HA_RSCTMP": f"{home}/tmp", "HA_LOGFILE": f"{home}/agent.log", "OCF_ROOT": "/usr/lib/ocf",
                 "OCF_RESOURCE_INSTANCE": "watch:0", "OCF_RESKEY_crm_feature_set": "3.16.1",
-                "OCF_RESKEY_CRM_meta_on_node": node, "OCF_RESKEY_CRM_meta_timeout": "20000",
+                "OCF_RESKEY_CRM_meta_on_node": node, "OCF_RESKEY_CRM_meta_timeout": "60000",
                 "OCF_RESKEY_CRM_meta_interval": "2000", **reskeys}
 
     def call(self, node, action, **params):

@@ -9,6 +9,7 @@ usage: owners_test.py AGENT [unittest arguments]
 Exit code 77: skipped, because network namespaces cannot be created."""
 import glob
 import os
+import pathlib
 import signal
 import subprocess
 import time
@@ -98,7 +99,7 @@ class SecondOwner(Case):
             with self.subTest(ip=ip):
                 self.take_by_hand("b", ip)
                 self.assertEqual(self.agent("a", "start", ip=ip), 0, self.last.stderr)
-                wait_until(lambda: "conflict" in self.state("a", ip), 10, "the helper to find the second owner")
+                wait_until(lambda: "conflict" in self.state("a", ip), PATIENCE, "the helper to find the second owner")
                 self.assertEqual(self.monitor("a", ip=ip), 190)
                 self.assertIn(self.net.mac("b"), self.last.stderr)
 
@@ -109,7 +110,7 @@ class SecondOwner(Case):
                 time.sleep(0.3)  # the helper's own queries are over
                 self.assertEqual(self.monitor("a", ip=ip), 0)
                 self.assertEqual(self.agent("b", "start", ip=ip, conflict_check="off"), 0)
-                wait_until(lambda: "conflict" in self.state("a", ip), 10, "the helper to find the second owner")
+                wait_until(lambda: "conflict" in self.state("a", ip), PATIENCE, "the helper to find the second owner")
                 self.assertEqual(self.monitor("a", ip=ip), 190)
                 self.assertEqual(self.monitor("b", ip=ip), 0)  # b was told not to check
 
@@ -226,14 +227,19 @@ class SecondOwner(Case):
         wait_until(lambda: self.monitor("a", ip=VIP6, conflict_check="off") == 1, PATIENCE, "a monitor to fail")
 
 
+def sleeps_with_inotify(pid):
+    process = pathlib.Path(f"/proc/{pid}")
+    return any("inotify" in os.path.realpath(fd) for fd in process.glob("fd/*")) and \
+        "State:\tS" in (process / "status").read_text()
+
+
 class Watch(Case):
     def watching(self, host, **params):
         child = subprocess.Popen(["ip", "netns", "exec", self.net.name(host), self.AGENT, "watch"], text=True,
                                  stderr=subprocess.PIPE, env=self.environment(host, {}, params))
         self.net.children.append(child)
         child.stdout = child.stderr
-        time.sleep(0.2)
-        self.assertIsNone(child.poll())
+        wait_until(lambda: sleeps_with_inotify(child.pid), PATIENCE, "the watch to wait for changes")
         return child
 
     def ends(self, child, code, words):

@@ -357,7 +357,7 @@ class OwnServer(Case):
         self.healthy()
         self.replica.signal(signal.SIGSTOP)
         begin = time.monotonic()
-        self.expect("hung", DEGRADED, "0", None)
+        self.expect("hung", DEGRADED, "0", None, sql_timeout="2s")
         self.assertLess(time.monotonic() - begin, 30)
         self.replica.signal(signal.SIGCONT)
         time.sleep(1)
@@ -424,13 +424,13 @@ class FullDisk(Case):
         self.primary.sql("CREATE TABLE d.b(k INT PRIMARY KEY AUTO_INCREMENT, b LONGBLOB)")
         for _ in range(6):
             self.primary.sql("INSERT INTO d.b(b) VALUES (REPEAT('x', 1000000))")
-        wait_until(lambda: "free space" in self.replica.sql("SHOW PROCESSLIST"), 30,
+        wait_until(lambda: "free space" in self.replica.sql("SHOW PROCESSLIST"), PATIENCE,
                    "the replica to wait for free space")
-        answer = self.expect("no space", DEGRADED, "1", "5")
+        answer = self.expect("no space", DEGRADED, "1", "5", sql_timeout="2s")
         self.assertIn("space", answer.err)
         hung = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO = 'SHOW ALL SLAVES STATUS'"
         for _ in range(3):  # blocked sessions must not accumulate
-            self.expect("no space", DEGRADED, "1", "5")
+            self.expect("no space", DEGRADED, "1", "5", sql_timeout="2s")
             self.assertEqual(self.replica.sql(hung), "1")
 
 

@@ -145,10 +145,8 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.agent("start"), 0)
         env = self.environment({"interval": 10000}, {"host_list": DEAD[0], "attempts": 10, "timeout": "100ms"})
         with subprocess.Popen(["ip", "netns", "exec", NODE, AGENT, "monitor"], env=env) as asking:
-            time.sleep(0.5)  # five requests were sent, with the same sequence numbers as those of ping(8)
-            other = run("ip", "netns", "exec", NODE, "ping", "-c3", "-i0.01", ALIVE[0])
-            self.assertIsNone(asking.poll())
-        self.assertEqual(other.returncode, 0)
+            while asking.poll() is None:  # ping(8) uses the same sequence numbers as the agent
+                must("ip", "netns", "exec", NODE, "ping", "-c3", "-i0.01", ALIVE[0])
         self.assertEqual(self.calls()[-1], "-n pingd -v 0 -d 5s")
 
     def test_a_host_is_asked_again_before_it_counts_as_silent(self):

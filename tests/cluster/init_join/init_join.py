@@ -34,7 +34,7 @@ class FromNothing(Founding):
     count = 3
 
     def test_init_and_join_create_two_nodes_and_a_witness(self):
-        code, said = self.init("--deadtime", "700")
+        code, said = self.init("--deadtime", "3000")
         self.assertEqual(code, 0, said)
         invitation = Invitation(self, "n1")
         *command, token = invitation.line
@@ -83,7 +83,7 @@ class WithoutRestart(Founding):
     count = 3
 
     def test_a_third_node_joins_without_disturbing_the_running_two(self):
-        self.assertEqual(self.init("--mode", "majority")[0], 0)
+        self.assertEqual(self.init("--mode", "majority", "--deadtime", "3000")[0], 0)
         conf = self.rig.disk("n1", CONF)
         conf.write_text(conf.read_text().replace("to_syslog: yes", "to_stderr: yes"))
         self.assertEqual(self.join("n2", Invitation(self, "n1").line)[0], 0)

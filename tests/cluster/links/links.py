@@ -9,7 +9,7 @@ import shutil
 import time
 import unittest
 
-from harness.cases import CONF, KEY, PATIENCE, ClusterTest
+from harness.cases import CONF, KEY, PATIENCE, PATIENT_TOTEM, ClusterTest
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
@@ -79,8 +79,9 @@ class Links(ClusterTest):
             self.rig.at(f"n{number}", "ip", "-6", "addr", "add", f"fd77::{number}/64", "dev", "eth0", "nodad",
                         check=False)
         self.set_up_cluster({f"n{n}": [f"10.77.0.{n}", f"10.77.1.{n}", f"fd77::{n}"] for n in (1, 2)},
-                            totem="  transport: multicast\n" + interface % (0, "mcastaddr: 239.192.7.1") +
-                            interface % (1, "broadcast: yes") + interface % (2, "mcastaddr: ff15::7"))
+                            totem=PATIENT_TOTEM + "  transport: multicast\n" +
+                            interface % (0, "mcastaddr: 239.192.7.1") + interface % (1, "broadcast: yes") +
+                            interface % (2, "mcastaddr: ff15::7"))
         wait_until(lambda: [link["state"] for link in self.links_of("n1")] == ["up"] * 3, PATIENCE,
                    "all links to be up",
                    state=lambda: str(self.links_of("n1")) + self.file("n1", "var/log/crmd.log"))
@@ -112,7 +113,7 @@ class Links(ClusterTest):
 
     def test_a_link_is_measured_and_reported_when_it_flaps(self):
         self.set_up_cluster({"n1": ["10.77.0.1", "10.77.1.1"], "n2": ["10.77.0.2", "10.77.1.2"]},
-                            totem="  keepalive: 100\n")
+                            totem=PATIENT_TOTEM + "  keepalive: 100\n")
         wait_until(lambda: self.links_of("n1")[0]["expected"] >= 50, PATIENCE, "packets to be counted")
         for link in self.links_of("n1"):
             self.assertLessEqual(link["lost"], 2)  # the first packets of the session

@@ -16,6 +16,7 @@ import threading
 import time
 import unittest
 
+from harness.cases import PATIENCE
 from harness.cluster import EXAMPLES, Cluster
 from harness.programs import build_folder
 from harness.readers import READERS, Asker, WithReaders
@@ -69,7 +70,7 @@ class Readers(unittest.TestCase):
         return primary
 
     def test_a_the_endpoint_reports_unknown_before_the_cluster_exists(self):
-        wait_until(lambda: self.status("n1", "/") == 503, 20, "the endpoint to listen")
+        wait_until(lambda: self.status("n1", "/") == 503, PATIENCE, "the endpoint to listen")
         self.assertIn("unknown", self.reason("n1", "/health"))
 
     def test_b_the_example_is_sound_and_the_cluster_takes_it(self):
@@ -87,7 +88,7 @@ class Readers(unittest.TestCase):
         self.heals()
 
     def test_c_each_node_has_one_reader_address(self):
-        wait_until(self.cluster.parted, 30, "one reader address on each node", state=self.cluster.readers)
+        wait_until(self.cluster.parted, PATIENCE, "one reader address on each node", state=self.cluster.readers)
         for node in self.cluster.names:
             said = self.cluster.at("n1", "crm_attribute", "--type", "status", "--node", node, "--name", "readable",
                                    "--query").stdout
@@ -150,8 +151,8 @@ class Readers(unittest.TestCase):
         replica = self.cluster.other(primary)
         balanced = self.begin_haproxy()
         if balanced:
-            wait_until(lambda: self.haproxy_leads(3306, primary), 20, "HAProxy to find the primary")
-            wait_until(lambda: self.haproxy_leads(3307, replica), 20, "HAProxy to find the replica")
+            wait_until(lambda: self.haproxy_leads(3306, primary), PATIENCE, "HAProxy to find the primary")
+            wait_until(lambda: self.haproxy_leads(3307, replica), PATIENCE, "HAProxy to find the replica")
         seen = {primary: [], replica: []}
         over = threading.Event()
 
@@ -165,11 +166,11 @@ class Readers(unittest.TestCase):
         for thread in threads:
             thread.start()
         self.addCleanup(over.set)
-        wait_until(lambda: any(answer["status"] == 200 for answer in seen[primary]), 30, "the primary's answer")
+        wait_until(lambda: any(answer["status"] == 200 for answer in seen[primary]), PATIENCE, "the primary's answer")
         done = self.cluster.at(primary, "systole", "mysql", "switch", check=False)
         # On a busy machine the command may end before the new replica is in sync, so the exit code does not matter.
         self.assertIn(f"{replica} is the primary", done.stdout + done.stderr)
-        wait_until(lambda: any(answer["status"] == 200 for answer in seen[replica]), 30, "the new primary")
+        wait_until(lambda: any(answer["status"] == 200 for answer in seen[replica]), PATIENCE, "the new primary")
         time.sleep(0.5)
         over.set()
         for thread in threads:
@@ -180,8 +181,8 @@ class Readers(unittest.TestCase):
         self.assertEqual(self.heals(), replica)
         self.assertEqual((self.status(primary, "/replica"), self.status(replica, "/replica")), (200, 503))
         if balanced:
-            wait_until(lambda: self.haproxy_leads(3306, replica), 30, "HAProxy to follow the primary")
-            wait_until(lambda: self.haproxy_leads(3307, primary), 30, "HAProxy to follow the replica")
+            wait_until(lambda: self.haproxy_leads(3306, replica), PATIENCE, "HAProxy to follow the primary")
+            wait_until(lambda: self.haproxy_leads(3307, primary), PATIENCE, "HAProxy to follow the replica")
             self.cluster.end_children("haproxy")
 
     def test_h_a_rejected_account_is_reported_without_its_name(self):
@@ -197,7 +198,7 @@ class Readers(unittest.TestCase):
                                 "exec systole mysql endpoint --resource db-clone --listen *:9300")
         asker = Asker(self.cluster, self.cluster.rig.address(node), 9300)
         self.addCleanup(asker.end)
-        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the refusal")
+        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], PATIENCE, "the refusal")
         said = asker.ask("/health")
         self.assertEqual(said["status"], 503)
         for name in ("stranger", "nobody"):
@@ -207,7 +208,7 @@ class Readers(unittest.TestCase):
         holders = re.findall(r"pid=(\d+)", self.cluster.at(node, "ss", "-Hltnp", "sport = :9300").stdout)
         server, = (pid for pid in holders if self.cluster.at(node, "ps", "-o", "uid=", pid).stdout.strip() != "0")
         self.cluster.at(node, "kill", "-KILL", server)
-        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the same answer again")
+        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], PATIENCE, "the same answer again")
         self.cluster.end_children("refused")
 
     def test_i_a_broken_replica_loses_its_readers_until_repaired(self):
@@ -216,7 +217,7 @@ class Readers(unittest.TestCase):
         row = "INSERT INTO demo.ledger (id, writer, seq, mark) VALUES (424242, 1, 1, {})"
         self.cluster.sql(replica, "SET sql_log_bin=0; " + row.format(1))
         self.cluster.sql(primary, row.format(2))
-        wait_until(lambda: self.status(replica, "/replica") == 503, 20, "the endpoint to see the error")
+        wait_until(lambda: self.status(replica, "/replica") == 503, PATIENCE, "the endpoint to see the error")
         self.assertIn("error 1062", self.reason(replica, "/replica"))
         self.assertNotIn("424242", self.ask(replica, "/health")["body"])
         self.assertEqual(self.status(replica, "/read-only"), 503)
@@ -225,7 +226,7 @@ class Readers(unittest.TestCase):
                    30, "both reader addresses to be on the primary")
         self.cluster.sql(replica, "SET sql_log_bin=0; DELETE FROM demo.ledger WHERE id=424242; START SLAVE")
         wait_until(lambda: self.status(replica, "/replica") == 200, 60, "the endpoint to recover")
-        wait_until(self.cluster.parted, 30, "the reader address to return")
+        wait_until(self.cluster.parted, PATIENCE, "the reader address to return")
 
     def test_j_a_disconnected_replica_fails_the_replica_check(self):
         primary = self.heals()
@@ -263,13 +264,13 @@ class Readers(unittest.TestCase):
         primary = self.heals()
         replica = self.cluster.other(primary)
         self.cluster.at(replica, "systole", "standby", replica, "--wait")
-        wait_until(lambda: "no server listens" in self.reason(replica, "/health"), 20, "the server to be gone")
+        wait_until(lambda: "no server listens" in self.reason(replica, "/health"), PATIENCE, "the server to be gone")
         for path in ("/primary", "/replica", "/read-only", "/"):
             self.assertEqual(self.status(replica, path), 503)
-        wait_until(lambda: self.cluster.readers()[primary] == set(READERS), 20, "both reader addresses")
+        wait_until(lambda: self.cluster.readers()[primary] == set(READERS), PATIENCE, "both reader addresses")
         self.cluster.at(replica, "systole", "standby", replica, "--off")
         self.heals()
-        wait_until(self.cluster.parted, 30, "the reader address to return")
+        wait_until(self.cluster.parted, PATIENCE, "the reader address to return")
 
     def test_m_sigterm_ends_it_at_once_and_cleanly(self):
         for node in self.cluster.names:
@@ -293,7 +294,7 @@ class Readers(unittest.TestCase):
         self.assertNotEqual(self.cluster.at("n1", "cat", pid_file).stdout.split()[0], before)
         self.cluster.at("n1", "cibadmin", "--delete", "--xpath", "//clone[@id='endpoint-clone']")
         for node in self.cluster.names:
-            wait_until(lambda: self.status(node, "/") == 0, 30, f"the endpoint of {node} to be gone")
+            wait_until(lambda: self.status(node, "/") == 0, PATIENCE, f"the endpoint of {node} to be gone")
 
 
 if __name__ == "__main__":

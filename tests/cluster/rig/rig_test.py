@@ -6,11 +6,11 @@ import pathlib
 import signal
 import subprocess
 import sys
-import time
 import unittest
 
 from harness import small_var
 from harness.rig import Rig, RigError
+from harness.waiting import wait_until
 
 PREFIX = f"rt{os.getpid() % 10000}"
 
@@ -153,8 +153,7 @@ class Leftovers(unittest.TestCase):
         pids = [p for n in rig.nodes() for p in rig.node_pids(n)]
         self.assertGreaterEqual(len(pids), 2)
         rig.down()
-        time.sleep(0.1)
-        self.assertFalse(any(pathlib.Path(f"/proc/{p}").exists() for p in pids))
+        wait_until(lambda: not any(pathlib.Path(f"/proc/{p}").exists() for p in pids), 30, "the processes to be reaped")
         self.assertNotIn(PREFIX + "-", subprocess.run(["ip", "netns"], capture_output=True, text=True).stdout)
         self.assertFalse(rig.dir.exists())
 

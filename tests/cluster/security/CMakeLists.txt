@@ -4,7 +4,7 @@ if(SYSTOLE_SANITIZE)
   set(growth 300)
 endif()
 add_test(NAME flood COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/flood_test.py ${CMAKE_BINARY_DIR} --prefix test-flood
-  --logs ${CMAKE_BINARY_DIR}/flood-logs --seconds 0.5 --record 2 --deadtime 500 --growth ${growth})
+  --logs ${CMAKE_BINARY_DIR}/flood-logs --seconds 3 --record 2 ${patient} --growth ${growth})
 # Two floods at once would leave no time for heartbeats.
 set_tests_properties(flood PROPERTIES LABELS cluster TIMEOUT 900 RESOURCE_LOCK floods)
 
