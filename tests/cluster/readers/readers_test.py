@@ -16,6 +16,7 @@ import threading
 import time
 import unittest
 
+from harness.cases import PATIENCE
 from harness.cluster import EXAMPLES, Cluster
 from harness.programs import build_folder
 from harness.readers import READERS, Asker, WithReaders
@@ -68,7 +69,7 @@ class Readers(Scenarios):
         return primary
 
     def test_the_endpoint_reports_unknown_before_the_cluster_exists(self):
-        wait_until(lambda: self.status("n1", "/") == 503, 20, "the endpoint to listen")
+        wait_until(lambda: self.status("n1", "/") == 503, PATIENCE, "the endpoint to listen")
         self.assertIn("unknown", self.reason("n1", "/health"))
 
     @given(NEW, leaves="configured")
@@ -88,7 +89,7 @@ class Readers(Scenarios):
 
     @given("configured")
     def test_each_node_has_one_reader_address(self):
-        wait_until(self.cluster.parted, 30, "one reader address on each node", state=self.cluster.readers)
+        wait_until(self.cluster.parted, PATIENCE, "one reader address on each node", state=self.cluster.readers)
         for node in self.cluster.names:
             said = self.cluster.at("n1", "crm_attribute", "--type", "status", "--node", node, "--name", "readable",
                                    "--query").stdout
@@ -154,8 +155,8 @@ class Readers(Scenarios):
         replica = self.cluster.other(primary)
         balanced = self.begin_haproxy()
         if balanced:
-            wait_until(lambda: self.haproxy_leads(3306, primary), 20, "HAProxy to find the primary")
-            wait_until(lambda: self.haproxy_leads(3307, replica), 20, "HAProxy to find the replica")
+            wait_until(lambda: self.haproxy_leads(3306, primary), PATIENCE, "HAProxy to find the primary")
+            wait_until(lambda: self.haproxy_leads(3307, replica), PATIENCE, "HAProxy to find the replica")
         seen = {primary: [], replica: []}
         over = threading.Event()
 
@@ -169,11 +170,11 @@ class Readers(Scenarios):
         for thread in threads:
             thread.start()
         self.addCleanup(over.set)
-        wait_until(lambda: any(answer["status"] == 200 for answer in seen[primary]), 30, "the primary's answer")
+        wait_until(lambda: any(answer["status"] == 200 for answer in seen[primary]), PATIENCE, "the primary's answer")
         done = self.cluster.at(primary, "systole", "mysql", "switch", check=False)
         # On a busy machine the command may end before the new replica is in sync, so the exit code does not matter.
         self.assertIn(f"{replica} is the primary", done.stdout + done.stderr)
-        wait_until(lambda: any(answer["status"] == 200 for answer in seen[replica]), 30, "the new primary")
+        wait_until(lambda: any(answer["status"] == 200 for answer in seen[replica]), PATIENCE, "the new primary")
         time.sleep(0.5)
         over.set()
         for thread in threads:
@@ -184,8 +185,8 @@ class Readers(Scenarios):
         self.assertEqual(self.heals(), replica)
         self.assertEqual((self.status(primary, "/replica"), self.status(replica, "/replica")), (200, 503))
         if balanced:
-            wait_until(lambda: self.haproxy_leads(3306, replica), 30, "HAProxy to follow the primary")
-            wait_until(lambda: self.haproxy_leads(3307, primary), 30, "HAProxy to follow the replica")
+            wait_until(lambda: self.haproxy_leads(3306, replica), PATIENCE, "HAProxy to follow the primary")
+            wait_until(lambda: self.haproxy_leads(3307, primary), PATIENCE, "HAProxy to follow the replica")
             self.cluster.end_children("haproxy")
 
     @given("configured")
@@ -202,7 +203,7 @@ class Readers(Scenarios):
                                 "exec systole mysql endpoint --resource db-clone --listen *:9300")
         asker = Asker(self.cluster, self.cluster.rig.address(node), 9300)
         self.addCleanup(asker.end)
-        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the refusal")
+        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], PATIENCE, "the refusal")
         said = asker.ask("/health")
         self.assertEqual(said["status"], 503)
         for name in ("stranger", "nobody"):
@@ -212,7 +213,7 @@ class Readers(Scenarios):
         holders = re.findall(r"pid=(\d+)", self.cluster.at(node, "ss", "-Hltnp", "sport = :9300").stdout)
         server, = (pid for pid in holders if self.cluster.at(node, "ps", "-o", "uid=", pid).stdout.strip() != "0")
         self.cluster.at(node, "kill", "-KILL", server)
-        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the same answer again")
+        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], PATIENCE, "the same answer again")
         self.cluster.end_children("refused")
 
     @given("configured")
@@ -222,7 +223,7 @@ class Readers(Scenarios):
         row = "INSERT INTO demo.ledger (id, writer, seq, mark) VALUES (424242, 1, 1, {})"
         self.cluster.sql(replica, "SET sql_log_bin=0; " + row.format(1))
         self.cluster.sql(primary, row.format(2))
-        wait_until(lambda: self.status(replica, "/replica") == 503, 20, "the endpoint to see the error")
+        wait_until(lambda: self.status(replica, "/replica") == 503, PATIENCE, "the endpoint to see the error")
         self.assertIn("error 1062", self.reason(replica, "/replica"))
         self.assertNotIn("424242", self.ask(replica, "/health")["body"])
         self.assertEqual(self.status(replica, "/read-only"), 503)
@@ -231,7 +232,7 @@ class Readers(Scenarios):
                    30, "both reader addresses to be on the primary")
         self.cluster.sql(replica, "SET sql_log_bin=0; DELETE FROM demo.ledger WHERE id=424242; START SLAVE")
         wait_until(lambda: self.status(replica, "/replica") == 200, 60, "the endpoint to recover")
-        wait_until(self.cluster.parted, 30, "the reader address to return")
+        wait_until(self.cluster.parted, PATIENCE, "the reader address to return")
 
     @given("configured")
     def test_a_disconnected_replica_fails_the_replica_check(self):
@@ -272,13 +273,13 @@ class Readers(Scenarios):
         primary = self.heals()
         replica = self.cluster.other(primary)
         self.cluster.at(replica, "systole", "standby", replica, "--wait")
-        wait_until(lambda: "no server listens" in self.reason(replica, "/health"), 20, "the server to be gone")
+        wait_until(lambda: "no server listens" in self.reason(replica, "/health"), PATIENCE, "the server to be gone")
         for path in ("/primary", "/replica", "/read-only", "/"):
             self.assertEqual(self.status(replica, path), 503)
-        wait_until(lambda: self.cluster.readers()[primary] == set(READERS), 20, "both reader addresses")
+        wait_until(lambda: self.cluster.readers()[primary] == set(READERS), PATIENCE, "both reader addresses")
         self.cluster.at(replica, "systole", "standby", replica, "--off")
         self.heals()
-        wait_until(self.cluster.parted, 30, "the reader address to return")
+        wait_until(self.cluster.parted, PATIENCE, "the reader address to return")
 
     @given("configured", leaves="no endpoints")
     def test_sigterm_ends_it_at_once_and_cleanly(self):
@@ -305,7 +306,7 @@ class Readers(Scenarios):
         self.assertNotEqual(self.cluster.at("n1", "cat", pid_file).stdout.split()[0], before)
         self.cluster.at("n1", "cibadmin", "--delete", "--xpath", "//clone[@id='endpoint-clone']")
         for node in self.cluster.names:
-            wait_until(lambda: self.status(node, "/") == 0, 30, f"the endpoint of {node} to be gone")
+            wait_until(lambda: self.status(node, "/") == 0, PATIENCE, f"the endpoint of {node} to be gone")
 
 
 if __name__ == "__main__":
