@@ -85,7 +85,6 @@ TEST_NAME = re.compile(r"(?:\bTEST\w*\(\w+, |\bdef test_)(\w+)")
 # A number, a single letter other than the article, or two letters that are not a word.
 ORDERING_PREFIX = re.compile(
     r"\bdef test_(\d+[a-z]?|[b-z]|a_an?|a_the|(?!a[nst]|b[ey]|do|i[fnpst]|no|o[fnr]|to|up)[a-z]{2})_")
-STILL_ORDERED = ("tests/cluster/backup/backup_test.py",)
 TEST_WORDS_MAX = 10
 PROSE = (".cpp", ".hpp", ".ts", ".tsx", ".md", ".scd")
 QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py")
@@ -369,7 +368,7 @@ def check_language(name, raw):
 
 
 def check_order(name, raw):
-    for found in ORDERING_PREFIX.finditer("" if name in (*STILL_ORDERED, *QUOTING) else raw):
+    for found in ORDERING_PREFIX.finditer("" if name in QUOTING else raw):
         yield (f"{name}:{raw.count(chr(10), 0, found.start()) + 1}: '{found[1]}_' orders the tests: "
                "let each test establish its state (tests/harness/scenarios.py)")
 
