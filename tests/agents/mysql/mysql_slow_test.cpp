@@ -134,7 +134,7 @@ TEST_P(Slow, force_archives_what_the_drain_cannot_apply) {
   if (GetParam() == Product::mysql) {
     ASSERT_EQ(rig->sql("n2", "SET GLOBAL super_read_only=OFF"), "");
   }
-  ASSERT_EQ(rig->sql("n2", "INSERT INTO d.t VALUES (2)"), "");
+  ASSERT_EQ(rig->sql("n2", "INSERT INTO d.t VALUES (1)"), "");  // the row that the applier is still computing
   let_go();
   const Answer refused = rig->call("n2", "promote", Rig::promotion("n2", "n2"));
   ASSERT_EQ(refused.code, 1);
