@@ -127,13 +127,13 @@ TEST_F(AlertScheduleTest, a_repetition_does_not_delay_another_alarm) {
 TEST_F(AlertScheduleTest, a_flood_does_not_hold_back_a_worse_state) {
   for (std::int64_t second = 100; second < 1200; second += 100) happens(second, Happened::reported);
   fail_over(1110);
-  EXPECT_EQ(due(1113, 2000, lacking), 1123);
+  EXPECT_EQ(due(1113, 2000, lacking), 1122);
 }
 
 TEST_F(AlertScheduleTest, a_flood_does_not_hold_back_a_second_fault) {
   for (std::int64_t second = 100; second < 1200; second += 100) happens(second, Happened::reported, lacking.health);
   fail_over(1110);
-  EXPECT_EQ(due(1113, 2000, {.health = lacking.health, .topic = 7}), 1123);
+  EXPECT_EQ(due(1113, 2000, {.health = lacking.health, .topic = 7}), 1122);
 }
 
 TEST_F(AlertScheduleTest, only_the_end_of_a_returning_fault_is_delayed) {
@@ -142,8 +142,8 @@ TEST_F(AlertScheduleTest, only_the_end_of_a_returning_fault_is_delayed) {
     happens(now_s, Happened::lost);
     ASSERT_EQ(due(now_s, now_s + 3000, lacking), now_s + 10);
     happens(now_s += 10, Happened::reported, lacking.health);
-    ASSERT_EQ(due(now_s + 1, now_s + 3000, well), now_s + std::max<std::int64_t>(pause_s, 70));
-    happens(now_s += std::max<std::int64_t>(pause_s, 70), Happened::reported);
+    ASSERT_EQ(due(now_s + 1, now_s + 3000, well), now_s + pause_s);
+    happens(now_s += pause_s, Happened::reported);
     ASSERT_EQ(due(now_s, now_s + 4, well), 0);
     now_s += 5;
   }
