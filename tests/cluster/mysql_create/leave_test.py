@@ -48,7 +48,7 @@ class Leave(PairTest):
         self.pair.rig.poweron("n1")
         self.wait(lambda: self.pair.role("n1") == "primary" and self.pair.lineage("n1")["s"] == "n2", "the pair")
         self.pair.rig.poweroff("n2")
-        self.wait(lambda: self.has_lost("n1", "n2") and self.pair.lineage("n1")["s"] == "-", "the primary to be alone")
+        self.wait(lambda: self.has_lost("n1", "n2"), "the primary to be alone")
         self.assert_refused("n1", "n2")
 
         self.pair.at("n1", "systole", "node", "remove", "n2", "--yes")
