@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "common/base/text.hpp"
@@ -29,20 +28,25 @@ std::string label_value(std::string_view value) {
   return text + '"';
 }
 
-/// Gauges in Prometheus's text format. The values of one gauge must be set one after the other.
+/// Gauges in Prometheus's text format, in which the values of one gauge follow each other.
 class Gauges {
  public:
-  void set(std::string_view name, std::string_view help, double value, const Labels& labels = {}) {
-    if (std::exchange(last_, name) != name) text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} gauge\n", name, help);
-    text_ += name;
+  void set(const std::string& name, std::string_view help, double value, const Labels& labels = {}) {
+    std::string& text = texts_[name];
+    if (text.empty()) text = fmt::format("# HELP {0} {1}\n# TYPE {0} gauge\n", name, help);
+    text += name;
     for (const Label& label : labels)
-      text_ += fmt::format("{}{}={}", &label == labels.data() ? '{' : ',', label.name, label_value(label.value));
-    text_ += fmt::format("{} {}\n", labels.empty() ? "" : "}", value);
+      text += fmt::format("{}{}={}", &label == labels.data() ? '{' : ',', label.name, label_value(label.value));
+    text += fmt::format("{} {}\n", labels.empty() ? "" : "}", value);
   }
-  std::string text() const { return text_ + "# EOF\n"; }
+  std::string text() const {
+    std::string all;
+    for (const auto& [name, text] : texts_) all += text;
+    return all + "# EOF\n";
+  }
 
  private:
-  std::string last_, text_;
+  std::map<std::string, std::string> texts_;  // by the gauge's name
 };
 
 /// Those of ha_cluster_exporter.
@@ -61,7 +65,7 @@ void add_cluster(const health::StatusView& view, Gauges& to) {
     state(node.info.name == view.cluster.leader, "dc");
   }
   for (const health::ResourceView& resource : view.resources)
-    for (const health::InstanceView& instance : resource.instances)
+    for (const health::InstanceView& instance : resource.instances) {
       to.set("ha_cluster_pacemaker_resources",
              "The status of each resource in the cluster; 1 means the resource is in that status", 1,
              {{"node", instance.node},
@@ -72,60 +76,44 @@ void add_cluster(const health::StatusView& view, Gauges& to) {
               {"agent", resource.agent},
               {"group", resource.kind == "group" ? resource.parent : ""},
               {"clone", resource.kind == "clone" || resource.kind == "promotable" ? resource.parent : ""}});
-  for (const health::ResourceView& resource : view.resources)
-    for (const health::InstanceView& instance : resource.instances)
       to.set("ha_cluster_pacemaker_fail_count", "The fail count of each resource on each node",
              instance.fail_count == "INFINITY" ? 1'000'000 : parse_int<int>(instance.fail_count).value_or(0),
              {{"node", instance.node}, {"resource", resource.id}});
+    }
   to.set("ha_cluster_corosync_quorate", "Whether the cluster is quorate", view.cluster.quorate ? 1 : 0);
 }
 
 void add_databases(const health::Situation& situation, Gauges& to) {
-  const auto each = [&](const auto& use) {
-    for (const auto& [resource, facts] : situation.databases)
-      for (const auto& [node, notice] : facts.notices)
-        use(facts, notice, Labels{{"resource", resource}, {"node", node}});
-  };
   using Kind = mysql::Notice::Kind;
-  each([&](const auto&, const mysql::Notice& notice, const Labels& labels) {
-    to.set("systole_database_primary", "1: the database on this node is the primary", notice.kind == Kind::primary,
-           labels);
-  });
-  each([&](const mysql::DatabaseFacts& facts, const mysql::Notice&, const Labels& labels) {
-    const bool in_sync = facts.record.in_sync == labels.back().value;
-    to.set("systole_database_in_sync", "1: this replica has every acknowledged write", in_sync, labels);
-  });
-  each([&](const mysql::DatabaseFacts& facts, const mysql::Notice& notice, const Labels& labels) {
-    const auto lag = static_cast<double>(mysql::lag_of(facts, labels.back().value));
-    if (notice.kind == Kind::replica)
-      to.set("systole_database_lag_seconds", "How far this replica is behind", lag, labels);
-  });
-  each([&](const auto&, const mysql::Notice& notice, const Labels& labels) {
-    if (notice.kind == Kind::primary)
-      to.set("systole_database_writes_wait", "1: commits wait for a replica that does not acknowledge them",
-             notice.stalled, labels);
-  });
+  for (const auto& [resource, facts] : situation.databases)
+    for (const auto& [node, notice] : facts.notices) {
+      const Labels labels{{"resource", resource}, {"node", node}};
+      to.set("systole_database_primary", "1: the database on this node is the primary", notice.kind == Kind::primary,
+             labels);
+      to.set("systole_database_in_sync", "1: this replica has every acknowledged write", facts.record.in_sync == node,
+             labels);
+      if (notice.kind == Kind::replica)
+        to.set("systole_database_lag_seconds", "How far this replica is behind",
+               static_cast<double>(mysql::lag_of(facts, node)), labels);
+      if (notice.kind == Kind::primary)
+        to.set("systole_database_writes_wait", "1: commits wait for a replica that does not acknowledge them",
+               notice.stalled, labels);
+    }
 }
 
 void add_links(const wire::ipc::ClusterInfo& cluster, Gauges& to) {
-  const auto each = [&](const auto& use) {
-    for (const wire::ipc::NodeInfo& node : cluster.nodes)
-      for (std::size_t i = 0; i < node.links.size(); ++i)
-        use(node.links[i], Labels{{"peer", node.name}, {"link", std::to_string(i)}});
-  };
-  each([&](const wire::ipc::LinkInfo& link, const Labels& labels) {
-    to.set("systole_link_up", "1: the link to this node works", link.state == "up", labels);
-  });
-  each([&](const wire::ipc::LinkInfo& link, const Labels& labels) {
-    if (link.round_trip)
-      to.set("systole_link_round_trip_seconds", "The average round-trip time of the latest packets",
-             static_cast<double>(link.round_trip->average_us) / 1e6, labels);
-  });
-  each([&](const wire::ipc::LinkInfo& link, const Labels& labels) {
-    if (link.expected > 0)
-      to.set("systole_link_loss_ratio", "The part of the latest packets that was lost",
-             static_cast<double>(link.lost) / link.expected, labels);
-  });
+  for (const wire::ipc::NodeInfo& node : cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i) {
+      const wire::ipc::LinkInfo& link = node.links[i];
+      const Labels labels{{"peer", node.name}, {"link", std::to_string(i)}};
+      to.set("systole_link_up", "1: the link to this node works", link.state == "up", labels);
+      if (link.round_trip)
+        to.set("systole_link_round_trip_seconds", "The average round-trip time of the latest packets",
+               static_cast<double>(link.round_trip->average_us) / 1e6, labels);
+      if (link.expected > 0)
+        to.set("systole_link_loss_ratio", "The part of the latest packets that was lost",
+               static_cast<double>(link.lost) / link.expected, labels);
+    }
 }
 
 /// How long each service was missing when it failed for the last time.

@@ -25,5 +25,18 @@ TEST(Metrics, show_nodes_resources_and_databases) {
     EXPECT_NE(text.find(line), std::string::npos) << line << text;
 }
 
+TEST(Metrics, describe_each_gauge_once) {
+  tools::test::Shop shop;
+  std::vector<wire::ChronicleEntry> entries;
+  for (const char* const resource : {"db", "vip"}) {
+    entries.push_back({.at_ms = 1000, .what = wire::Happened::out_of_service, .resource = resource});
+    entries.push_back({.at_ms = 2500, .what = wire::Happened::in_service, .resource = resource});
+  }
+  const std::string text = metrics_text(control::gather_situation(shop.daemon).value(), entries);
+  ASSERT_NE(text.find("systole_last_outage_seconds{resource=\"vip\"}"), std::string::npos) << text;
+  const std::string help = "# HELP systole_last_outage_seconds ";
+  EXPECT_EQ(text.find(help), text.rfind(help)) << text;
+}
+
 }  // namespace
 }  // namespace systole::web
