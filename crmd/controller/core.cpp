@@ -1023,14 +1023,14 @@ void Core::Impl::update_guardian() {
 
 /// Tells all nodes when no ping target answers this one: nothing else shows it until the other node fails.
 void Core::Impl::check_ping_targets(Now now) {
-  if (config.membership.mode != membership::Mode::ping && !config.pings) return;
-  const bool silent = now.at > known.target_answered_at + silent_target_after + config.membership.deadtime;
+  const bool pings = config.membership.mode == membership::Mode::ping || config.pings;
+  const bool silent = pings && now.at > known.target_answered_at + silent_target_after + config.membership.deadtime;
   if (silent == (known.attributes.find(self_name(), ping_attribute) != nullptr)) return;
   const attributes::Change change{self_name(), ping_attribute,
                                   silent ? std::optional<std::string>("silent") : std::nullopt, Duration{}, true};
   static_cast<void>(known.attributes.apply(change));
   if (decider()) send(decider(), AttributesWanted{{change}});
-  record_news(now, silent, silent ? "no ping target answers" : "a ping target answers again");
+  if (pings) record_news(now, silent, silent ? "no ping target answers" : "a ping target answers again");
   settle(now);
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "crmd/controller/cluster_info.hpp"
+#include "crmd/controller/messages.hpp"
 #include "tests/unit/crmd/controller/cores.hpp"
 
 namespace systole::controller {
@@ -497,6 +498,15 @@ TEST(Core, a_silent_ping_target_is_reported_by_all_nodes) {
     EXPECT_EQ(silent_for_n2(1), silent);
     EXPECT_EQ(silent_for_n2(2), silent);
   }
+}
+
+TEST(Core, a_silent_ping_target_is_forgotten_with_its_setting) {
+  Cores cluster(2);
+  cluster.start(2, {{ping_attribute, {"silent", true}}});
+  cluster.run(10s);
+  for (const std::uint32_t asked : {1, 2})
+    for (const std::string& problem : cluster.seen_by(asked).problems)
+      EXPECT_FALSE(problem.starts_with("n2 cannot reach")) << problem;
 }
 
 TEST(Core, a_reported_failure_is_recovered_like_that_of_a_monitor) {
