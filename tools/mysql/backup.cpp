@@ -60,6 +60,9 @@ class BackupRun {
     // Neither a failure here nor one of the archive must prevent a backup.
     if (const auto removed = options_.daily || options_.keep != 0 ? remove_expired() : Result<void>(); !removed)
       say(fmt::format("Note: old backups stay: {}.\n", removed.error().what));
+    // Only now, because the disk may have been full.
+    if (newest_ && std::exchange(newest_->keep_days, keep_days_) != keep_days_)
+      if (auto written = write_manifest(*newest_); !written) return written;
     Result<void> archived = continue_archive(std::nullopt);
     const std::int64_t age_s = newest_ ? std::time(nullptr) - newest_->time_s : -1;
     if (!options_.daily || age_s < 0 || age_s >= backup_every_s || newest_->series != product_series(server_)) {
@@ -73,29 +76,26 @@ class BackupRun {
   }
 
  private:
+  /// The newest readable backup says for how long backups are kept, unless the options do.
   Result<void> find_newest() {
     auto all = backups_in(folder_);
     if (!all) return all.error();
     all_ = std::move(*all);
-    if (auto found = find_keep_days(); !found || all_.empty()) return found;
-    auto newest = read_backup(all_.back());
-    if (!newest && newest.error().code != Errc::corrupt) return newest.error();
-    if (!newest) say(fmt::format("Note: {}\n", newest.error().what));
-    if (newest && newest->resource != view_.resource)
-      return Error{Errc::refused, fmt::format("'{}' has the backups of '{}': use another directory for '{}'", folder_,
-                                              newest->resource, view_.resource)};
-    if (!newest) return {};
-    newest_ = std::move(*newest);
-    return std::exchange(newest_->keep_days, keep_days_) == keep_days_ ? Result<void>() : write_manifest(*newest_);
+    for (auto path = all_.rbegin(); path != all_.rend(); ++path) {
+      auto backup = read_backup(*path);
+      if (!backup && backup.error().code != Errc::corrupt) return backup.error();
+      if (backup) return continue_from(std::move(*backup));
+      say(fmt::format("Note: {}\n", backup.error().what));
+    }
+    return {};
   }
 
-  Result<void> find_keep_days() {
-    for (auto path = all_.rbegin(); keep_days_ == 0 && path != all_.rend(); ++path) {
-      const auto backup = read_backup(*path);
-      if (!backup && backup.error().code != Errc::corrupt) return backup.error();
-      if (backup) keep_days_ = backup->keep_days;
-    }
-    if (keep_days_ == 0) keep_days_ = Backup().keep_days;
+  Result<void> continue_from(Backup backup) {
+    if (backup.resource != view_.resource)
+      return Error{Errc::refused, fmt::format("'{}' has the backups of '{}': use another directory for '{}'", folder_,
+                                              backup.resource, view_.resource)};
+    if (options_.keep == 0) keep_days_ = backup.keep_days;
+    if (backup.path == all_.back()) newest_ = std::move(backup);
     return {};
   }
 
@@ -295,7 +295,7 @@ class BackupRun {
   const std::string purpose_ = "backup-" + view_.resource;
   std::vector<std::string> all_;  // before this run
   std::optional<Backup> newest_;
-  unsigned keep_days_ = options_.keep;
+  unsigned keep_days_ = options_.keep != 0 ? options_.keep : Backup().keep_days;
 };
 
 }  // namespace

@@ -202,8 +202,9 @@ Result<std::vector<std::string>> expired_backups(const std::vector<std::string>&
   for (auto each = all.begin(); all.end() - each >= std::max<std::ptrdiff_t>(days, 1); ++each) {
     const auto backup = read_backup(*each);
     if (!backup && backup.error().code != Errc::corrupt) return backup.error();
-    if (backup && backup->time_s > oldest_moment_s) break;
-    if (backup) first_kept = each;
+    if (!backup || backup->time_s > now_s) continue;  // one clock was wrong, so its age is unknown
+    if (backup->time_s > oldest_moment_s) break;
+    first_kept = each;
   }
   return std::vector(all.begin(), first_kept);
 }

@@ -418,10 +418,11 @@ class RestoreRun {
         SideServer::start(server_, rebuilt_in(home), "beside",
                           {"--read-only=ON", server_.is_mysql() ? "--super-read-only=ON" : "--innodb-read-only=ON"});
     if (!side) return side.error();
-    say(fmt::format(
-        "\nA read-only server has the database of that moment. In another terminal, run:\n  {} --socket={}\n"
-        "Ctrl-C stops the server and deletes its files. That also happens after 24 hours.\n",
-        program_of(server_.settings.product, mysql::Tool::client), side->login.socket));
+    say(
+        fmt::format("\nA read-only server has the database of that moment. In another terminal, run:\n  {} "
+                    "--local-infile=0 --socket={}\n"
+                    "Ctrl-C stops the server and deletes its files. That also happens after 24 hours.\n",
+                    program_of(server_.settings.product, mysql::Tool::client), side->login.socket));
     for (const Time end = boot_time() + beside_timeout; !InterruptMark::is_set() && pause_for(100ms, end);) continue;
     return {};
   }

@@ -77,6 +77,12 @@ TEST_F(MysqlArchive, a_clock_far_ahead_leaves_as_many_backups_as_days) {
   EXPECT_EQ(expired_backups(all_, 7, 9999 * day_s).value(), std::vector{all_[0]});
 }
 
+TEST_F(MysqlArchive, a_backup_from_the_future_does_not_end_the_expiry) {
+  add_backup("0-1-2", 400 * day_s);
+  for (int day = 1; day <= 10; ++day) add_backup("0-1-2", day * day_s);
+  EXPECT_EQ(expired_backups(all_, 7, 10 * day_s + 60).value(), std::vector(all_.begin(), all_.begin() + 3));
+}
+
 TEST_F(MysqlArchive, takes_each_committed_transaction_once) {
   Backup backup = add_backup("0-1-2", 50);
   add_log(1, 4);
