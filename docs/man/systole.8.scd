@@ -410,7 +410,8 @@ in sync.
 ## systole mysql force [RESOURCE]
 
 Confirms that the other node in the primary record is gone for good, so that this node can continue without it. Writes that only the other
-node has are lost. Writes that this node has received but fails to apply are archived and given up, too. Without *--yes*, the command only prints what would be lost.
+node has are lost. Writes that this node has received but fails to apply are given up, too, and archived if that is possible.
+Without *--yes*, the command only prints what would be lost.
 
 If the database on this node is not the one that the record refers to, for example because the disk was replaced, the command requires
 *--restored*.

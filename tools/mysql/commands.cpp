@@ -460,7 +460,8 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
   if (!other.empty())
     return fmt::format(
         "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
-        "written there is lost. Writes that {3} has received, but fails to apply, are archived and given up.{1}{2}",
+        "written there is lost. Writes that {3} has received, but fails to apply, are given up, and archived if "
+        "that is possible.{1}{2}",
         other,
         judge_promotion(view, view.self).granted()
             ? ""
@@ -479,6 +480,10 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
                  fmt::format("{} has the authoritative data, and waits for quorum, which this command cannot replace: "
                              "start another node or the witness. 'systole status' names them",
                              view.self)};
+  // A forced promotion may have been interrupted after it has written the record.
+  if (view.own.exists() && view.notice_of(view.self).kind == mysql::Notice::Kind::replica)
+    return fmt::format(
+        "{} has the authoritative data, but is not promoted. With this command, it is promoted as it is.", view.self);
   if (view.own.exists())
     return Error{
         Errc::refused,

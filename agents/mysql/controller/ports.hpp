@@ -108,8 +108,12 @@ class Server {
   /// Stops the receiver, applies everything received, and returns the position. Errc::corrupt: that will never be
   /// possible. Nothing is deleted in any case.
   virtual Result<History> drain(Time deadline) = 0;
-  /// Stops the applier, archives what it has not applied as far as that is possible, and returns the position.
-  virtual Result<History> abandon_received(Time deadline) = 0;
+  struct Abandoned {
+    History position;
+    Result<void> archived = {};
+  };
+  /// Stops the applier, and tries to archive what it has not applied.
+  virtual Result<Abandoned> abandon_received(Time deadline) = 0;
   /// Restarts the receiver, so that it acknowledges on the new connection only, or not at all.
   virtual Result<void> acknowledge(bool on, Time deadline) = 0;
   virtual Result<void> revoke_acknowledgement_on_reconnect(Time deadline) = 0;
@@ -235,7 +239,9 @@ class Manifest {
   /// Returns why the database cannot follow a primary, whatever its position; "": it can.
   virtual std::string why_copy_is_needed() const = 0;
 
-  // The next two are also true if the disk does not answer.
+  // The next three are also true if the disk does not answer.
+  /// The next start replaces the database by a new copy.
+  virtual bool has_ready_copy() const = 0;
   /// Errant transactions are being rolled back.
   virtual bool is_rejoining() const = 0;
   /// Acknowledged transactions may be missing, until the server has caught up with a primary.
@@ -266,6 +272,7 @@ class Host {
   /// Starts the rejoin of a server that cannot follow the node for this cause, and returns what happens now.
   /// Errc::refused: a person must act.
   virtual Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) = 0;
+  /// Ends the processes that roll the database back, or fetch a copy.
   virtual Result<void> end_rejoin() = 0;
 };
 

@@ -155,16 +155,20 @@ class Promotion {
                     needs_force ? ", by 'systole mysql force' there" : ""));
   }
 
-  /// A rejoin needs a primary to complete. If the operator cuts it short, the binary log may have transactions that
-  /// were rolled back, so no replica may continue from it.
+  /// Nothing may roll back or replace the database of a primary. A rejoin needs a primary to complete. If the operator
+  /// cuts it short, the binary log may have transactions that were rolled back, so no replica may continue from it.
   Result<void> end_rejoin(const PromotionFacts& facts, Record& next) {
-    if (!it_.manifest.is_rejoining()) return {};
-    if (!facts.operator_confirmed)
+    if (it_.manifest.is_rejoining() && !facts.operator_confirmed)
       return Error{
           Errc::refused,
           "the errant transactions of this database are being rolled back, and it must follow a primary first"};
-    next.rewinds += 1;
-    return it_.host.end_rejoin();
+    if (const auto ended = retried([&] { return it_.host.end_rejoin(); }); !ended) return ended;
+    if (it_.manifest.has_ready_copy()) {
+      it_.warn_unless(it_.server.kill(), "the server could not be ended");
+      return Error{Errc::refused, "a new copy of the database is ready, and the server is restarted with it first"};
+    }
+    if (it_.manifest.is_rejoining()) next.rewinds += 1;
+    return {};
   }
 
   /// Errc::timeout: the server is still working. The rest of the promotion needs time, too.
@@ -187,12 +191,12 @@ class Promotion {
         !marked)
       return Error{Errc::io, fmt::format("{}; {}", why.what, marked.error().what)};
     if (!may_lose) return Error{why.code, why.what + ". If the primary is gone for good, run 'systole mysql force'"};
-    const auto position = it_.server.abandon_received(deadline_);
-    if (!position) return Error{Errc::io, fmt::format("{}; {}", why.what, position.error().what)};
+    const auto rest = it_.server.abandon_received(deadline_);
+    if (!rest) return Error{Errc::io, fmt::format("{}; {}", why.what, rest.error().what)};
     it_.host.report_loss(fmt::format(
-        "{} is promoted by force, and gives up writes that it has received: {}; see 'systole mysql receipts'",
-        it_.self(), why.what));
-    return position;
+        "{} is promoted by force, and gives up writes that it has received: {}; {}", it_.self(), why.what,
+        rest->archived ? "see 'systole mysql receipts'" : "they cannot be archived: " + rest->archived.error().what));
+    return rest->position;
   }
 
   /// If no answer arrives, the record is written again until a write is answered. Reading it back proves nothing,

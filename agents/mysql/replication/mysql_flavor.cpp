@@ -241,11 +241,7 @@ class MysqlFlavor final : public Flavor {
     const auto status = server.replication(deadline);
     if (!status || !*status) return status ? Result<void>() : status.error();
     if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
-    const auto appliers = server.threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
-    if (!appliers) return appliers.error();
-    for (const std::string& id : *appliers)
-      [[maybe_unused]]  // it may have ended already
-      const auto ended = server.run("KILL " + id, deadline);
+    if (const auto killed = server.kill_appliers(deadline); !killed) return killed;
     return server.run(Phrase::stop_both, deadline);
   }
 

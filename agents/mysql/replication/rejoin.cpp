@@ -145,6 +145,14 @@ Result<void> Rejoin::run_all(LocalServer& server, std::initializer_list<std::str
   return {};
 }
 
+Result<void> Rejoin::complete_alone(Deadline deadline) {
+  if (!RejoinMark(settings_).may_be_set()) return {};
+  auto server = LocalServer::connect(settings_, deadline);
+  if (!server) return server.error();
+  const auto set = set_positions(*server, deadline);
+  return set ? Result<void>() : set.error();
+}
+
 Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
   auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();

@@ -48,6 +48,9 @@ class Rejoin {
 
   /// Prepares the server to follow the primary. After an error, try again.
   Result<RejoinOutcome> run(const PrimaryAddress& primary, Deadline deadline);
+  /// Sets the positions if an interrupted rejoin has already undone the rows. That needs no primary, so a server that
+  /// is promoted by force does it. If that is impossible, the row stays, and the next rejoin asks for a copy.
+  Result<void> complete_alone(Deadline deadline);
 
  private:
   Result<RejoinOutcome> roll_back_errant(LocalServer& server, const PrimaryAddress& primary, const PeerHistory& peer,

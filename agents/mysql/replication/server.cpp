@@ -321,6 +321,14 @@ Result<void> LocalServer::make_read_only(const Settings& settings, Deadline dead
   return {};
 }
 
+Result<void> LocalServer::kill_appliers(Deadline deadline) {
+  const auto appliers = threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
+  if (!appliers) return appliers.error();
+  for (const std::string& id : *appliers)
+    [[maybe_unused]] const auto ended = run("KILL " + id, deadline);  // it may have ended already
+  return {};
+}
+
 Result<void> LocalServer::stop_receiver(Deadline deadline) {
   // A semi-sync receiver that is woken from its wait asks the primary to close its side too, and waits again if the
   // primary is silent. KILL ends the first wait, and STOP SLAVE the second, if the receiver has got that far; otherwise

@@ -63,6 +63,8 @@ class LocalServer {
   /// Stops the thread that receives from the primary, at once even if the primary's host is gone: STOP SLAVE alone
   /// would wait 2 s for it.
   Result<void> stop_receiver(Deadline deadline);
+  /// Interrupts the threads that apply, for which STOP SLAVE would wait.
+  Result<void> kill_appliers(Deadline deadline);
   /// Sets whether this replica acknowledges on connections that it makes from now on.
   Result<void> set_may_acknowledge(bool may, Deadline deadline);
   /// Turns the source side of semi-sync on or off. On means AFTER_SYNC, and that a commit waits even if no replica is

@@ -140,7 +140,7 @@ class Helper {
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
       handle_equality(seen);
-      sessions_.step(seen, sync_.record());
+      sessions_.step(seen, sync_.record().in_sync.empty() || (sync_.is_draining() && !seen.streams));
       report_silence(seen);
       handle_divergence(seen);
       supervise(seen);

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/mysql/instance.hpp"
 
+#include <unistd.h>
+
+#include <cerrno>
+
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/helper.hpp"
@@ -51,6 +56,10 @@ Result<void> DatadirManifest::mark_complete() const {
 
 std::string DatadirManifest::why_copy_is_needed() const {
   return why_a_copy_is_needed(settings_);
+}
+
+bool DatadirManifest::has_ready_copy() const {
+  return ::access(CopyPlaces(settings_).ready().c_str(), F_OK) == 0 || errno != ENOENT;
 }
 
 bool DatadirManifest::is_rejoining() const {

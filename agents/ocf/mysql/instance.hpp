@@ -27,6 +27,7 @@ class DatadirManifest : public Manifest {
   Result<void> mark_incomplete(const std::string& why) const override;
   Result<void> mark_complete() const override;
   std::string why_copy_is_needed() const override;
+  bool has_ready_copy() const override;
   bool is_rejoining() const override;
   bool must_follow() const override;
   Result<void> require_following() const override;

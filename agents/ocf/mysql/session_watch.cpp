@@ -47,9 +47,8 @@ void note_extra_port(SeenSessions& seen, unsigned port) {
 
 }  // namespace
 
-void SessionWatch::step(SeenServer& seen, const Record& record) {
+void SessionWatch::step(SeenServer& seen, bool urgent) {
   const Time now = boot_time();
-  const bool urgent = record.in_sync.empty();
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();

@@ -18,7 +18,8 @@ class SessionWatch {
       : settings_(settings), sampler_(sampler), log_(log) {}
 
   /// Call this after each sample. It adds what the other nodes should know to `seen`.
-  void step(SeenServer& seen, const Record& record);
+  /// `urgent`: a second copy, or a promotion, waits for this server.
+  void step(SeenServer& seen, bool urgent);
   /// Ends the connection whose commit blocks all others, when the disk has space again.
   void handle_full_disk(const ServerProcess& process);
 

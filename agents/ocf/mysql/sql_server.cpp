@@ -3,12 +3,12 @@
 
 #include <fmt/format.h>
 
-#include <tuple>
 #include <utility>
 
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/replication/rejoin.hpp"
 #include "agents/ocf/mysql/proxy.hpp"
 
 namespace systole::mysql {
@@ -110,19 +110,15 @@ Result<History> SqlServer::drain(Time deadline) {
   });
 }
 
-Result<History> SqlServer::abandon_received(Time deadline) {
-  return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<History> {
-    const auto appliers = server.threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", end);
-    if (!appliers) return appliers.error();
-    // STOP SLAVE would wait for one that hangs. They may have ended already.
-    for (const std::string& id : *appliers) std::ignore = server.run("KILL " + id, end);
+Result<Server::Abandoned> SqlServer::abandon_received(Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<Abandoned> {
+    if (const auto killed = server.kill_appliers(end); !killed) return killed.error();
     if (const auto stopped = flavor_.stop_replication(server, end); !stopped) return stopped.error();
     const auto own = server.variables(end);
     if (!own) return own.error();
     const auto kept = keep_received(server, settings_, {.state = {own->history(), own->executed}}, cluster_.self(),
                                     cluster_.receipts(), end.within(end.left() / 2), Fate::abandoned);
-    if (!kept) call_.log().error("the writes that are given up cannot be archived: {}", kept.error().what);
-    return own->position();
+    return Abandoned{own->position(), kept ? Result<void>() : kept.error()};
   });
 }
 
@@ -147,6 +143,8 @@ Result<void> SqlServer::flush_relay_log(bool on, Time deadline) {
 
 Result<void> SqlServer::end_replication(Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    Rejoin rejoin(settings_, {cluster_.receipts(), [](const std::string&) {}}, call_.log());
+    if (const auto completed = rejoin.complete_alone(end); !completed) return completed;
     const auto stopped = flavor_.stop_replication(server, end);
     const auto forgotten = stopped ? server.run(Phrase::forget_replication, end) : stopped;
     if (const auto ended = forgotten ? end_proxy(call_) : Result<void>(); !ended)

@@ -71,7 +71,7 @@ class SqlServer : public Server {
   Result<History> follow(const std::string& node, bool acknowledges, Time deadline) override;
   bool catch_up(const History& position, Time deadline) override;
   Result<History> drain(Time deadline) override;
-  Result<History> abandon_received(Time deadline) override;
+  Result<Abandoned> abandon_received(Time deadline) override;
   Result<void> acknowledge(bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
   Result<void> flush_relay_log(bool on, Time deadline) override;

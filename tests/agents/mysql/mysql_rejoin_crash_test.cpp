@@ -102,6 +102,26 @@ TEST(MysqlRejoinCrash, does_not_follow_after_a_write_during_the_rollback) {
   EXPECT_NE(bench.run([](int) {}), 0) << "the second time it follows";
 }
 
+TEST(MysqlRejoinCrash, is_completed_by_a_forced_promotion) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  const std::string before = checksums(rig, "n2");
+  ASSERT_NO_FATAL_FAILURE(diverge(rig));
+  const auto die = [](const std::string& text) {
+    if (text == "setting positions") ::_exit(9);
+  };
+  ASSERT_EQ(Bench(rig).run([](int) {}, die), 9);
+  rig.end_background("n1");
+  rig.kill_server("n1");
+  rig.force("n2");
+  const Answer forced = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  ASSERT_EQ(forced.code, 0) << forced.err;
+  EXPECT_EQ(rig.call("n2", "monitor").code, 8);
+  EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN systole LIKE 'rejoin'"), "");
+  EXPECT_EQ(checksums(rig, "n2"), before);
+  EXPECT_EQ(rig.sql("n2", "SHOW BINLOG EVENTS").find("d.keyless"), std::string::npos) << "they would be undone again";
+}
+
 TEST(MysqlRejoinCrash, needs_a_copy_if_stored_columns_were_not_logged) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));

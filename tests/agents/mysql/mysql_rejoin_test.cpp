@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "agents/mysql/record/state_file.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -128,6 +129,42 @@ TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 8 && !rig.server("n2"); }));
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
+}
+
+TEST(MysqlRejoin, by_copy_ends_with_a_forced_promotion) {
+  const ScratchFolder tools = ScratchFolder::in(::testing::TempDir(), "tools").value();
+  const std::string held = tools.path() + "/held", wrapper = tools.path() + "/mariadb-backup";
+  std::ofstream(wrapper) << fmt::format(
+      "#!/bin/sh\ncase \"$*\" in *--prepare*) touch {}; sleep 600;; esac\nexec /usr/bin/mariadb-backup \"$@\"\n", held);
+  std::filesystem::permissions(wrapper, std::filesystem::perms::owner_all);
+  give_to_server(tools.path());
+  Rig rig({"n1", "n2"});
+  rig.prefer_programs_in(tools.path());
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(part(rig, {"ALTER TABLE d.t ADD COLUMN c INT"}));
+  ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
+  ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && std::filesystem::exists(held); }));
+  const std::string copying = StateFile(agents::paths_from(rig.environment("n1", "")), "db").beside("rejoin.pid");
+  ASSERT_TRUE(find_background(copying));
+  rig.end_background("n2");
+  rig.kill_server("n2");
+  rig.force("n1");
+  const Answer forced = rig.call("n1", "promote", Rig::promotion("n1", "n1"));
+  ASSERT_EQ(forced.code, 0) << forced.err;
+  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  EXPECT_FALSE(find_background(copying)) << "its copy would replace the primary's database";
+}
+
+TEST(MysqlRejoin, by_a_ready_copy_comes_before_a_promotion) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n1");
+  rig.kill_server("n1");
+  std::filesystem::create_directory(rig.folder("n2") + "/data.systole-copy");
+  rig.force("n2");
+  EXPECT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 1);
+  EXPECT_FALSE(rig.server("n2"));
+  EXPECT_EQ(rig.record().primary, "n1");
 }
 
 TEST(MysqlRejoin, knows_what_the_server_changed_along_with_the_rows) {

@@ -354,11 +354,12 @@ TEST(MysqlServer, that_does_not_obey_is_killed_within_the_timeout) {
       static_cast<void>(process->ended_by(Deadline::in(1ms)));
     }
   });
-  const Answer stop = rig.call("n1", "stop", {{"CRM_meta_timeout", "4000"}});
+  // The agent keeps a quarter of the time for the kill.
+  const Answer stop = rig.call("n1", "stop", {{"CRM_meta_timeout", "12000"}});
   done = true;
   freezer.join();
   EXPECT_EQ(stop.code, 0) << stop.err;
-  EXPECT_LT(stop.took, 4s);
+  EXPECT_LT(stop.took, 12s);
   EXPECT_FALSE(rig.server("n1"));
 }
 

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/notice.hpp"
@@ -116,6 +117,19 @@ TEST_P(Slow, a_drain_that_outlasts_the_promotion_postpones_it) {
   EXPECT_EQ(monitor("n2"), 0);
   EXPECT_EQ(rig->record().primary, "n1");
   expect_no_score_while_it_applies();
+  expect_to_serve_both_rows();
+}
+
+TEST_P(Slow, a_busy_reader_does_not_hold_up_the_drain) {
+  ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
+  ASSERT_NO_FATAL_FAILURE(expect_postponed_promotion("n2", "n2"));
+  // It gets its lock between the two transactions, and looks like a server that works.
+  const std::jthread reader([&] {
+    EXPECT_FALSE(as("app", "n2", {"LOCK TABLES d.t READ", "DO BENCHMARK(1e12, SHA2('x', 256))", "DO 1"}));
+  });
+  ASSERT_TRUE(eventually([&] {
+    return rig->sql("n2", "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'LOCK TABLES%'") == "1";
+  }));
   expect_to_serve_both_rows();
 }
 

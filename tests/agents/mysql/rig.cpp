@@ -234,6 +234,10 @@ Answer Rig::call(const std::string& node, const std::string& action, const Extra
   return call_program(tests::product_folder() + "/lib/ocf/resource.d/systole/mysql", node, action, extra);
 }
 
+void Rig::prefer_programs_in(const std::string& folder) {
+  common_["PATH"] = folder + ":" + environment(nodes_.front(), "").at("PATH");
+}
+
 Answer Rig::call_program(const std::string& program, const std::string& node, const std::string& action,
                          const Extra& extra) {
   Environment env = environment(node, action);

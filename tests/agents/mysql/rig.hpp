@@ -49,7 +49,9 @@ class Rig {
   /// get the prefix OCF_RESKEY_; others are passed unchanged. As a manager would, the first promotion waits for the
   /// helpers; if not all nodes run, it is forced.
   Answer call(const std::string& node, const std::string& action, const Extra& extra = {});
-  /// Does the same with another program than the agent.
+  /// Puts the folder first in the PATH of later calls.
+  void prefer_programs_in(const std::string& folder);
+  /// Does what call() does with another program than the agent.
   Answer call_program(const std::string& program, const std::string& node, const std::string& action,
                       const Extra& extra);
 

@@ -104,7 +104,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> acknowledge(bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
   Result<void> flush_relay_log(bool on, Time deadline) override;
-  Result<mysql::History> abandon_received(Time deadline) override;
+  Result<Abandoned> abandon_received(Time deadline) override;
   Result<void> end_replication(Time deadline) override;
   Result<void> renew_server_id(Time deadline) override;
   Result<void> drop_lost_tables(Time deadline) override;
@@ -154,6 +154,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> mark_incomplete(const std::string& why) const override;
   Result<void> mark_complete() const override;
   std::string why_copy_is_needed() const override { return {}; }
+  bool has_ready_copy() const override { return false; }
   bool is_rejoining() const override { return false; }
   bool must_follow() const override { return database().must_follow; }
   Result<void> require_following() const override;

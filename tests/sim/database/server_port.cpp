@@ -239,10 +239,10 @@ Result<mysql::History> Process::drain(Time deadline) {
   });
 }
 
-Result<mysql::History> Process::abandon_received(Time deadline) {
+Result<mysql::Server::Abandoned> Process::abandon_received(Time deadline) {
   return call(Port::server, "abandon_received", deadline, [&] {
     database().applier = false;
-    return Result<mysql::History>(applied_by(database(), world_.plan_.is_mysql));
+    return Result<Abandoned>(Abandoned{applied_by(database(), world_.plan_.is_mysql)});
   });
 }
 

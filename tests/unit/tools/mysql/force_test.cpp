@@ -43,6 +43,15 @@ TEST(MysqlForce, is_refused_when_no_other_node_is_awaited) {
   EXPECT_TRUE(has(reported("e=3 q=1 p=n1 s=-", "e=3 q=1 p=n1 s=-"), "refused: n1"));
 }
 
+TEST(MysqlForce, can_be_repeated_after_an_interrupted_promotion) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=-")};
+  view.shared = view.own = view.record;
+  view.notices["n1"] = *mysql::parse_notice("replica 3.1");
+  EXPECT_TRUE(meaning_of_force(view));
+  view.notices["n1"].kind = mysql::Notice::Kind::primary;
+  EXPECT_FALSE(meaning_of_force(view));
+}
+
 TEST(MysqlForce, cannot_replace_a_vote) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=-")};
   view.shared = view.own = view.record;
