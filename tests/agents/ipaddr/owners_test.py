@@ -227,10 +227,13 @@ class SecondOwner(Case):
         wait_until(lambda: self.monitor("a", ip=VIP6, conflict_check="off") == 1, PATIENCE, "a monitor to fail")
 
 
-def sleeps_with_inotify(pid):
+def waits_for_events(pid):
+    """Returns whether the watch sleeps without a timeout, so that nothing but the event itself can end it."""
     process = pathlib.Path(f"/proc/{pid}")
-    return any("inotify" in os.path.realpath(fd) for fd in process.glob("fd/*")) and \
-        "State:\tS" in (process / "status").read_text()
+    if not any("inotify" in os.path.realpath(fd) for fd in process.glob("fd/*")):
+        return False
+    arguments = (process / "syscall").read_text().split()[1:4]  # of poll() or ppoll(): events, their count, timeout
+    return arguments[1:] in (["0x2", timeout] for timeout in ("0xffffffff", "0xffffffffffffffff", "0x0"))
 
 
 class Watch(Case):
@@ -239,14 +242,12 @@ class Watch(Case):
                                  stderr=subprocess.PIPE, env=self.environment(host, {}, params))
         self.net.children.append(child)
         child.stdout = child.stderr
-        wait_until(lambda: sleeps_with_inotify(child.pid), PATIENCE, "the watch to wait for changes")
+        wait_until(lambda: waits_for_events(child.pid), PATIENCE, "the watch to wait for changes")
         return child
 
     def ends(self, child, code, words):
-        begin = time.monotonic()
         self.assertEqual(child.wait(timeout=PATIENCE), code)
         self.assertIn(words, child.stderr.read())
-        return time.monotonic() - begin
 
     def test_a_lost_address_ends_it_at_once(self):
         for ip, length in ((VIP, 24), (VIP6, 64)):
@@ -254,13 +255,13 @@ class Watch(Case):
                 self.assertEqual(self.agent("a", "start", ip=ip), 0)
                 child = self.watching("a", ip=ip)
                 self.net.ip(self.net.name("a"), "addr", "del", f"{ip}/{length}", "dev", "eth0")
-                self.assertLess(self.ends(child, 7, "is not on this node"), 0.3)
+                self.ends(child, 7, "is not on this node")
 
     def test_a_lost_link_ends_it_at_once(self):
         self.assertEqual(self.agent("a", "start"), 0)
         child = self.watching("a")
         self.net.cable("a", "down")
-        self.assertLess(self.ends(child, 7, "that link is down"), 0.3)
+        self.ends(child, 7, "that link is down")
 
     def test_it_waits_as_long_as_all_is_well(self):
         self.assertEqual(self.agent("a", "start"), 0)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <set>
 
@@ -66,10 +67,10 @@ struct GuardianClientTest : test::Scratch {
     return std::ranges::any_of(lines, [&words](const std::string& line) { return line.find(words) != line.npos; });
   }
 
-  /// Keeps renewing a lease that lasts until `end`, and returns its new end, which is `last` or later. If a busy
+  /// Keeps renewing the lease, and returns its end, which is `last` or later. If a busy
   /// machine delays a renewal for too long, this returns the end that it has missed instead.
-  Time renew_until(Crmd& crmd, Duration lease, Time last, Time end = never) {
-    for (;;) {
+  Time renew_until(Crmd& crmd, Duration lease, Time last) {
+    for (Time end = never;;) {
       const Time next = boot_time() + lease;
       crmd.client.feed(next);
       if (boot_time() >= end) return end;
@@ -83,13 +84,16 @@ struct GuardianClientTest : test::Scratch {
     ASSERT_TRUE(run_until([&] { return crmd.active == number; })) << ::testing::PrintToString(lines);
   }
 
-  /// Returns how often the process has gone to sleep.
-  static int sleeps_of(pid_t pid) {
-    std::ifstream status("/proc/" + std::to_string(pid) + "/status");
-    const std::string wanted = "voluntary_ctxt_switches:";
-    for (std::string line; std::getline(status, line);)
-      if (line.starts_with(wanted)) return std::stoi(line.substr(wanted.size()));
-    return -1;
+  /// Returns the time that is left on each timer of the process, in whole seconds.
+  static std::vector<Duration> timers_of(pid_t pid) {
+    std::vector<Duration> timers;
+    const std::string wanted = "it_value: (";
+    for (const auto& file : std::filesystem::directory_iterator("/proc/" + std::to_string(pid) + "/fdinfo")) {
+      std::ifstream info(file.path());
+      for (std::string line; std::getline(info, line);)
+        if (line.starts_with(wanted)) timers.push_back(std::chrono::seconds(std::stoll(line.substr(wanted.size()))));
+    }
+    return timers;
   }
 
   boost::asio::io_context context;
@@ -197,20 +201,17 @@ TEST_F(GuardianClientTest, a_lease_renewed_in_time_causes_no_teardown) {
   EXPECT_GE(crmd.teardowns[0].at, end);
 }
 
-TEST_F(GuardianClientTest, the_guardian_sleeps_through_renewals_but_notices_the_expiry) {
+/// Otherwise the guardian would wake up at the end of each lease that it has seen.
+TEST_F(GuardianClientTest, a_renewal_moves_the_timer_of_a_sleeping_guardian) {
   Crmd crmd(*this);
   ASSERT_NO_FATAL_FAILURE(guard_without_lease(crmd, nothing_real));
-  const Time warm = boot_time() + guardian::check_while_active + 200ms, last = warm + 2s;
-  Time end = renew_until(crmd, 150ms, warm);  // the guardian has seen the first lease by then
-  int sleeps = -sleeps_of(crmd.client.pid());
-  if (end >= warm) end = renew_until(crmd, 150ms, last, end);
-  sleeps += sleeps_of(crmd.client.pid());
-  const bool has_expired = boot_time() >= end;
-  ASSERT_TRUE(run_until([&] { return !crmd.teardowns.empty(); })) << ::testing::PrintToString(lines);
-  EXPECT_GE(crmd.teardowns[0].at, end);
-  if (has_expired) GTEST_SKIP() << "the machine was too busy for so short a lease, so the sleeps cannot be counted";
-  EXPECT_LT(sleeps, 10) << "it looks five times by itself; at the end of each lease it knew it would be fourteen";
-  RecordProperty("late_us", static_cast<int>((crmd.teardowns[0].at - end) / 1us));
+  const pid_t pid = crmd.client.pid();
+  ::kill(pid, SIGSTOP);
+  ASSERT_EQ(::waitpid(pid, nullptr, WUNTRACED), pid);
+  const auto ends_with_lease = [](Duration left) { return left > 30min && left <= 1h; };
+  EXPECT_EQ(std::ranges::count_if(timers_of(pid), ends_with_lease), 0);
+  crmd.client.feed(boot_time() + 1h);
+  EXPECT_EQ(std::ranges::count_if(timers_of(pid), ends_with_lease), 1);
 }
 
 TEST_F(GuardianClientTest, a_returning_crmd_learns_of_the_teardown_it_missed) {
