@@ -36,7 +36,9 @@ jobs:
           docker export "$(docker create debian:12)" | sudo tar --extract --directory build/image-ci/root
           sudo install "$MAMBA_EXE" build/image-ci/root/usr/bin/micromamba
           sudo chown --recursive --from="$USER" root: .
-      - run: sudo system/in_debian image ci env CI=true CCACHE_DIR=/usr/src/systole/build/ccache ./run test --all
+      - run: >
+          sudo system/in_debian image ci env CI=true SYSTOLE_TEST_ORDER=random CCACHE_DIR=/usr/src/systole/build/ccache
+          ./run test --all
         timeout-minutes: 340 # leaves time to save the results
       - if: always()
         run: sudo tests/suites/suite --root build/image-ci history

@@ -131,6 +131,11 @@ class Continuing(Project):
         self.assertEqual([*map(self.outcomes().get, ("unit", "demo", "recipes"))], ["passed", "failed", "skipped"])
         self.assertEqual(self.runs("all", code=1), {"demo", "recipes"})
 
+    def test_a_skipped_test_fails_only_the_suite_all(self):
+        self.write("build/demo.code", "77")
+        self.runs("full")
+        self.runs("all", code=1)
+
     def test_a_failure_after_a_pass_counts_and_is_flaky(self):
         self.runs("all")
         self.write("build/demo.code", "1")

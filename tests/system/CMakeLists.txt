@@ -61,9 +61,9 @@ endforeach()
 add_test(NAME shop_mysql COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mysql_test.py ${product})
 set_tests_properties(shop_mysql PROPERTIES COST 600 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77)
 
-# Each of these compiles everything again, in another Debian.
+# Each of these compiles everything again, in another Debian. That has no MySQL, which the variable CI would demand.
 set(in_debian ${CMAKE_SOURCE_DIR}/system/in_debian)
-add_test(NAME build_trixie COMMAND ${in_debian} trixie run sh -c
+add_test(NAME build_trixie COMMAND ${in_debian} trixie run env -u CI sh -c
   "./run demo && touch build/demo-built && ./run test && ! find build/quick/crmd -name '*.o' -newer build/demo-built | grep .")
 add_test(NAME build_sid COMMAND ${in_debian} sid build tests/system/distribution_build)
 add_test(NAME packages_arm64 COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/arm64_test.py)

@@ -70,7 +70,7 @@ set_tests_properties(lossless_mysql_all PROPERTIES COST 1500)
 set_tests_properties(lossless_mysql_8.4.2 lossless_mysql_pacemaker PROPERTIES LABELS full)
 
 add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unknown_test.py ${product})
-set_tests_properties(lossless_unknown PROPERTIES COST 300 LABELS full TIMEOUT 3600)
+set_tests_properties(lossless_unknown PROPERTIES COST 450 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_server_faults COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/server_faults_test.py ${product})
 set_tests_properties(lossless_server_faults PROPERTIES COST 300 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_unflushed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unflushed_test.py ${product})
