@@ -51,6 +51,7 @@ class Month(ShopCase, Scenarios):
         self.until_ordered()
         self.shop.plug_in([primary])
         self.until_well(other)
+        self.nothing_lost()
 
     @given("a pair and a witness")
     def test_the_primarys_server_is_killed(self):
@@ -77,6 +78,7 @@ class Month(ShopCase, Scenarios):
         self.at(primary, "systole mysql switch")
         self.until_well(other)
         self.until_ordered()
+        self.nothing_lost()
 
     @given("a pair and a witness")
     def test_the_primary_returns_to_its_home(self):
@@ -144,6 +146,7 @@ class Month(ShopCase, Scenarios):
         self.until_ordered()
         self.at(other, "rm /var/full")
         self.until_well(primary)
+        self.nothing_lost()
 
     @given("a pair and a witness")
     def test_the_primarys_disk_is_full(self):
@@ -155,6 +158,7 @@ class Month(ShopCase, Scenarios):
         self.until_ordered()
         self.at(primary, "rm /var/full")
         self.until_rejoined(primary, other)
+        self.nothing_lost()
 
     @given("a pair and a witness")
     def test_the_primarys_cable_is_pulled(self):
@@ -165,6 +169,7 @@ class Month(ShopCase, Scenarios):
         self.until_ordered()
         self.shop.join(primary)
         self.until_well(other)
+        self.nothing_lost()
 
     @given("a pair and a witness")
     def test_both_servers_are_restarted(self):

@@ -109,6 +109,7 @@ class OnMysql(ShopCase, Scenarios):
         primary, other = self.until_well()
         self.at(primary, "systole mysql switch")
         self.until_well(other)
+        self.nothing_lost()
 
     @given("MySQL 8.0")
     def test_the_primary_loses_power_and_rejoins(self):
@@ -121,12 +122,14 @@ class OnMysql(ShopCase, Scenarios):
         self.shop.plug_in([primary])
         self.until_rejoined(primary, other)
         self.assertEqual(self.at(primary, identity), before)
+        self.nothing_lost()
 
     @given("MySQL 8.0")
     def test_the_replica_gets_a_new_copy(self):
         primary, other = self.until_well()
         self.at(other, "systole mysql reseed --yes")
         self.until_well(primary)
+        self.nothing_lost()
 
     @given("MySQL 8.0", leaves="MySQL 8.4")
     def test_both_servers_are_upgraded(self):

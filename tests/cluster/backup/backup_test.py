@@ -18,6 +18,7 @@ from harness.cluster import VIP
 from harness.debian import USER_SQL, DebianPair
 from harness.mariadb import MARIADB
 from harness.programs import SOURCES, build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -136,10 +137,11 @@ class Case(unittest.TestCase):
         wait_until(lambda: not self.sql(replica, "SHOW TABLES FROM demo LIKE 'ledger'"), PATIENCE, "the drop")
         lines = (line.split() for line in self.pair.ledger.read_text().splitlines())
         acknowledged = {(int(w[1]), int(w[2])): int(w[3]) / 1e9 for w in lines if w[0] == "A"}
-        self.until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(second))
-        self.earlier = {key for key, at in acknowledged.items() if at < moment}
-        self.later = {(writer, seq + 1) for (writer, seq), at in acknowledged.items() if at > moment}
-        self.written = set(acknowledged)
+        cls = type(self)
+        cls.until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(second))
+        cls.earlier = {key for key, at in acknowledged.items() if at < moment}
+        cls.later = {(writer, seq + 1) for (writer, seq), at in acknowledged.items() if at > moment}
+        cls.written = set(acknowledged)
         self.assertTrue(self.earlier and self.later & self.written)
 
     def rows(self, node, *socket):
@@ -305,23 +307,16 @@ class Directory(Case):
         self.pair.at("n2", "rm", "-r", "/run/systemd")
 
 
-class Story(Case):
+class Story(Scenarios, Case):
+    """A dropped table is restored in every way. Each test begins where its state was left."""
     witness = "n3"
 
-    def test_a_dropped_table_is_restored_in_every_way(self):
+    @given(NEW, leaves="dropped")
+    def test_the_archive_continues_across_power_failures(self):
+        Case.setUp(self)
         self.start_writers()
         for _ in range(2):
             self.systole("n2", "backup", "--to", DIR)
-        self.the_archive_continues_across_power_failures()
-        self.without_yes_it_only_shows_the_plan()
-        self.damaged_or_incomplete_backups_are_refused()
-        self.beside_serves_an_older_backup_up_to_a_gtid()
-        self.restore_survives_a_kill_at_each_step()
-        self.after_a_restore_daily_takes_a_new_backup()
-        self.it_works_when_no_server_starts()
-        self.new_machines_get_the_database()
-
-    def the_archive_continues_across_power_failures(self):
         self.pair.rig.poweroff("n1")
         wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the failover", 0.3, self.pair.summary)
         self.await_writes()
@@ -336,13 +331,15 @@ class Story(Case):
         self.await_pair()
         self.drop_table()
 
-    def without_yes_it_only_shows_the_plan(self):
+    @given("dropped")
+    def test_without_yes_it_only_shows_the_plan(self):
         said = self.systole("n2", "restore", "--from", DIR, "--until", self.until, code=107)
         self.assertIn(self.backups()[-1].name, said)
         for until in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
             self.systole("n2", "restore", "--from", DIR, "--until", until, "--yes", code=1)
 
-    def damaged_or_incomplete_backups_are_refused(self):
+    @given("dropped")
+    def test_damaged_or_incomplete_backups_are_refused(self):
         servers = [self.pair.server(node) for node in self.pair.names]
         newest = self.backups()[-1]
         for file in (newest / "manifest", newest / "data/demo/ledger.ibd", newest / "logs/log.000001"):
@@ -357,7 +354,8 @@ class Story(Case):
         self.assertEqual([self.pair.server(node) for node in self.pair.names], servers)
         self.assertFalse(self.pair.rig.disk("n2", "var/lib/mysql.systole-restore").exists())
 
-    def beside_serves_an_older_backup_up_to_a_gtid(self):
+    @given("dropped")
+    def test_beside_serves_an_older_backup_up_to_a_gtid(self):
         gtid = self.gtid_before("^DROP TABLE.*ledger")
         said = self.restore_up_to("--socket=", f"{DIR}/{self.backups()[0].name}", "--until", gtid, "--beside")
         self.assertIn("DROP TABLE", said)
@@ -380,7 +378,8 @@ class Story(Case):
         self.assertIn(done.returncode, (-signal.SIGKILL, 128 + signal.SIGKILL), f"{calls} {path}: {said}")
         return said
 
-    def restore_survives_a_kill_at_each_step(self):
+    @given("dropped", leaves="restored")
+    def test_restore_survives_a_kill_at_each_step(self):
         renames, staged = "/^rename", "/var/lib/mysql.systole-restore"
         self.kill_at("n2", "fsync", f"{staged}/.new/data/demo/ledger.ibd")
         self.kill_at("n2", "sync", None)
@@ -401,11 +400,13 @@ class Story(Case):
         self.assert_restored("n2")
         self.assertIn("meanwhile", self.sql("n2", "SHOW DATABASES"), "the last run has restored the backup again")
 
-    def after_a_restore_daily_takes_a_new_backup(self):
+    @given("restored", leaves="backed up again")
+    def test_after_a_restore_daily_takes_a_new_backup(self):
         self.systole("n2", "backup", "--to", DIR, "--daily")
         self.assertEqual(len(self.backups()), 3)
 
-    def it_works_when_no_server_starts(self):
+    @given("backed up again")
+    def test_it_works_when_no_server_starts(self):
         for node in self.pair.names:
             self.pair.at(node, "sh", "-c", "head -c 100000 /dev/urandom >/var/lib/mysql/x; mv /var/lib/mysql/x "
                          "/var/lib/mysql/ibdata1")
@@ -417,7 +418,8 @@ class Story(Case):
         self.assertEqual(self.pair.children.pop("restore").wait(300), 0, (self.pair.logs / "restore.err").read_text())
         self.assert_restored("n2")
 
-    def new_machines_get_the_database(self):
+    @given("backed up again", leaves=SPENT)
+    def test_new_machines_get_the_database(self):
         saved = subprocess.run(["tar", "-cC", self.pair.rig.disk("n2", "var"), "backups/db"], capture_output=True,
                                check=True).stdout
         self.pair.stop()

@@ -334,9 +334,9 @@ class ThroughPacemakersTools(Case):
         wait_until(lambda: cls.tool(0, "--query").returncode == 0, PATIENCE, "the gateway to answer")
 
     @staticmethod
-    def tool(user, *words):
+    def tool(user, *words, group=HACLIENT):
         return subprocess.run(["/usr/sbin/cibadmin", *words], capture_output=True, text=True, timeout=PATIENCE, cwd="/",
-                              user=user, group=0 if user == 0 else HACLIENT, extra_groups=[])
+                              user=user, group=0 if user == 0 else group, extra_groups=[])
 
     def test_acls_apply(self):
         evil = '<primitive id="evil" class="ocf" provider="test" type="dies"/>'
@@ -349,6 +349,7 @@ class ThroughPacemakersTools(Case):
             done = self.tool(0, "--create", "--scope", scope, "--xml-text", text)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn(HIDDEN, self.tool(HACLUSTER, "--query").stdout)
+        self.assertNotEqual(self.tool(NOBODY, "--query").returncode, 0, "a member without a role")
         seen = self.tool(ANN, "--query")
         self.assertEqual((seen.returncode, "enable-acl" in seen.stdout, HIDDEN in seen.stdout), (0, True, False), seen)
         for words in (("--create", "--scope", "resources", "--xml-text", evil), ("--erase", "--force")):
@@ -369,7 +370,7 @@ class ThroughPacemakersTools(Case):
                 self.assertEqual({may(4799, "-r", file) for file in folder.iterdir()}, {False})
 
     def test_other_users_are_refused(self):
-        self.assertNotEqual(self.tool(NOBODY, "--query").returncode, 0)
+        self.assertNotEqual(self.tool(NOBODY, "--query", group=NOBODY).returncode, 0)
 
 
 class WhatLiesAround(Case):
