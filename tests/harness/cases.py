@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import unittest
 
-from harness.machines import CONF, KEY, TOOLS, Machines  # noqa: F401 (the tests need the paths, too)
+from harness.machines import TO_STDERR, TOOLS, Machines
 from harness.waiting import wait_until
 
 PATIENCE = 120  # s: sanitized programs on a busy machine
@@ -118,7 +118,7 @@ class ClusterTest(MachineTest):
         """addresses: {node: the addresses of its links}."""
         key = secrets.token_hex(32)
         for node in addresses:
-            self.machines.write_cluster_conf(node, key, totem, quorum + "\n", addresses, "    to_stderr: yes\n")
+            self.machines.write_cluster_conf(node, key, totem, quorum + "\n", addresses, TO_STDERR)
             self.rig.disk(node, "var/log/crmd.log").write_text("")
             self.start_crmd(node)
         for node in addresses:

@@ -10,6 +10,7 @@ import socket
 import subprocess
 import tempfile
 
+from harness.machines import cluster_conf
 from harness.rig import Rig
 from harness.waiting import wait_until
 
@@ -50,16 +51,11 @@ class Daemon:
         self.configure()
 
     def configure(self, names=("n1",), address="127.0.0.1", interface=""):
-        addresses = [address, "127.0.0.2"]
-        nodes = "".join(f"node {{\n nodeid: {i}\n name: {name}\n ring0_addr: {addresses[i - 1]}\n}}\n"
-                        for i, name in enumerate(names, 1))
+        addresses = dict(zip(names, ([address], ["127.0.0.2"])))
         link = f"interface {{\n linknumber: 0\n interface: {interface}\n}}\n" if interface else ""
-        quorum = "quorum {\n mode: none\n}\n" if len(names) == 2 else ""
+        totem = f" keepalive: 300\n deadtime: 3000\n initdead: 3000\n port: {self.port}\n key_file: {self.key}\n{link}"
         self.conf = self.folder / "cluster.conf"
-        self.conf.write_text(f"totem {{\n version: 2\n cluster_name: bad\n keepalive: 300\n deadtime: 3000\n"
-                             f" initdead: 3000\n"
-                             f" port: {self.port}\n key_file: {self.key}\n{link}}}\nnodelist {{\n{nodes}}}\n{quorum}"
-                             f"logging {{\n to_syslog: no\n to_stderr: yes\n}}\n")
+        self.conf.write_text(cluster_conf("bad", addresses, totem, " mode: none\n" if len(names) == 2 else ""))
 
     def command(self, *more):
         return [str(self.crmd), "--config", str(self.conf), "--node", "n1", "--state-dir", str(self.folder / "state"),

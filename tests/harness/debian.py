@@ -115,17 +115,19 @@ class Onlooker(threading.Thread):
         self.seen, self.over = set(), threading.Event()
 
     def run(self):
-        own = os.getpid()
-        while not self.over.is_set():
-            for entry in os.scandir("/proc"):
-                if not entry.name.isdigit() or int(entry.name) == own:
-                    continue
+        """Looks at a new process every few ms, because it may end soon, and at the others twice a second."""
+        born, last_of_all = {}, 0
+        while not self.over.wait(0.005):
+            now = time.monotonic()
+            born = {pid: born.get(pid, now) for pid in os.listdir("/proc") if pid.isdigit() and int(pid) != os.getpid()}
+            if now > last_of_all + 0.5:
+                last_of_all = now
+            for pid in (pid for pid, time_s in born.items() if now == last_of_all or now < time_s + 0.2):
                 for name in ("cmdline", "environ"):
                     try:
-                        self.seen.add(pathlib.Path(entry.path, name).read_bytes())
+                        self.seen.add(pathlib.Path("/proc", pid, name).read_bytes())
                     except OSError:
                         pass  # the process has ended, or is a kernel thread
-            time.sleep(0.005)
 
     def end(self):
         self.over.set()

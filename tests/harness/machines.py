@@ -10,7 +10,21 @@ from harness.rig import Rig
 
 TOOLS = ("crmd", "systole-guardian", "systole", "cibadmin", "crm_attribute", "crm_master", "attrd_updater", "crm_node")
 CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
-TO_FILE = "    to_logfile: yes\n    logfile: /var/log/systole.log\n"
+TO_STDERR = "    to_syslog: no\n    to_stderr: yes\n"
+TO_FILE = "    to_syslog: no\n    to_logfile: yes\n    logfile: /var/log/systole.log\n"
+
+
+def cluster_conf(name, addresses, totem="", quorum="", logging=TO_STDERR, witnesses=()):
+    """Returns the text of a cluster.conf. addresses: {member: the addresses of its links}. totem, quorum and logging
+    are lines of those sections."""
+    nodes = ""
+    for number, (member, own) in enumerate(addresses.items(), 1):
+        links = "".join(f"        ring{k}_addr: {address}\n" for k, address in enumerate(own))
+        role = "        witness: yes\n" if member in witnesses else ""
+        nodes += f"    node {{\n        nodeid: {number}\n        name: {member}\n{links}{role}    }}\n"
+    sections = {"totem": f"    version: 2\n    cluster_name: {name}\n{totem}", "nodelist": nodes, "quorum": quorum,
+                "logging": logging}
+    return "".join(f"{section} {{\n{lines}}}\n" for section, lines in sections.items() if lines)
 
 
 class Machines:
@@ -48,17 +62,10 @@ class Machines:
             (self.stage / "agents" / agent).chmod(0o755)
 
     def write_cluster_conf(self, node, key, totem, quorum, addresses=None, logging=TO_FILE):
-        """Writes the node's cluster.conf and key. totem, quorum and logging are lines of those sections.
-        addresses: {member: the addresses of its links}; by default, all nodes with all links."""
+        """Writes the node's key, and its cluster_conf(). By default, that has all nodes with all links."""
         addresses = addresses or {name: [self.rig.address(name, k) for k in range(self.links)] for name in self.names}
-        nodes = ""
-        for number, (name, own) in enumerate(addresses.items(), 1):
-            links = "".join(f"        ring{k}_addr: {address}\n" for k, address in enumerate(own))
-            role = "        witness: yes\n" if name == self.witness else ""
-            nodes += f"    node {{\n        nodeid: {number}\n        name: {name}\n{links}{role}    }}\n"
-        sections = {"totem": f"    version: 2\n    cluster_name: {self.rig.prefix}\n{totem}", "nodelist": nodes,
-                    "quorum": quorum, "logging": f"    to_syslog: no\n{logging}"}
-        self.rig.disk(node, CONF).write_text("".join(f"{name} {{\n{lines}}}\n" for name, lines in sections.items()))
+        text = cluster_conf(self.rig.prefix, addresses, totem, quorum, logging, [self.witness])
+        self.rig.disk(node, CONF).write_text(text)
         self.rig.disk(node, KEY).write_text(key + "\n")
         self.rig.disk(node, KEY).chmod(0o400)
 

@@ -14,6 +14,7 @@ import tempfile
 import time
 import unittest
 
+from harness.machines import cluster_conf
 from harness.programs import build_folder
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import boot
@@ -166,21 +167,9 @@ class Units(unittest.TestCase):
 
 
 NODES = ("n1", "w1", "w2")  # two witnesses, so that n1 has a lease that can expire
-CONF = """totem {{
- version: 2
- cluster_name: units
- keepalive: 300
- deadtime: 3000
- initdead: 3000
- key_file: /etc/systole/authkey
-}}
-nodelist {{
-{}}}
-logging {{
- to_syslog: yes
-}}
-"""
-NODE = "node {{\n nodeid: {0}\n name: {1}\n ring0_addr: 127.0.0.{0}\n{2}}}\n"
+CONF = cluster_conf("units", {name: [f"127.0.0.{i}"] for i, name in enumerate(NODES, 1)},
+                    " keepalive: 300\n deadtime: 3000\n initdead: 3000\n key_file: /etc/systole/authkey\n",
+                    logging=" to_syslog: yes\n", witnesses=NODES[1:])
 DAEMON = """[Unit]
 After=dbus.service
 [Service]
@@ -207,9 +196,7 @@ class WithCluster(Scenarios):
     @classmethod
     def setUpClass(cls):
         boot_machine(cls)
-        nodes = "".join(NODE.format(i, name, " witness: yes\n" if name[0] == "w" else "")
-                        for i, name in enumerate(NODES, 1))
-        system.write("/etc/systole/cluster.conf", CONF.format(nodes))
+        system.write("/etc/systole/cluster.conf", CONF)
         system.write("/etc/systole/authkey", secrets.token_hex(32) + "\n", "400")
         system.write("/etc/systole/first-cib.xml", CIB)
         for name in NODES:

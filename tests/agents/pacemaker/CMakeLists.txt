@@ -6,7 +6,7 @@ add_test(NAME pacemaker_trixie COMMAND ${in_trixie} ${PYTHON3} ${CMAKE_CURRENT_S
 set_tests_properties(pacemaker PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 set_tests_properties(pacemaker_trixie PROPERTIES LABELS all TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_small_agents
-  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/small_agents_test.py ${product}/lib/ocf/resource.d/systole)
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/small_agents_test.py ${product})
 set_tests_properties(pacemaker_small_agents PROPERTIES LABELS all TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_address
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/address_test.py ${product})

@@ -6,7 +6,6 @@ A script replaces the manager's attrd_updater and records its arguments.
 
 usage: ping_test.py AGENT [unittest arguments]
 Exit code 77: skipped, because network namespaces cannot be created."""
-import atexit
 import json
 import os
 import re
@@ -18,10 +17,10 @@ import tempfile
 import time
 import unittest
 
+from harness.ipaddr.net import PREFIX, Net
 from harness.programs import WITH_DTD
 
 AGENT = ""
-PREFIX = f"ping-{os.getpid()}"
 NODE, FAR = f"{PREFIX}-node", f"{PREFIX}-far"
 ALIVE = ["10.78.0.2", "10.78.0.3", "fd78::2"]
 DEAD = ["10.78.0.7", "10.78.0.8", "fd78::9"]
@@ -37,24 +36,12 @@ def must(*command):
 
 
 def make_hosts():
-    for name in (NODE, FAR):
-        must("ip", "netns", "add", name)
-        must("ip", "-n", name, "link", "set", "lo", "up")
-    must("ip", "-n", NODE, "link", "add", "eth0", "type", "veth", "peer", "name", "eth0", "netns", FAR)
-    for name, addresses in ((NODE, ["10.78.0.1", "fd78::1"]), (FAR, ALIVE)):
-        for address in addresses:
-            rest = ["/64", "nodad"] if ":" in address else ["/24"]
-            must("ip", "-n", name, "addr", "add", address + rest[0], "dev", "eth0", *rest[1:])
-        must("ip", "-n", name, "link", "set", "eth0", "up")
+    net = Net([])
+    for host, addresses in (("node", ["10.78.0.1", "fd78::1"]), ("far", ALIVE)):
+        net.room(host, *(address + ("/64" if ":" in address else "/24") for address in addresses))
     # IPv6 discovers its neighbours only some time after a link has come up. The tests do not wait for that.
-    for name, other, address in ((NODE, FAR, "fd78::2"), (FAR, NODE, "fd78::1")):
-        mac = json.loads(must("ip", "-j", "-n", other, "link", "show", "eth0"))[0]["address"]
-        must("ip", "-n", name, "neigh", "replace", address, "lladdr", mac, "nud", "permanent", "dev", "eth0")
-
-
-def remove_hosts():
-    for name in (NODE, FAR):
-        subprocess.run(["ip", "netns", "del", name], check=False, capture_output=True)
+    for name, other, address in ((NODE, "far", "fd78::2"), (FAR, "node", "fd78::1")):
+        net.ip(name, "neigh", "replace", address, "lladdr", net.mac(other), "nud", "permanent", "dev", "eth0")
 
 
 class Ping(unittest.TestCase):
@@ -314,7 +301,6 @@ if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit(__doc__)
     AGENT = os.path.abspath(sys.argv.pop(1))
-    atexit.register(remove_hosts)
     signal.signal(signal.SIGTERM, leave_orderly)
     try:
         make_hosts()

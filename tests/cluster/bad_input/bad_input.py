@@ -55,7 +55,8 @@ class TheDaemonRefuses(Case):
                      "valid: cluster_name, deadtime")
 
     def test_two_nodes_with_one_name(self):
-        self.daemon.configure(names=("n1", "n1"))
+        self.daemon.configure(names=("n1", "twin"))
+        self.daemon.conf.write_text(self.daemon.conf.read_text().replace("name: twin", "name: n1"))
         self.refused(self.daemon.fails(), 78, "two nodes are named 'n1'")
 
     def test_a_key_file_with_open_permissions(self):

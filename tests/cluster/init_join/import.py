@@ -7,7 +7,8 @@ usage: import.py BUILD_FOLDER [unittest's arguments]"""
 import time
 import unittest
 
-from harness.cases import CONF, KEY, NO_FENCING, PATIENCE, ClusterTest, Invitation, MachineTest
+from harness.cases import NO_FENCING, PATIENCE, ClusterTest, Invitation, MachineTest
+from harness.machines import CONF, KEY
 from harness.programs import build_folder
 from harness.waiting import wait_until
 

@@ -9,7 +9,8 @@ import os
 import shutil
 import unittest
 
-from harness.cases import CONF, KEY, PATIENCE, Invitation, MachineTest
+from harness.cases import PATIENCE, Invitation, MachineTest
+from harness.machines import CONF, KEY
 from harness.programs import build_folder
 from harness.waiting import wait_until
 

@@ -9,7 +9,8 @@ import shutil
 import time
 import unittest
 
-from harness.cases import CONF, KEY, PATIENCE, PATIENT_TOTEM, ClusterTest
+from harness.cases import PATIENCE, PATIENT_TOTEM, ClusterTest
+from harness.machines import CONF, KEY
 from harness.programs import build_folder
 from harness.waiting import wait_until
 

@@ -10,10 +10,10 @@ import os
 import re
 import unittest
 
-from harness.cases import CONF, KEY
 from harness.cluster import VIP, Cluster
 from harness.debian import USER_SQL, Debian
 from harness.fencing import Fenced
+from harness.machines import CONF, KEY
 from harness.mariadb import MARIADB
 from harness.programs import SOURCES, build_folder, logs_of
 from harness.scenarios import NEW, SPENT, Scenarios, given

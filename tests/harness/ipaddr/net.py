@@ -21,10 +21,12 @@ import subprocess
 import sys
 import time
 
+PREFIX = f"ipaddr-{os.getpid()}"  # of the namespaces
+
 
 class Net:
     def __init__(self, hosts):
-        self.prefix = f"ipaddr-{os.getpid()}"
+        self.prefix = PREFIX
         self.namespaces = []
         self.children = []
         atexit.register(self.close)
