@@ -7,6 +7,7 @@ import shutil
 
 from harness.programs import find_program, need_programs
 from harness.rig import Rig
+from harness.waiting import wait_until
 
 TOOLS = ("crmd", "systole-guardian", "systole", "cibadmin", "crm_attribute", "crm_master", "attrd_updater", "crm_node")
 CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
@@ -79,6 +80,12 @@ class Machines:
 
     def at(self, node, *command, **more):
         return self.rig.at(node, *command, **more)
+
+    def kill(self, node, pid):
+        """Kills a process, given by its number on the node, and waits for its end. Until then it can still answer."""
+        self.at(node, "kill", "-KILL", pid)
+        wait_until(lambda: self.at(node, "test", "-e", f"/proc/{pid}", check=False).returncode, 60,
+                   f"the end of process {pid} on {node}")
 
     def file(self, node, path):
         """Returns the text of a file on the node's disk, or None."""

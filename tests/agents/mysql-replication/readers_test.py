@@ -76,7 +76,7 @@ class Heartbeat(Case):
         self.start_beats()
         path = pathlib.Path(self.primary.home, "state.heartbeat")
         pid = int(path.read_text().split()[0])
-        self.primary.at("kill", "-KILL", pid)
+        self.nodes.kill("n1", pid)
         self.assertEqual(self.monitor("n1", **BEAT).code, 0)
         self.assertNotEqual(int(path.read_text().split()[0]), pid)
         self.assertEqual(self.nodes.call("n1", "stop", **BEAT).code, 0)

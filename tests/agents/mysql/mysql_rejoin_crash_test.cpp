@@ -111,12 +111,7 @@ TEST(MysqlRejoinCrash, is_completed_by_a_forced_promotion) {
     if (text == "setting positions") ::_exit(9);
   };
   ASSERT_EQ(Bench(rig).run([](int) {}, die), 9);
-  rig.end_background("n1");
-  rig.kill_server("n1");
-  rig.force("n2");
-  const Answer forced = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
-  ASSERT_EQ(forced.code, 0) << forced.err;
-  EXPECT_EQ(rig.call("n2", "monitor").code, 8);
+  ASSERT_NO_FATAL_FAILURE(promote_by_force(rig, "n2", "n1"));
   EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN systole LIKE 'rejoin'"), "");
   EXPECT_EQ(checksums(rig, "n2"), before);
   EXPECT_EQ(rig.sql("n2", "SHOW BINLOG EVENTS").find("d.keyless"), std::string::npos) << "they would be undone again";

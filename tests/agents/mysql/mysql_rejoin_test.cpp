@@ -146,12 +146,7 @@ TEST(MysqlRejoin, by_copy_ends_with_a_forced_promotion) {
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && std::filesystem::exists(held); }));
   const std::string copying = StateFile(agents::paths_from(rig.environment("n1", "")), "db").beside("rejoin.pid");
   ASSERT_TRUE(find_background(copying));
-  rig.end_background("n2");
-  rig.kill_server("n2");
-  rig.force("n1");
-  const Answer forced = rig.call("n1", "promote", Rig::promotion("n1", "n1"));
-  ASSERT_EQ(forced.code, 0) << forced.err;
-  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  ASSERT_NO_FATAL_FAILURE(promote_by_force(rig, "n1", "n2"));
   EXPECT_FALSE(find_background(copying)) << "its copy would replace the primary's database";
 }
 

@@ -61,18 +61,20 @@ TEST(MysqlUpgrade, tools_cannot_reconnect_after_their_session_was_killed) {
   const Settings settings = settings_on(rig, "n1");
   const auto relay = LoginRelay::open(settings, settings.datadir, LoginRelay::Sessions::until_one_breaks);
   ASSERT_TRUE(relay) << relay.error().what;
-  const auto succeeds = [&](const std::string& statement) {
+  const auto output_of = [&](const std::string& statements) {
     const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
     const auto options = SecretText::of(client_options(server, settings.control) + "skip-ssl\n");
-    const auto ran =
-        run_program({.argv = {"mariadb", "--defaults-file=" + options->path()}, .inherits = {options->fd()}},
-                    boot_time() + 60s, statement);
-    return ran && ran->code == 0;
+    // Without --force the client would quit at the first error, perhaps before the server has closed the connection.
+    const auto ran = run_program(
+        {.argv = {"mariadb", "--defaults-file=" + options->path(), "--force", "--reconnect", "--skip-column-names"},
+         .inherits = {options->fd()}},
+        boot_time() + 60s, statements);
+    return ran ? ran->out : ran.error().what;
   };
-  EXPECT_FALSE(succeeds("SELECT no_such_column"));
-  EXPECT_TRUE(succeeds("SELECT 1"));
-  EXPECT_FALSE(succeeds("KILL CONNECTION_ID(); SELECT 1"));
-  EXPECT_FALSE(succeeds("SELECT 1"));
+  EXPECT_EQ(output_of("SELECT no_such_column"), "");
+  EXPECT_EQ(output_of("SELECT 1"), "1\n");
+  EXPECT_EQ(output_of("SELECT 1; KILL CONNECTION_ID(); SELECT 2; SELECT 3"), "1\n");
+  EXPECT_EQ(output_of("SELECT 1"), "");
 }
 
 TEST(MysqlUpgrade, is_still_needed_if_a_table_stays_broken) {

@@ -79,6 +79,16 @@ inline bool flows(Rig& rig, const std::string& node) {
   return rig.slave(node, "Slave_IO_Running") == "Yes" && rig.slave(node, "Slave_SQL_Running") == "Yes";
 }
 
+/// The primary's machine fails, and the operator promotes the other server although it is not in sync.
+inline void promote_by_force(Rig& rig, const std::string& node, const std::string& failed) {
+  rig.end_background(failed);
+  rig.kill_server(failed);
+  rig.force(node);
+  const Answer forced = rig.call(node, "promote", Rig::promotion(node, node));
+  ASSERT_EQ(forced.code, 0) << forced.err;
+  EXPECT_EQ(rig.call(node, "monitor").code, 8);
+}
+
 inline Extra joining(const std::string& primary) {
   return {{"CRM_meta_notify_promoted_uname", primary}, {"CRM_meta_notify_active_uname", primary}};
 }

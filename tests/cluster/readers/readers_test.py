@@ -212,7 +212,7 @@ class Readers(Scenarios):
         self.cluster.at(node, "sh", "-c", "printf '#!/bin/sh\\nexit 1' >/tmp/fake/cibadmin")
         holders = re.findall(r"pid=(\d+)", self.cluster.at(node, "ss", "-Hltnp", "sport = :9300").stdout)
         server, = (pid for pid in holders if self.cluster.at(node, "ps", "-o", "uid=", pid).stdout.strip() != "0")
-        self.cluster.at(node, "kill", "-KILL", server)
+        self.cluster.kill(node, server)
         wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], PATIENCE, "the same answer again")
         self.cluster.end_children("refused")
 
@@ -300,10 +300,14 @@ class Readers(Scenarios):
         for node in self.cluster.names:
             wait_until(lambda: self.status(node, "/read-only") == 200, 60, f"the endpoint of {node}")
         pid_file = "/run/resource-agents/systole-mysql-endpoint-endpoint.pid"
-        before = self.cluster.at("n1", "cat", pid_file).stdout.split()[0]
-        self.cluster.at("n1", "kill", "-9", before)
-        wait_until(lambda: self.status("n1", "/read-only") == 200, 60, "the endpoint to be restarted")
-        self.assertNotEqual(self.cluster.at("n1", "cat", pid_file).stdout.split()[0], before)
+
+        def endpoint():
+            return self.cluster.at("n1", "cat", pid_file, check=False).stdout.partition(" ")[0]
+
+        before = wait_until(endpoint, 60, "the endpoint's pid file")
+        self.cluster.kill("n1", before)  # its children, which answer, end a moment later
+        wait_until(lambda: endpoint() not in ("", before), 60, "the endpoint to be restarted")
+        wait_until(lambda: self.status("n1", "/read-only") == 200, 60, "the new endpoint to answer")
         self.cluster.at("n1", "cibadmin", "--delete", "--xpath", "//clone[@id='endpoint-clone']")
         for node in self.cluster.names:
             wait_until(lambda: self.status(node, "/") == 0, PATIENCE, f"the endpoint of {node} to be gone")

@@ -60,6 +60,12 @@ def holders_of(port):
     return set(map(int, re.findall(r"pid=(\d+)", shown)))
 
 
+def kill(pid):
+    """Waits for the end, so that the next answer comes from a new process."""
+    os.kill(pid, signal.SIGKILL)
+    wait_until(lambda: not os.path.exists(f"/proc/{pid}"), PATIENCE, f"the end of process {pid}")
+
+
 class Store:
     """Keeps descriptors for the next run of a service, as systemd does: see FDSTORE in sd_notify(3)."""
 
@@ -131,7 +137,7 @@ class Ports(Case):
             self.root("systole", "daemon", "reexec")
             wait_until(lambda: not old & holders_of(WEB), PATIENCE, "the old server to end")
             wait_for_page()
-            os.kill(max(holders_of(WEB) - {self.daemon.process.pid, os.getpid()}), signal.SIGKILL)
+            kill(max(holders_of(WEB) - {self.daemon.process.pid, os.getpid()}))
             wait_for_page()
             restart_daemon()
             wait_for_page()
@@ -201,7 +207,7 @@ class Ports(Case):
         with self.intruder(ENDPOINT, succeeds=False):
             for which in (0, 1):
                 children = pathlib.Path(f"/proc/{first}/task/{first}/children").read_text().split()
-                os.kill(int(children[which]), signal.SIGKILL)
+                kill(int(children[which]))
                 wait_for_answer()
 
     def test_the_endpoint_speaks_http_and_tls_without_rights(self):

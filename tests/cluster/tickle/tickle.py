@@ -81,12 +81,8 @@ class Tickle(ClusterTest):
         return [process for process, _ in clients.values()]
 
     def kill_helper(self, ip):
-        """Kills the agent's helper and waits for its end, because a monitor could otherwise still see it."""
         pid_file = f"/run/resource-agents/systole-IPaddr-{ip}.pid"
-        pid = self.run_at(self.home, "cut", "-d", " ", "-f1", pid_file)[1].strip()
-        self.assertEqual(self.run_at(self.home, "kill", "-9", pid)[0], 0)
-        wait_until(lambda: self.run_at(self.home, "test", "-e", f"/proc/{pid}")[0] != 0, PATIENCE,
-                   f"the end of process {pid}")
+        self.machines.kill(self.home, self.run_at(self.home, "cut", "-d", " ", "-f1", pid_file)[1].strip())
 
     def power_goes(self):
         self.addCleanup(self.rig.poweron, self.home)
