@@ -34,12 +34,13 @@ bool is_own(const cib::Alert& alert) {
 }
 
 Result<void> Reporter::poll(std::int64_t now_ms) {
+  // The chronicle comes first. Otherwise the news that the leader is lost could be left to that leader.
+  const std::uint64_t before = chronicle_.mark;
+  if (const auto read = read_chronicle(); !read) return read;
   const auto reply = daemon_.ask(ipc::QueryCluster{});
   if (!reply) return reply.error();
   if (!reply->cluster) return refusal(*reply);
   if (const auto read = read_alerts(*reply->cluster); !read) return read;
-  const std::uint64_t before = chronicle_.mark;
-  if (const auto read = read_chronicle(); !read) return read;
   if (!reports(*reply->cluster, now_ms)) return {};
   run_programs(*reply->cluster, now_ms);
   const bool is_calm = before == chronicle_.mark && !schedule_.follows_outage();

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cib/xml/cib_xml.hpp"
@@ -38,7 +39,9 @@ class FakeDaemon : public DaemonLink {
   Result<wire::ipc::Reply> ask(const wire::ipc::Request& request) override {
     asked.push_back(request);
     if (gone) return Error{Errc::not_connected, "cannot connect to crmd at /run/systole/crmd.sock"};
-    return std::visit([this](const auto& which) { return answer(which); }, request);
+    auto answered = std::visit([this](const auto& which) { return answer(which); }, request);
+    if (after_next_answer) std::exchange(after_next_answer, nullptr)();
+    return answered;
   }
 
   wire::ipc::ClusterInfo cluster;
@@ -48,7 +51,7 @@ class FakeDaemon : public DaemonLink {
   std::vector<wire::ipc::Request> asked;
   bool gone = false;
   std::vector<wire::ChronicleEntry> chronicle;
-  std::function<void()> on_change;
+  std::function<void()> on_change, after_next_answer;
 
  private:
   using Reply = wire::ipc::Reply;

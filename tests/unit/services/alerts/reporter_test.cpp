@@ -203,6 +203,20 @@ TEST_F(ReporterTest, is_silent_while_another_node_leads) {
   EXPECT_EQ(sent_.size(), 1U) << "without a leader, no other node would report it";
 }
 
+TEST_F(ReporterTest, reports_a_leader_that_is_lost_during_a_poll) {
+  shop_.daemon.change(R"(<alerts><alert id="own" path="/usr/bin/own"/></alerts>)", "alerts");
+  changed();
+  shop_.daemon.cluster.leader = "n2";
+  run(5);
+  shop_.daemon.after_next_answer = [this] {
+    shop_.daemon.cluster.leader = "n1";
+    happens(Happened::lost);
+  };
+  run(5);
+  ASSERT_EQ(occasions_.size(), 1U);
+  EXPECT_EQ(occasions_[0].entry.what, Happened::lost);
+}
+
 TEST_F(ReporterTest, runs_programs_for_news_only) {
   shop_.daemon.change(R"(<alerts><alert id="own" path="/usr/bin/own"/></alerts>)", "alerts");
   changed();
