@@ -136,7 +136,7 @@ void Resident::due(Time now, ResidentEffects& effects) {
   const bool well = state_.health.code == OcfCode::ok && !state_.conflict;
   if (next_ < schedule_.size() && now >= schedule_begin_ + schedule_[next_]) {
     effects.announce = effects.announce || well;
-    while (next_ < schedule_.size() && now >= schedule_begin_ + schedule_[next_]) ++next_;
+    ++next_;
   }
 }
 

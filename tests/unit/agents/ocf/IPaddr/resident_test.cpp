@@ -35,7 +35,7 @@ class Life {
     if (effects.probe) probed.push_back(now_ - begin());
     if (effects.probe && rival_answers) resident_->step(now_, {.heard = Claim{stranger, false, true}});
     if (effects.report) reported.push_back(now_ - begin());
-    if (effects.announce) resident_->step(now_, {.announced = failure});
+    if (effects.announce) notify({.announced = failure});
     return effects;
   }
   /// Advances the clock and wakes the helper whenever it asks for that. Returns false if the helper ended.
@@ -48,6 +48,7 @@ class Life {
     now_ = until;
     return true;
   }
+  void freeze(Duration time) { now_ += time; }
   const ResidentState& state() const { return resident_->state(); }
   Time now() const { return now_; }
 
@@ -67,6 +68,13 @@ TEST(Resident, makes_the_later_announcements_and_asks_three_times) {
   EXPECT_EQ(life.probed, (std::vector<Duration>{0ms, 50ms, 100ms}));
   EXPECT_TRUE(life.reported.empty());
   EXPECT_EQ(life.state().announced, 3);
+}
+
+TEST(Resident, makes_every_announcement_even_if_it_is_late) {
+  Life life;
+  life.freeze(200ms);
+  life.pass(60s);
+  EXPECT_EQ(life.announced, (std::vector<Duration>{200ms, 200ms}));
 }
 
 TEST(Resident, sends_no_probes_when_conflict_check_is_off) {
