@@ -89,5 +89,7 @@ class Machines:
 
     def file(self, node, path):
         """Returns the text of a file on the node's disk, or None."""
-        file = self.rig.disk(node, path)
-        return file.read_text() if file.exists() else None
+        try:
+            return self.rig.disk(node, path).read_text()
+        except FileNotFoundError:
+            return None

@@ -197,7 +197,7 @@ class IPaddr(Case):
             with open(f"/proc/{pid}/task/{pid}/children") as children:
                 self.assertEqual(children.read(), "")
         self.assertEqual(self.agent("a", "stop"), 0)
-        wait_until(lambda: self.helper("a") is None, PATIENCE, "the helper to end")
+        wait_until(lambda: not self.runs(pid), PATIENCE, "the helper to end")
         self.assertEqual(os.listdir(f"{self.folder}/a"), [])
 
     def test_monitor_restarts_a_missing_helper_but_probe_does_not(self):

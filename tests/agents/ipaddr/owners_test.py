@@ -230,7 +230,10 @@ class SecondOwner(Case):
 def waits_for_events(pid):
     """Returns whether the watch sleeps without a timeout, so that nothing but the event itself can end it."""
     process = pathlib.Path(f"/proc/{pid}")
-    if not any("inotify" in os.path.realpath(fd) for fd in process.glob("fd/*")):
+    try:
+        if not any("inotify" in os.path.realpath(fd) for fd in process.glob("fd/*")):
+            return False
+    except FileNotFoundError:  # a descriptor was closed meanwhile
         return False
     arguments = (process / "syscall").read_text().split()[1:4]  # of poll() or ppoll(): events, their count, timeout
     return arguments[1:] in (["0x2", timeout] for timeout in ("0xffffffff", "0xffffffffffffffff", "0x0"))
@@ -317,7 +320,8 @@ class Reporting(Case):
         time.sleep(1.1)
         self.net.ip(inside, "addr", "del", f"{VIP}/24", "dev", "eth0")
         wait_until(self.told, PATIENCE, "a report to the cluster manager")
-        wait_until(lambda: os.path.getsize(f"{self.folder}/where"), PATIENCE, "the place of the report")
+        where = pathlib.Path(self.folder, "where")
+        wait_until(lambda: where.exists() and where.read_text(), PATIENCE, "the place of the report")
         with open(f"{self.folder}/where") as file:
             self.assertIn("10.77.0.1/24", file.read())  # a's own address
 
@@ -412,10 +416,11 @@ class SetUps(Case):
 
     def test_a_helper_that_is_stopped_or_killed_harms_nothing(self):
         self.assertEqual(self.agent("a", "start"), 0)
-        os.kill(self.helper("a"), signal.SIGSTOP)
+        helper = self.helper("a")
+        os.kill(helper, signal.SIGSTOP)
         self.assertEqual(self.monitor("a"), 0)
         self.assertEqual(self.agent("a", "stop"), 0)
-        self.assertIsNone(self.helper("a"))
+        wait_until(lambda: not self.runs(helper), PATIENCE, "the helper to end")
         self.assertEqual(self.monitor("a"), 7)
 
 

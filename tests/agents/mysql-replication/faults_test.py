@@ -132,7 +132,7 @@ class Receiver(Case):
             self.primary.sql(f"INSERT INTO d.t VALUES ({value}, 0); FLUSH BINARY LOGS")
         dumps = "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND='Binlog Dump'"
         for thread in self.primary.sql(dumps).split():
-            self.primary.sql(f"KILL CONNECTION {thread}")  # it would keep its binary log in use for a while
+            self.primary.client(f"KILL CONNECTION {thread}")  # unless it has just ended, it keeps its log in use
         wait_until(lambda: "repl" not in self.primary.sql("SHOW PROCESSLIST"), PATIENCE, "the connection to end")
         last = self.primary.sql("SHOW BINARY LOGS").splitlines()[-1].split()[0]
 
@@ -142,6 +142,7 @@ class Receiver(Case):
         wait_until(purged, PATIENCE, "the old binary logs to be purged")
         self.replica.sql("START SLAVE IO_THREAD")
         self.wait_slave("Last_IO_Errno", "1236")
+        self.wait_slave("Slave_IO_Running", "No")
         answer = self.expect("outdated", DEGRADED, "0", NEVER, repair="reconnect")
         self.assertIn("new copy", answer.err)
 
@@ -150,6 +151,7 @@ class Receiver(Case):
         self.replica.sql("STOP SLAVE; INSERT INTO d.t VALUES (77, 0); SET GLOBAL gtid_slave_pos=@@gtid_binlog_pos; "
                          "START SLAVE")
         self.wait_slave("Last_IO_Errno", "1236")
+        self.wait_slave("Slave_IO_Running", "No")
         answer = self.expect("quarantined", DEGRADED, "0", NEVER, repair="reconnect")
         self.assertIn("diverged", answer.err)
 

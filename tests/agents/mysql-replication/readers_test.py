@@ -99,8 +99,8 @@ class Blocked(Case):
     def test_a_blocked_heartbeat_uses_one_connection_and_keeps_waiting(self):
         self.replica.sql("STOP SLAVE IO_THREAD; START SLAVE IO_THREAD")
         self.watch("n1", **BEAT)
-        wait_until(lambda: self.primary.client("SELECT ts FROM systole.heartbeat").stdout.strip(), PATIENCE,
-                   "a heartbeat")
+        wait_until(lambda: self.replica.client("SELECT ts FROM systole.heartbeat").stdout.strip(), PATIENCE,
+                   "a heartbeat to arrive")
         self.primary.sql("SET GLOBAL rpl_semi_sync_master_enabled=ON")
         self.replica.sql("STOP SLAVE IO_THREAD")
         waits = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync ACK%'"
@@ -110,7 +110,7 @@ class Blocked(Case):
         time.sleep(5)
         self.assertEqual(self.primary.sql(waits), "1")
         ours = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER='root'"
-        self.assertLess(int(self.primary.sql(ours)), 4)
+        wait_until(lambda: int(self.primary.sql(ours)) < 4, PATIENCE, "the sessions of earlier clients to end")
         self.assertEqual(self.primary.sql("SHOW STATUS LIKE 'Rpl_semi_sync_master_no_tx'"), unacknowledged)
         self.assertEqual(self.monitor("n1", **BEAT).code, 0)
         self.replica.sql("START SLAVE IO_THREAD")

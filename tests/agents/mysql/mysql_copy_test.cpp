@@ -254,6 +254,11 @@ Result<void> reseed(
   return done;
 }
 
+/// The primary may commit a barrier at any moment, until the replica is in sync.
+bool becomes_equal(Rig& rig, const std::string& variable) {
+  return eventually([&] { return rig.sql("n2", "SELECT " + variable) == rig.sql("n1", "SELECT " + variable); });
+}
+
 std::vector<std::string> beside_datadir(Rig& rig, const std::string& node) {
   std::vector<std::string> names;
   for (const auto& entry : fs::directory_iterator(rig.folder(node)))
@@ -280,11 +285,10 @@ TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN d LIKE 'mine'"), "");
   EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "1");
-  EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_binlog_state"), rig.sql("n1", "SELECT @@gtid_binlog_state"))
-      << "it knows by whom all of it was written";
+  EXPECT_TRUE(becomes_equal(rig, "@@gtid_binlog_state")) << "it knows by whom all of it was written";
   EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-old"});
-  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
-  EXPECT_TRUE(eventually([&] { return beside_datadir(rig, "n2").empty(); })) << "the copy follows";
+  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }))
+      << "the copy follows";
   ASSERT_EQ(receipts(rig, "n2").size(), 1U);
   const std::string receipt = text_of(receipts(rig, "n2").front() / "receipt");
   for (const char* const part : {"lost with the old database", "CREATE TABLE d.mine", "It could not be undone"})
@@ -305,7 +309,7 @@ TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2"); }));
-  EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_binlog_pos"), rig.sql("n1", "SELECT @@gtid_binlog_pos"));
+  EXPECT_TRUE(becomes_equal(rig, "@@gtid_binlog_pos"));
   EXPECT_EQ(checksums(rig, "n1"), checksums(rig, "n2"));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.keyless VALUES (4711, NULL)"}));
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
@@ -337,8 +341,10 @@ TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archiv
   ASSERT_TRUE(reseed(rig, log, reported));
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
-  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
-  EXPECT_TRUE(eventually([&] { return beside_datadir(rig, "n2") == std::vector<std::string>{"data.systole-old"}; }));
+  EXPECT_TRUE(eventually([&] {
+    return rig.call("n2", "monitor").code == 0 &&
+           beside_datadir(rig, "n2") == std::vector<std::string>{"data.systole-old"};
+  }));
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "3");
 }
 
@@ -390,8 +396,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN d LIKE 'mine'"), "");
-  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
-  EXPECT_TRUE(eventually([&] { return hidden_in_datadir(rig).empty(); }));
+  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && hidden_in_datadir(rig).empty(); }));
   EXPECT_EQ(receipts(rig, "n2").size(), 1U);
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
   ASSERT_EQ(::umount(datadir.c_str()), 0);

@@ -108,17 +108,17 @@ class FailingProxy {
   std::jthread thread_;
 };
 
-/// Uses all connections of a server, including the one that is reserved for administrators.
+/// Uses all connections of a server, including the one that is reserved for administrators. The limit is lowered
+/// last, so that the end of another session makes no room.
 std::vector<sql::Connection> fill(Rig& rig, const std::string& node) {
-  EXPECT_EQ(rig.sql(node, "SET GLOBAL max_connections=10"), "");
   const sql::Account root{.user = rig.environment(node, "")["OCF_RESKEY_test_user"], .password = {}};
   std::vector<sql::Connection> all;
-  for (int refusals = 0; refusals < 5; pause_for(20ms, never)) {  // a closed one counts for a moment
+  for (int i = 0; i < 11; ++i) {
     auto one = sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                      root, Deadline::in(30s));
-    if (one) all.push_back(std::move(*one));
-    refusals = one ? 0 : refusals + 1;
+    all.push_back(std::move(one.value()));
   }
+  EXPECT_EQ(rig.sql(node, "SET GLOBAL max_connections=10"), "");
   return all;
 }
 

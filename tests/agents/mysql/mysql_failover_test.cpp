@@ -76,7 +76,6 @@ TEST(MysqlFailover, does_not_fail_a_primary_without_free_connections) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.call("n1", "monitor").code, 8);
-  ASSERT_EQ(rig.sql("n1", "SET GLOBAL max_connections=10"), "");
   ASSERT_EQ(rig.sql("n1", "SET GLOBAL connect_timeout=600"), "");  // for clients that never log in
   sockaddr_in at{};
   at.sin_family = AF_INET;
@@ -86,7 +85,10 @@ TEST(MysqlFailover, does_not_fail_a_primary_without_free_connections) {
   for (int i = 0; i < 15; ++i) {
     silent.emplace_back(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     ASSERT_EQ(::connect(silent.back().get(), reinterpret_cast<const sockaddr*>(&at), sizeof at), 0);
+    char greeting = 0;
+    ASSERT_EQ(::recv(silent.back().get(), &greeting, 1, 0), 1);  // the server counts it now
   }
+  ASSERT_EQ(rig.sql("n1", "SET GLOBAL max_connections=10"), "");  // last, so that no other session's end makes room
   ASSERT_TRUE(eventually([&] { return rig.sql("n1", "SELECT 1").find("1040") != std::string::npos; }));
   const Answer crowded = rig.call("n1", "monitor");
   EXPECT_EQ(crowded.code, 191) << crowded.err;

@@ -34,8 +34,8 @@ TEST(MysqlRejoin, rolls_back_and_archives_errant_transactions) {
   const Answer joined = rig.call("n1", "start", joining("n2"));
   ASSERT_EQ(joined.code, 0) << joined.err;
   ASSERT_TRUE(eventually([&] { return flows(rig, "n1") && checksums(rig, "n1") == checksums(rig, "n2"); }));
-  EXPECT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 0; }));
-  EXPECT_EQ(rig.attribute("n1", "readable"), "1");
+  EXPECT_TRUE(
+      eventually([&] { return rig.call("n1", "monitor").code == 0 && rig.attribute("n1", "readable") == "1"; }));
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "1");
   EXPECT_EQ(rig.sql("n1", "SHOW TABLES IN systole LIKE 'rejoin'"), "");
 
@@ -228,7 +228,8 @@ TEST(MysqlRejoin, of_a_replica_made_writable_needs_no_restart) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const pid_t before = rig.server("n2")->pid();
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"SET GLOBAL read_only=0", "INSERT INTO d.t VALUES (900)"}));
+  // The row comes first, because the helper closes the server at once, and ends a session that is writing.
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"INSERT INTO d.t VALUES (900)", "SET GLOBAL read_only=0"}));
   EXPECT_NE(rig.call("n2", "monitor").code, 8) << "it was never promoted";
   EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "1");
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }))

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -185,6 +186,8 @@ TEST(MysqlReplication, remembers_a_gap_after_its_filter_is_removed) {
   ASSERT_NO_FATAL_FAILURE(set_filter("other"));
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (7)"), "");
   EXPECT_NE(rig.call("n2", "monitor", {{"reseed", "never"}}).err.find("replicate-do-db=other"), std::string::npos);
+  const StateFile state(agents::paths_from(rig.environment("n2", "")), "db");
+  ASSERT_TRUE(eventually([&] { return state.read_or_empty().rejoin.needs_copy; }));
   ASSERT_NO_FATAL_FAILURE(set_filter(""));
   const Answer seen = rig.call("n2", "monitor", {{"reseed", "never"}});
   EXPECT_EQ(seen.code, 190);
@@ -265,7 +268,6 @@ TEST(MysqlPreflight, waits_for_a_replica_that_is_catching_up) {
 TEST(MysqlPreflight, names_a_replica_with_transactions_of_its_own) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  ASSERT_EQ(rig.sql("n2", "SET GLOBAL read_only=0"), "");
   ASSERT_EQ(rig.sql("n2", "CREATE DATABASE errant"), "");
   const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
   EXPECT_EQ(asked.code, 1);

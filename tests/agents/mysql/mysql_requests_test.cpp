@@ -6,6 +6,7 @@
 #include <signal.h>
 
 #include "agents/kit/requests.hpp"
+#include "agents/kit/shared_file.hpp"
 #include "agents/mysql/record/state_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -29,6 +30,11 @@ class Requests : public testing::Test {
   pid_t helper(const std::string& node) const {
     const StateFile file(agents::paths_from(rig.environment(node, "")), "db");
     return find_background(file.beside("helper.pid")).value().pid;
+  }
+  /// Takes the writers' lock, or the comparison could bring the old manifest back. nullopt removes it.
+  Result<void> replace_manifest(const std::string& node, const std::optional<std::string>& text) const {
+    return agents::change_file(rig.folder(node) + "/data/systole_manifest", false, boot_time() + wait_timeout,
+                               [&](const auto&) -> Result<std::optional<std::string>> { return text; });
   }
 
   Rig rig{{"n1", "n2"}};
@@ -74,7 +80,7 @@ TEST_F(Requests, are_answered_only_while_nothing_is_to_be_done) {
 TEST_F(Requests, a_removed_manifest_does_not_prevent_a_failover) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_NE(rig.record().in_sync_id, "");
-  ASSERT_EQ(::unlink((rig.folder("n2") + "/data/systole_manifest").c_str()), 0);
+  ASSERT_TRUE(replace_manifest("n2", std::nullopt));
   EXPECT_TRUE(eventually([&] { return rig.log("n2").find("is written again") != std::string::npos; }));
   rig.kill_server("n1");
   const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
@@ -92,7 +98,7 @@ TEST_F(Requests, the_helper_writes_a_removed_state_file_again) {
 TEST_F(Requests, a_damaged_manifest_is_reported_and_demotes_no_primary) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   for (const char* const node : {"n1", "n2"}) {
-    ASSERT_TRUE(write_file(rig.folder(node) + "/data/systole_manifest", "{"));
+    ASSERT_TRUE(replace_manifest(node, "{"));
     EXPECT_TRUE(
         eventually([&] { return rig.attribute(node, "db-lineage").find(" fault=manifest") != std::string::npos; }));
   }

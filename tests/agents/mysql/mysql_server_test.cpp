@@ -189,6 +189,7 @@ TEST(MysqlServer, that_is_frozen_fails_monitor_promptly_and_can_be_stopped) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   ASSERT_TRUE(rig.server("n1")->signal(SIGSTOP));
+  ASSERT_TRUE(eventually([&] { return is_suspended(identify(rig.server("n1")->pid()).value()); }));
   const Answer monitor = rig.call("n1", "monitor", {{"sql_timeout", "1s"}});
   EXPECT_EQ(monitor.code, 1);
   EXPECT_NE(monitor.err.find("kill -CONT"), std::string::npos) << monitor.err;

@@ -217,6 +217,8 @@ class Rows(Case):
         self.start_writers()
         self.systole("n2", "backup", "--to", DIR)
         self.sql("n1", "DELETE FROM shop.orders ORDER BY id LIMIT 10")
+        oldest = "SELECT MIN(id) FROM shop.orders"
+        wait_until(lambda: self.sql("n2", oldest) == self.sql("n1", oldest), PATIENCE, "n2 to apply the delete")
         self.await_writes()
         self.restore_up_to("--socket=", DIR, "--until", self.first_delete(), "--beside")
         for node, line in self.recipe():

@@ -188,7 +188,12 @@ class TheConfigurationIsCostly(Case):
         def deciders():
             return [int(pid) for pid in children.read_text().split()
                     if pathlib.Path(f"/proc/{pid}/comm").read_text().strip() == "crmd-confined"]
-        wait_until(lambda: len(deciders()) == 2, PATIENCE, "both processes", state=self.daemon.log_tail)
+
+        def is_confined(pid):  # it sets its name first, and its filter last
+            status = pathlib.Path(f"/proc/{pid}/status").read_text()
+            return "NoNewPrivs:\t1" in status and "Seccomp:\t2" in status
+        wait_until(lambda: sum(map(is_confined, deciders())) == 2, PATIENCE, "both processes to be confined",
+                   state=self.daemon.log_tail)
         for pid in deciders():
             rights = dict(line.split(":\t", 1) for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines())
             self.assertEqual([rights["CapEff"], rights["CapPrm"], rights["Seccomp"]], ["0" * 16, "0" * 16, "2"])

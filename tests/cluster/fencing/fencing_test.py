@@ -7,6 +7,7 @@ import unittest
 from harness.cluster import Cluster
 from harness.fencing import Fenced
 from harness.programs import build_folder
+from harness.rig import RigError
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -41,7 +42,10 @@ class FencingTest(unittest.TestCase):
 
     def wait_for_status(self, node, fact):
         def status():
-            return self.cluster.at(node, "systole", "status", check=False).stdout if self.cluster.rig.pid(node) else ""
+            try:
+                return self.cluster.at(node, "systole", "status", check=False).stdout
+            except RigError:  # the node is off
+                return ""
 
         wait_until(lambda: fact in status(), PATIENCE, f"the status of {node} to say '{fact}'", 0.5, status)
         print(status(), flush=True)

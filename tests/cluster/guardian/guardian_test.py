@@ -97,16 +97,19 @@ def fake_crmd():
 class Crmd:
     def __init__(self):
         self.process = subprocess.Popen([sys.executable, __file__, "--fake-crmd"], stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, text=True, bufsize=1)
+                                        stdout=subprocess.PIPE, bufsize=0)  # select() does not report a buffered line
         self.state = self.hear()
 
     def hear(self, seconds=30):
         ready, _, _ = select.select([self.process.stdout], [], [], seconds)
-        return self.process.stdout.readline().strip() if ready else ""
+        return self.process.stdout.readline().decode().strip() if ready else ""
+
+    def outcome(self, news):
+        """Skips the report that a teardown is not complete yet: a killed process may be slow to end."""
+        return self.hear() if news.startswith("laddered ") and news.split()[2] == "no" else news
 
     def say(self, words):
-        self.process.stdin.write(words + "\n")
-        self.process.stdin.flush()
+        self.process.stdin.write(f"{words}\n".encode())
 
     def hold(self, *lines):
         self.say("hold " + "".join(line + "|" for line in lines))
@@ -249,7 +252,7 @@ class WhenTheLeaseEnds(Guarded):
         wait_until(lambda: not self.has(VIP), PATIENCE, "the address to be removed", state=self.logged)
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         crmd.process.send_signal(signal.SIGCONT)
-        news = crmd.hear()
+        news = crmd.outcome(crmd.hear())
         self.assertRegex(news, r"^laddered \d+ yes .*vip, db")
 
     def test_a_teardown_is_reported_to_the_next_crmd_once(self):
@@ -267,7 +270,7 @@ class WhenTheLeaseEnds(Guarded):
     def test_a_resource_registered_after_lease_expiry_is_torn_down(self):
         crmd, child = self.begin_crmd(), self.victim()
         set_lease(-1)
-        self.assertRegex(crmd.hold("resource db", f"cgroup {self.cgroup}"), r"^laddered \d+ yes ")
+        self.assertRegex(crmd.outcome(crmd.hold("resource db", f"cgroup {self.cgroup}")), r"^laddered \d+ yes ")
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         set_lease(LASTING_LEASE)
         self.assertEqual(crmd.hold("resource db", f"cgroup {self.cgroup}"), "ack 2|")

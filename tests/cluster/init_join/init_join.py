@@ -267,7 +267,9 @@ class GoesWrong(Founding):
         self.assertIn("a running crmd", said)
 
     def test_a_machine_that_lost_its_disk_rejoins_under_its_name(self):
-        self.assertEqual(self.join("n2", Invitation(self, "n1").line)[0], 0)
+        first = Invitation(self, "n1")
+        self.assertEqual(self.join("n2", first.line)[0], 0)
+        self.assertEqual(first.end()[0], 0)  # until then, it has the port
         before = self.file("n1", CONF)
         for path in (CONF, KEY, FIRST):
             self.rig.disk("n2", path).unlink()

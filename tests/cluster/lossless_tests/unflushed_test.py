@@ -3,6 +3,7 @@
 """Both database machines lose power together with all that they have not flushed, and only the replica returns.
 
 usage: unflushed_test.py BUILD_FOLDER [unittest's arguments]"""
+import contextlib
 import fcntl
 import os
 import pathlib
@@ -64,8 +65,11 @@ class OnMariadb(unittest.TestCase):
     def proxy(self):
         """Returns the host's PID of the replica's proxy."""
         inside = self.pair.at(self.replica, "sh", "-c", "cat /run/resource-agents/*.proxy.pid").stdout.split()[0]
-        return next(pid for pid in self.pair.rig.node_pids(self.replica)
-                    if f"\t{inside}\nNSpgid" in pathlib.Path(f"/proc/{pid}/status").read_text())
+        for pid in self.pair.rig.node_pids(self.replica):
+            with contextlib.suppress(OSError):  # it has ended
+                if f"\t{inside}\nNSpgid" in pathlib.Path(f"/proc/{pid}/status").read_text():
+                    return pid
+        return self.fail("the proxy does not run")
 
     def test_no_write_is_lost(self):
         self.begin()

@@ -120,7 +120,8 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertFalse(self.pair.service_runs("n1"))
         self.assertFalse(self.pair.service_begins_at_boot("n1"))
         self.assertEqual(self.pair.systole("n1", "status")[0], 1, "there is only one copy")
-        self.assertIn("n2 has no copy of db", self.cluster_status("n1")[1])
+        wait_until(lambda: "n2 has no copy of db" in self.cluster_status("n1")[1], PATIENCE,
+                   "the status to name the missing copy", 0.3, lambda: self.cluster_status("n1")[1])
         wait_until(lambda: self.pair.holds_address("n1"), PATIENCE, "the address on n1")
         self.pair.start_writers()
         wait_until(self.pair.acknowledged, PATIENCE, "the first acknowledged write")

@@ -138,7 +138,7 @@ class Features(GatewayTest):
         self.create("constraints", '<rsc_ticket id="t" rsc="vm" ticket="site"/>')
         self.works("cibadmin", "--delete", "--xpath", "//nvpair[@name='target-role']")
         self.settle(vm="")
-        self.assertIn("ticket site is not granted", self.run_at("n1", "systole", "status")[1])
+        self.wait(lambda: "ticket site is not granted" in self.run_at("n1", "systole", "status")[1], "the reason")
         for option, runs in (("--grant", 1), ("--standby", 0), ("--activate", 1), ("--revoke", 0), ("--grant", 1)):
             self.works("crm_ticket", "--ticket", "site", option, "--force")
             self.wait(lambda runs=runs: len(self.places("vm")) == runs, f"the effect of {option}")
@@ -164,7 +164,7 @@ class Features(GatewayTest):
         self.works("crm_attribute", "--name", "placement-strategy", "--update", "balanced")
         self.create("resources", guest("vm", "utilization", memory=512))
         self.settle(vm="")
-        self.assertIn("memory 512", self.run_at("n1", "systole", "status")[1])
+        self.wait(lambda: "memory 512" in self.run_at("n1", "systole", "status")[1], "the reason")
         self.works("crm_attribute", "--node", "n2", "--utilization", "--name", "memory", "--update", "512")
         self.settle(vm="n2")
 

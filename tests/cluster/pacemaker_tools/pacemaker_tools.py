@@ -34,8 +34,10 @@ class PacemakerTools(GatewayTest):
 
     def setUp(self):
         super().setUp()
+        wait_until(lambda: not self.owner(), PATIENCE, "the previous test's address to be gone")
         self.create("resources", VIP)
-        wait_until(self.owner, PATIENCE, "the address to be active")
+        wait_until(lambda: f"Started {self.owner()}" in self.works("crm_mon", "-1"), PATIENCE,
+                   "the start of the address to be recorded")
 
     def owner(self):
         return next((node for node in ("n1", "n2")
@@ -46,7 +48,6 @@ class PacemakerTools(GatewayTest):
 
     def test_the_cluster_is_shown_as_it_is(self):
         owner = self.owner()
-        wait_until(lambda: f"Started {owner}" in self.works("crm_mon", "-1"), PATIENCE, "crm_mon to show the resource")
         view = ElementTree.fromstring(self.works("crm_mon", "--output-as=xml", node="n2"))
         self.assertEqual({"n1": "true", "n2": "true"},
                          {node.get("name"): node.get("online") for node in view.findall("./nodes/node")})

@@ -182,7 +182,7 @@ class Readers(Scenarios):
         first = next(answer for answer in seen[replica] if answer["status"] == 200)
         late = [a for a in seen[primary] if a["begin"] > first["end"] and a["status"] == 200]
         self.assertEqual(late, [])
-        self.assertEqual(self.heals(), replica)
+        self.assertEqual(self.heals(in_sync=True), replica)
         self.assertEqual((self.status(primary, "/replica"), self.status(replica, "/replica")), (200, 503))
         if balanced:
             wait_until(lambda: self.haproxy_leads(3306, replica), PATIENCE, "HAProxy to follow the primary")
@@ -218,7 +218,7 @@ class Readers(Scenarios):
 
     @given("configured")
     def test_a_broken_replica_loses_its_readers_until_repaired(self):
-        primary = self.heals()
+        primary = self.heals(in_sync=True)
         replica = self.cluster.other(primary)
         row = "INSERT INTO demo.ledger (id, writer, seq, mark) VALUES (424242, 1, 1, {})"
         self.cluster.sql(replica, "SET sql_log_bin=0; " + row.format(1))

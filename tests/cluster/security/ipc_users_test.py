@@ -165,13 +165,18 @@ class WhoMayAsk(Case):
         self.refuses(ANN, NOBODY, "user 'ann'", more=[1, 2])
         self.refuses(4999, 4999, "user '4999'")
 
+    def reexec(self):
+        self.root("systole", "daemon", "reexec")
+        wait_until(lambda: self.daemon.tool("systole", "status").returncode == 0, PATIENCE,
+                   "the new process to lead and join", state=self.daemon.log_tail)
+
     def test_without_the_haclient_group_only_root_may(self):
         self.accounts.know_haclient(False)
-        self.assertEqual(self.daemon.tool("systole", "daemon", "reexec").returncode, 0)
+        self.reexec()
         self.refuses(ANN, HACLIENT, "groupadd --system haclient", "systole daemon reexec")
         self.answers(0, 0)
         self.accounts.know_haclient(True)
-        self.assertEqual(self.daemon.tool("systole", "daemon", "reexec").returncode, 0)
+        self.reexec()
         self.answers(ANN, HACLIENT)
 
     def test_a_member_cannot_take_all_connections(self):
@@ -240,7 +245,8 @@ class WhoMayChange(Case):
         self.assertEqual(self.ask_as(ANN, HACLIENT, [], *why).returncode, 0)
         self.root("cibadmin", "--create", "--scope", "resources", "--xml-text",
                   '<primitive id="hidden" class="ocf" provider="test" type="missing"/>')
-        self.assertIn("hidden", self.ask_as(ANN, HACLIENT, [], *why).stdout)
+        wait_until(lambda: "hidden" in self.ask_as(ANN, HACLIENT, [], *why).stdout, PATIENCE,
+                   "a decision about the new resource", state=self.daemon.log_tail)
         self.root("cibadmin", "--modify", "--scope", "acls", "--xml-text", '<acl_role id="viewer">'
                   """<acl_permission id="viewer-not" kind="deny" xpath="//primitive[@id='hidden']"/></acl_role>""")
         wait_until(lambda: "hidden" in self.daemon.tool("systole", "status").stdout, PATIENCE,

@@ -43,6 +43,7 @@ class Tickle(ClusterTest):
         self.rig.at("cl", "ip", "-6", "addr", "add", "fd77::250/64", "dev", "eth0", "nodad", check=False)
         self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]}, quorum="mode: none")
         self.create("crm_config", NO_FENCING)
+        wait_until(lambda: not self.owner(), PATIENCE, "the previous test's address to be gone")
         one_by_one = (PRIMITIVE.format(n=n, ip=ip, prefix=prefix) for n, (ip, prefix) in enumerate(VIPS.items()))
         self.create("resources", f'<group id="vips">{"".join(one_by_one)}</group>')
         self.home = wait_until(self.owner, PATIENCE, "a node to have the addresses")
@@ -114,8 +115,8 @@ class Tickle(ClusterTest):
         for ip, prefix in VIPS.items():
             client, port = self.client("talk", ip)
             known = f"7000=[fd77::250]:{port}" if ":" in ip else f"7000=10.77.0.250:{port}"
+            self.kill_helper(ip)  # first, because a helper that has just started would take the list
             self.run_at(self.home, "attrd_updater", "-n", attribute(ip), "-U", known, "-p")
-            self.kill_helper(ip)
             # The monitor starts a helper, which finds the list.
             code, said = self.run_at(
                 self.home, "env", "SYSTOLE_RUNDIR=/run/systole", "OCF_ROOT=/usr/lib/ocf", f"OCF_RESKEY_ip={ip}",

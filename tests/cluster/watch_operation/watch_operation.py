@@ -29,6 +29,7 @@ class Watching(ClusterTest):
         super().setUp()
         self.set_up_cluster({"n1": ["10.77.0.1", "10.77.1.1"], "n2": ["10.77.0.2", "10.77.1.2"]}, quorum="mode: none")
         self.create("crm_config", NO_FENCING)
+        wait_until(lambda: not self.owner(), PATIENCE, "the previous test's address to be gone")
         self.create("resources", CIB)
         self.home = wait_until(self.owner, PATIENCE, "a node to have the address")
         wait_until(self.watch, PATIENCE, "the watch process", state=lambda: self.log_tail(self.home))

@@ -66,8 +66,11 @@ class WebTest(unittest.TestCase):
 
     def setUp(self):
         """An earlier test may have left the cluster busy."""
-        wait_until(lambda: self.cluster.redundant() and self.cluster.status("n1")["health"] == "well", PATIENCE,
-                   "redundancy", 0.2)
+        def is_at_rest():
+            status = self.cluster.status("n1")
+            return status and status["settled"] and status["health"] == "well" and self.cluster.redundant()
+
+        wait_until(is_at_rest, PATIENCE, "redundancy", 0.2)
         type(self).primary = self.cluster.primary()
 
     def test_a_user_sees_the_same_on_every_node(self):

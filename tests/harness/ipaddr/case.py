@@ -61,10 +61,17 @@ class Case(unittest.TestCase):
         try:
             with open(f"{self.folder}/{host}/systole-IPaddr-{ip}.pid") as file:
                 pid = int(file.read().split()[0])
-            with open(f"/proc/{pid}/stat") as file:
-                return pid if file.read().rsplit(")", 1)[1].split()[0] != "Z" else None
         except FileNotFoundError:
             return None
+        return pid if self.runs(pid) else None
+
+    @staticmethod
+    def runs(pid):
+        try:
+            with open(f"/proc/{pid}/stat") as file:
+                return file.read().rsplit(")", 1)[1].split()[0] != "Z"
+        except (FileNotFoundError, ProcessLookupError):
+            return False
 
     def state(self, host, ip=VIP):
         """Returns what the helper last wrote; {}: nothing yet."""

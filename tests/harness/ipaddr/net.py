@@ -21,6 +21,8 @@ import subprocess
 import sys
 import time
 
+from harness.waiting import wait_until
+
 PREFIX = f"ipaddr-{os.getpid()}"  # of the namespaces
 
 
@@ -60,7 +62,12 @@ class Net:
         return subprocess.run(["ip", "-n", namespace, *words], check=True, capture_output=True, text=True).stdout
 
     def cable(self, host, state):
+        """Waits until the host sees the change, which the kernel reports a moment later."""
+        def is_up():
+            return json.loads(self.ip(self.name(host), "-j", "link", "show", "eth0"))[0]["operstate"] == "UP"
+
         self.ip(self.switch, "link", "set", f"to-{host}", state)
+        wait_until(lambda: is_up() == (state == "up"), 30, f"{host} to see that its link is {state}", 0.005)
 
     def mac(self, host):
         return json.loads(self.ip(self.name(host), "-j", "link", "show", "eth0"))[0]["address"]

@@ -92,6 +92,8 @@ TEST_F(RealCgroups, a_program_that_is_started_there_is_in_it) {
   int status = 0;
   ASSERT_EQ(::waitpid(std::exchange(child_, 0), &status, 0) > 0, true);
   EXPECT_EQ(WTERMSIG(status), SIGKILL);
+  // The kernel may count a process for a moment after it was reaped.
+  for (int tries = 0; tries < 10'000 && cgroups_->kill("db:0"); ++tries) ::usleep(1'000);
   EXPECT_FALSE(cgroups_->kill("db:0")) << "nothing is in it";
   EXPECT_EQ(::rmdir(path->c_str()), 0);
 }

@@ -85,6 +85,7 @@ struct LeaseFilterTest : testing::Test {
 TEST_F(LeaseFilterTest, an_active_address_answers_only_while_the_lease_is_valid) {
   in_own_network([this] {
     const auto set_lease = [this](Duration span) { until = (boot_time() + span).time_since_epoch().count(); };
+    ASSERT_TRUE(becomes_true([this] { return answers(vip6); })) << "the kernel adds its route a moment later";
     renewed = false;
     set_lease(1s);
     LeaseFilter filter(lease);
