@@ -19,8 +19,6 @@
           <nvpair id="watch-socket" name="socket" value="/run/mysqld/mysqld.sock"/>
           <nvpair id="watch-heartbeat" name="heartbeat" value="true"/>
           <nvpair id="watch-lag" name="max_slave_lag" value="5s"/>
-          <nvpair id="watch-repair" name="repair" value="setup"/>
-          <nvpair id="watch-partners" name="partners" value="192.0.2.1 192.0.2.2"/>
           <nvpair id="watch-repl-user" name="replication_user" value="replication"/>
           <nvpair id="watch-repl-passwd" name="replication_passwd" value="change-me"/>
         </instance_attributes>

@@ -148,8 +148,7 @@ class Unmanaged(Machines):
         home = self.servers[node].home
         base = {"state": f"{home}/state", "socket": self.servers[node].socket, "user": "root",
                 "replication_user": "repl", "replication_passwd": PASSWORD,
-                "replication_port": str(self.primary.port), "promotion_score_of": "db", "dwell": "1s",
-                "sql_timeout": "10s", "repair": "none"}
+                "promotion_score_of": "db", "dwell": "1s", "sql_timeout": "10s"}
         reskeys = {f"OCF_RESKEY_{name}": str(value) for name, value in {**base, **params}.items()}
         return {"PATH": f"{TOOLS}:{SYSTEM}", "FAKE_CLUSTER": f"{self.root}/cluster", "FAKE_NODE": node,
                 "HA_RSCTMP": f"{home}/tmp", "HA_LOGFILE": f"{home}/agent.log", "OCF_ROOT": "/usr/lib/ocf",

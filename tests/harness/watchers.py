@@ -20,15 +20,17 @@ class Watched(WithReaders):
     example = "watched.xml"
     systole = "systole"
 
-    def configuration(self):
-        return super().configuration().replace('value="192.0.2.1 192.0.2.2"', 'value="{}"'.format(
-            " ".join(self.rig.address(node) for node in self.names)))
-
     def begin_server(self, node):
-        """Starts a server as an init system does: read-only and without replication."""
+        """Starts a server as an init system does: read-only, and with the replication that it had."""
         self.background(f"server-{node}", node, "mariadbd", "--defaults-file=/etc/mysql/my.cnf", "--user=mysql",
-                        "--read-only=1", "--skip-slave-start", "--gtid-strict-mode=1")
+                        "--read-only=1", "--skip-slave-start=0", "--gtid-strict-mode=1")
         wait_until(lambda: self.sql(node, "SELECT 1"), 60, f"the server of {node}")
+
+    def follow(self, node, primary):
+        """Sets replication up, as docs/readers.md tells the administrator to."""
+        change = (f"CHANGE MASTER TO MASTER_HOST='{self.rig.address(primary)}', MASTER_USER='repl', "
+                  "MASTER_PASSWORD='repl', MASTER_USE_GTID=slave_pos, MASTER_DEMOTE_TO_SLAVE=1")
+        return self.sql(node, f"{change}; START REPLICA", 60)
 
     def value(self, node, name):
         """Returns the value of a node attribute, or None."""
@@ -69,8 +71,8 @@ class Beside(Watched):
         params = tree.find(".//instance_attributes[@id='db-params']")
         ElementTree.SubElement(params, "nvpair", id="db-reader", name="reader_attribute", value="db-readable")
         watched = ElementTree.parse(EXAMPLES / "watched.xml").getroot().find(".//clone[@id='watch-clone']")
-        for pair, value in (("watch-repair", "none"), ("watch-repl-user", "repl"), ("watch-repl-passwd", "repl")):
-            watched.find(f".//nvpair[@id='{pair}']").set("value", value)
+        for pair in ("watch-repl-user", "watch-repl-passwd"):
+            watched.find(f".//nvpair[@id='{pair}']").set("value", "repl")
         tree.find("resources").append(watched)
         return ElementTree.tostring(tree, encoding="unicode")
 
@@ -107,12 +109,13 @@ class Story(Scenarios):
 
 class OnItsOwn(Story):
     @given(NEW, leaves="n2 follows n1")
-    def test_the_example_is_accepted_and_sets_up_the_replica(self):
+    def test_the_example_is_accepted_and_finds_the_roles(self):
         cluster = self.cluster
         for node in cluster.names:
             cluster.begin_server(node)
         cluster.sql("n1", "SET GLOBAL read_only=0")
         cluster.sql("n1", ROW.format(1, 1))
+        self.assertIsNotNone(cluster.follow("n2", "n1"))
         cluster.configure(60)
         wait_until(lambda: cluster.healthy() == "n1", 60, "n2 to follow n1", state=cluster.summary)
         for node, writable in (("n1", "1"), ("n2", "0")):
@@ -168,6 +171,7 @@ class OnItsOwn(Story):
         wait_until(lambda: cluster.sql("n2", "SELECT @@gtid_slave_pos") == last, 30, "n2 to apply all writes")
         for statement in ("STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL read_only=0"):
             self.assertIsNotNone(cluster.sql("n2", statement))
+        self.assertIsNotNone(cluster.follow("n1", "n2"))
         wait_until(lambda: cluster.healthy() == "n2", 60, "n1 to follow n2", state=cluster.summary)
         self.assertIsNotNone(cluster.sql("n2", ROW.format(3, 3)))
         self.assertTrue(cluster.written_at("n2"))

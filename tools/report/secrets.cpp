@@ -58,7 +58,7 @@ constexpr std::string_view quantities =
     "(ack|sql|semi-sync)-timeout (apply-lag-max|max-slave-lag|return-slave-lag) arp-(count|count-refresh|interval) "
     "attempts dampen dwell multiplier failure-score heartbeat-interval op-sleep notify-delay answer-timeout "
     "preferred-lft "
-    "repair-(limit|rows) (copy-|extra-|replication-|mcast)?port "
+    "(copy-|extra-|replication-|mcast)?port "
     // cluster.conf
     "version keepalive deadtime initdead lease guard takeover-delay linknumber nodeid expected-votes two-node "
     "wait-for-all watchdog-timeout "
@@ -69,13 +69,13 @@ constexpr std::string_view single_words =
     "target-role cluster-(name|infrastructure) dc-version no-quorum-policy placement-strategy node-health-strategy "
     "stonith-action fence-reaction multiple-active on-fail requires restart-type role #(uname|id|kind|is-dc|role) "
     "#health.* systole-(disk|mode|ping) pcmk-(host-check|\\w+-action) plug nic iflabel fstype group "
-    "(test-|replication-)?user durability rejoin reseed replicate-by semi-sync cluster-type repair resource "
+    "(test-|replication-)?user durability rejoin reseed replicate-by semi-sync cluster-type resource "
     "promotion-score-of (reader|writer)-attribute (test|heartbeat)-table conflict-check arp-sender fail-start-on "
     "transport mode provider syslog-facility interface binlog-(format|row-image|checksum) log-basename "
     "(character-set|collation)-server default-storage-engine innodb-flush-method rpl-semi-sync-master-wait-point "
     "event-scheduler slave-parallel-mode log-bin relay-log tls-version plugin-load(-add)?";
 constexpr std::string_view hosts =
-    "ip(addr)? cidr-netmask broadcast host-list node-list partners primary-from pcmk-host-(list|map) listen "
+    "ip(addr)? cidr-netmask broadcast host-list node-list pcmk-host-(list|map) listen "
     "systole-web-listen ring\\d-addr mcastaddr ping-target (bind|report)-(address|host)";
 constexpr std::string_view paths =
     "binary client-binary config configfile (data|base|tmp)dir log(file)? log-(error|bin) relay-log pid(-?file)? "

@@ -134,7 +134,7 @@ Result<GtidList> apply_scanned(LocalServer& server, const RelayScan& scan, const
   const auto applied = wait_applied(server, merged(scan.received, known), deadline);
   if (!applied) return applied;
   // Return to GTIDs, so that the next start of the threads does not fetch from an old file and position.
-  if (const auto stopped = server.run("STOP SLAVE SQL_THREAD", deadline); !stopped) return stopped.error();
+  if (const auto stopped = server.run(Phrase::stop_applier, deadline); !stopped) return stopped.error();
   if (const auto back = server.run("CHANGE MASTER TO MASTER_USE_GTID=slave_pos", deadline); !back) return back.error();
   return applied;
 }
@@ -202,10 +202,6 @@ Result<void> flush_replication_settings(const Settings& settings) {
   return flush_folder(settings.datadir);
 }
 
-Error not_a_primary(const PrimaryAddress& peer) {
-  return {Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", peer.host)};
-}
-
 /// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
 Result<void> check_versioned_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto running = running_version(server.connection(), deadline);
@@ -262,7 +258,7 @@ Result<void> check_series(LocalServer& server, const PeerHistory& peer, const Pr
 Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
   auto peer = ask_peer(settings, primary, deadline.within(3s));
   if (!peer || peer->writable) return peer;
-  return not_a_primary(primary);
+  return Error{Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", primary.host)};
 }
 
 Error needs_copy(const Settings& settings, const std::string& why) {
@@ -321,22 +317,6 @@ Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dial
                      .written = variables->logged()};
 }
 
-Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer, Deadline deadline, bool as_primary) {
-  sql::Endpoint endpoint = settings.peer(peer.host, peer.port);
-  endpoint.is_mysql = true;
-  auto connection = sql::Connection::open(endpoint, settings.replication, deadline);
-  if (!connection) return connection.error();
-  if (as_primary) {
-    const auto read_only = connection->query("SELECT @@global.read_only", deadline);
-    if (!read_only) return read_only.error();
-    if (read_only->value() != "0") return not_a_primary(peer);
-  }
-  const auto answer = connection->query("SELECT @@global.gtid_executed", deadline);
-  if (!answer) return answer.error();
-  if (const auto set = GtidSet::parse(answer->value())) return *set;
-  return Error{Errc::invalid, fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer->value())};
-}
-
 Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress& peer, const Coordinates& place,
                                  Deadline deadline) {
   auto connection = sql::Connection::open(settings.peer(peer.host, peer.port), settings.replication, deadline);
@@ -357,16 +337,9 @@ Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings
   return map_logs(index->value(), settings);
 }
 
-Result<std::string> forgot_in_crash(LocalServer& server, const Variables& variables, const Settings& settings,
-                                    Deadline deadline) {
-  if (contains(variables.replicated, variables.binlog_position)) return std::string{};
-  // Received transactions advance gtid_slave_pos when they are applied; local writes do not, so they prove nothing.
-  const auto scan = read_relay_log(server, variables, variables.replicated, settings, deadline);
-  if (!scan && scan.error().code != Errc::not_found) return scan.error();
-  if (!scan || !scan->first || !has_transaction(variables.binlog_state, *scan->first)) return std::string{};
-  return forgotten(variables.replicated, variables.binlog_position);
-}
+namespace {
 
+/// Returns everything that this server has received, applied or not, even if it was restarted since.
 Result<GtidList> received_here(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
@@ -384,6 +357,8 @@ Result<GtidList> received_here(LocalServer& server, const Settings& settings, De
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   return scan ? merged(received, scan->received) : received;
 }
+
+}  // namespace
 
 Result<GtidList> history_here(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto received = received_here(server, settings, deadline);
@@ -578,12 +553,10 @@ Result<void> settle_received(LocalServer& server, const Settings& settings, cons
 }  // namespace
 
 Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log,
+                        const ReceiptPlace& receipts, bool acknowledges, Deadline deadline, Log& log,
                         const Route& route) {
-  const bool is_ours = acknowledges.has_value();
-  if (is_ours)
-    if (const auto converted = convert_position(server, settings, primary, deadline, log); !converted)
-      return converted.error();
+  if (const auto converted = convert_position(server, settings, primary, deadline, log); !converted)
+    return converted.error();
   const auto first = compare_histories(server, settings, primary, deadline);
   if (!first) return first.error();
   if (const auto fit = check_series(server, first->peer, primary, deadline); !fit) return fit.error();
@@ -602,10 +575,10 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
     const auto set = server.run(fmt::format("SET GLOBAL gtid_slave_pos={}", server.quoted(position)), deadline);
     if (!set) return set.error();
   }
-  const auto via = route ? route(primary) : primary;
+  const auto via = route(primary);
   if (!via) return via.error();
-  const std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) +
-                             (is_ours ? ", MASTER_DELAY=0" : "");
+  const std::string change =
+      change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) + ", MASTER_DELAY=0";
   auto changed = server.ask(change, deadline);
   // After a power failure, the files with the old replication settings can be damaged. They are not needed any more.
   if (!changed && changed.error().number == er_master_info) {
@@ -620,8 +593,7 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
   // never acknowledges what it has received without the right, and after two such commits the primary's writers would
   // wait forever.
-  if (is_ours)
-    if (const auto set = server.set_may_acknowledge(*acknowledges, deadline); !set) return set.error();
+  if (const auto set = server.set_may_acknowledge(acknowledges, deadline); !set) return set.error();
   if (const auto started = server.run("START SLAVE", deadline); !started) return started.error();
   const std::string position = to_string(settled.applied());
   log.info("replicating from {}:{}, starting {}", primary.host, primary.port,
@@ -630,8 +602,7 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
 }
 
 std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                           std::string_view position, const std::optional<PrimaryAddress>& proxy) {
-  const PrimaryAddress via = proxy.value_or(primary);
+                           std::string_view position, const PrimaryAddress& via) {
   const Dialect& dialect = server.dialect();
   const std::string_view prefix = dialect[Phrase::option_prefix];
   const sql::Tls tls = settings.tls_towards(primary.host);

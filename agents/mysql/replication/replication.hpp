@@ -43,10 +43,6 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
 /// The same, but Errc::not_connected if that server is read-only.
 Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline);
 
-/// Returns gtid_executed of another server, which is MySQL. `as_primary`: fails if that server is read-only.
-Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer, Deadline deadline,
-                            bool as_primary = false);
-
 /// Marks the database as incomplete, and returns Errc::refused.
 Error needs_copy(const Settings& settings, const std::string& why);
 /// Returns Errc::refused for a database that has these transactions.
@@ -71,16 +67,7 @@ Result<MappedLogs> map_logs(const std::string& index_path, const Settings& setti
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
 
-/// Returns a description if a crash has removed transactions from the tables that the binary log still has, which
-/// happens if the server does not flush its commits (innodb_flush_log_at_trx_commit is not 1). Returns "" unless the
-/// relay log proves it. Both threads must be stopped.
-Result<std::string> forgot_in_crash(LocalServer& server, const Variables& variables, const Settings& settings,
-                                    Deadline deadline);
-
-/// Returns everything that this server has received, applied or not, even if it was restarted since.
-Result<GtidList> received_here(LocalServer& server, const Settings& settings, Deadline deadline);
-
-/// The same with all that is known about who wrote it: gtid_binlog_state, gtid_slave_pos and what was received.
+/// Returns all that this server has, and who wrote it: gtid_binlog_state, gtid_slave_pos and what was received.
 Result<GtidList> history_here(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
@@ -101,16 +88,16 @@ Result<GtidList> drain_received(LocalServer& server, const Settings& settings, D
 Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline);
 
 /// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
-/// replica may acknowledge. It is nullopt for a server that the agent mysql does not manage. Any other one loses its
-/// MASTER_DELAY, and is converted if it follows the primary by file and position. Received transactions
-/// that the primary does not have are saved in a receipt. Error refused: this server's history is not a part of the
-/// primary's; the replication settings are unchanged. Error protocol: this node must be upgraded first, because the
-/// primary is of a newer series, or a system-versioned table of an older one; MariaDB 11.5 has changed how such a table
-/// marks its current rows. Any other error: the primary cannot be asked now, or is read-only because an address in the
-/// CIB is older than the last failover; try again later.
+/// replica may acknowledge. The server loses its MASTER_DELAY, and is converted if it follows the primary by file and
+/// position. Received transactions that the primary does not have are saved in a receipt.
+/// Errc::refused: this server's history is not a part of the primary's; the replication settings are unchanged.
+/// Errc::protocol: this node must be upgraded first, because the primary is of a newer series, or a system-versioned
+/// table of an older one; MariaDB 11.5 has changed how such a table marks its current rows.
+/// Any other error: the primary cannot be asked now, or is read-only because an address in the CIB is older than the
+/// last failover; try again later.
 Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log,
-                        const Route& route = {});
+                        const ReceiptPlace& receipts, bool acknowledges, Deadline deadline, Log& log,
+                        const Route& route);
 
 /// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt
 /// if there are none.
@@ -119,9 +106,9 @@ Result<std::optional<std::string>> keep_received(LocalServer& server, const Sett
                                                  Deadline deadline, Fate fate = Fate::dropped);
 
 /// Returns the statement CHANGE MASTER TO, or its equivalent on this server, with the replication account. `position`
-/// is the part that says where to begin. `proxy` leads to the primary.
+/// is the part that says where to begin. `via` leads to the primary.
 std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                           std::string_view position, const std::optional<PrimaryAddress>& proxy = {});
+                           std::string_view position, const PrimaryAddress& via);
 
 /// Waits until the receiver runs and `position` is applied here. Returns false if the deadline passes or the histories
 /// differ.

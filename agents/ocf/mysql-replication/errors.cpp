@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A number that is in none of the tables is unknown: the applier is then quarantined, the receiver started again.
+// A number that is in none of the tables is unknown. That puts the data in doubt only if the applier has stopped.
 #include "agents/ocf/mysql-replication/errors.hpp"
 
 #include <algorithm>
@@ -82,62 +82,64 @@ ErrorClass dump_ended(std::string_view text) {
   return ErrorClass::unknown;
 }
 
+enum class Data { right, in_doubt };
+
 struct Meaning {
   std::string_view name;
-  Reaction reaction;
+  Data data;
   std::string_view advice;
 };
 
 Meaning meaning_of(ErrorClass found) {
   switch (found) {
     case ErrorClass::none:
-      return {"none", Reaction::none, ""};
+      return {"none", Data::right, ""};
     case ErrorClass::connection:
-      return {"connection", Reaction::wait, "the primary cannot be reached; the server retries by itself"};
+      return {"connection", Data::right, "the primary cannot be reached; the server retries by itself"};
     case ErrorClass::credentials:
-      return {"credentials", Reaction::account,
+      return {"credentials", Data::right,
               "the primary refuses the replication account: check the user, the password and the host for which it is "
               "granted"};
     case ErrorClass::purged:
-      return {"purged", Reaction::reseed,
+      return {"purged", Data::in_doubt,
               "the primary has deleted binary logs that are needed here: give this node a new copy of the primary"};
     case ErrorClass::diverged:
       return {
-          "diverged", Reaction::quarantine,
+          "diverged", Data::in_doubt,
           "this database has transactions that the primary never had: save what you need, then give this node a new "
           "copy of the primary"};
     case ErrorClass::primary_log:
-      return {"primary's log", Reaction::wait,
+      return {"primary's log", Data::right,
               "the primary cannot read its own binary log: check its disk, then give this node a new copy"};
     case ErrorClass::same_server_id:
-      return {"same server_id", Reaction::wait, "two servers have the same server_id: give each its own"};
+      return {"same server_id", Data::right, "two servers have the same server_id: give each its own"};
     case ErrorClass::duplicate_row:
-      return {"duplicate row", Reaction::quarantine,
+      return {"duplicate row", Data::in_doubt,
               "a row to be inserted already exists, so a client has written to this replica: compare the row with the "
               "primary's, or give this node a new copy"};
     case ErrorClass::missing_row:
-      return {"missing row", Reaction::quarantine,
+      return {"missing row", Data::in_doubt,
               "a row to be changed does not exist, so a client has written to this replica: compare the table with the "
               "primary's, or give this node a new copy"};
     case ErrorClass::out_of_order:
       return {
-          "out of order", Reaction::quarantine,
+          "out of order", Data::in_doubt,
           "a client has written to this replica: compare the data with the primary's, or give this node a new copy"};
     case ErrorClass::schema:
-      return {"schema", Reaction::quarantine,
+      return {"schema", Data::in_doubt,
               "a table differs from the primary's: change it to match, then run START REPLICA, or give this node a new "
               "copy"};
     case ErrorClass::interrupted:
-      return {"interrupted", Reaction::start_again, "the transaction was interrupted; the server retries it"};
+      return {"interrupted", Data::right, "the transaction was interrupted: run START REPLICA SQL_THREAD"};
     case ErrorClass::disk_full:
-      return {"disk full", Reaction::start_again, "the disk is full: free some space; the server then retries"};
+      return {"disk full", Data::right, "the disk is full: free some space, and start a thread that has stopped"};
     case ErrorClass::relay_log:
-      return {"relay log", Reaction::fetch_again,
-              "the relay log is damaged; its transactions will be fetched from the primary again"};
+      return {"relay log", Data::right,
+              "the relay log is damaged: while the primary runs, discard it and fetch its transactions again"};
     case ErrorClass::unknown:
       break;
   }
-  return {"unknown", Reaction::quarantine, "see the server's log"};
+  return {"unknown", Data::in_doubt, "see the server's log"};
 }
 
 }  // namespace
@@ -155,14 +157,8 @@ ErrorClass classify(Thread thread, unsigned number, std::string_view text) {
   return thread == Thread::receiver ? found_in(receiver_errors, number) : found_in(applier_errors, number);
 }
 
-Reaction reaction_to(Thread thread, ErrorClass found) {
-  if (found == ErrorClass::unknown && thread == Thread::receiver) return Reaction::start_again;
-  return meaning_of(found).reaction;
-}
-
 bool data_is_right(Thread thread, ErrorClass found) {
-  const Reaction reaction = reaction_to(thread, found);
-  return reaction != Reaction::quarantine && reaction != Reaction::reseed;
+  return (found == ErrorClass::unknown && thread == Thread::receiver) || meaning_of(found).data == Data::right;
 }
 
 std::string_view to_string(ErrorClass found) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a replication error means, and the reaction to it. The server's error number, and its text if a number has
-// several meanings, give a class, and the class gives the reaction. Pure.
+// What a replication error means. The server's error number, and its text if a number has several meanings, give a
+// class. Pure.
 //
 // The first question is always whether the data can be trusted. The data of a replica that cannot reach its primary is
 // old but correct, and the replica may become the next primary. If its rows differ from the primary's, the data is
@@ -31,19 +31,8 @@ enum class ErrorClass {
   unknown,
 };
 
-enum class Reaction {
-  none,
-  wait,         // the server itself tries again
-  start_again,  // start the thread again, with growing pauses and a limit
-  account,      // use the account from the parameters, if the primary accepts it
-  fetch_again,  // fetch the relay log's contents again, if the primary has all of them
-  reseed,       // a new copy is needed, and a person decides about it
-  quarantine,   // no readers and no promotion until a person has checked the data
-};
-
 ErrorClass classify(Thread thread, unsigned number, std::string_view text);
 
-Reaction reaction_to(Thread thread, ErrorClass found);
 /// Returns whether the data is correct, though perhaps old: it may be read, and the server may be promoted.
 bool data_is_right(Thread thread, ErrorClass found);
 

@@ -15,9 +15,8 @@ namespace {
 
 using mysql::IoThread;
 
-constexpr std::int64_t hour_ms = 3'600'000, first_pause_ms = 1000, longest_pause_ms = 300'000;
 constexpr std::int64_t flips_reported = 4;
-constexpr std::int64_t calm_ms = 60'000;  // replication that works for so long resets `tries`
+constexpr std::int64_t calm_ms = 60'000;  // a connection that lasts so long resets `flips`
 
 Score score(int points) {
   return {.kind = Score::Kind::value, .points = points};
@@ -92,53 +91,14 @@ void judge_lag(std::optional<std::int64_t> lag, Memory& memory, const Settings& 
   memory.late_changed_ms = now_ms;
 }
 
-/// Returns how to start the stopped threads, whether or not it is time for that.
-Repair start_of(const Channel& channel) {
-  const bool receives = channel.io != IoThread::stopped;
-  if (receives && channel.sql_running) return Repair::none;
-  if (receives) return Repair::start_applier;
-  return channel.sql_running ? Repair::start_receiver : Repair::start_both;
-}
-
-Repair repair_of(const Channel& channel, ErrorClass receiver, ErrorClass applier, const Settings& settings) {
-  if (channel.drain_interrupted()) return channel.sql_running && !channel.all_read ? Repair::none : Repair::start_both;
-  if (!data_is_right(Thread::applier, applier) || !data_is_right(Thread::receiver, receiver)) return Repair::none;
-  const bool can_ask_primary = settings.has_account && channel.by_gtid;
-  // The applier's error decides first: starting the receiver would repair nothing, and may delete what was received.
-  if (reaction_to(Thread::applier, applier) == Reaction::fetch_again)
-    return can_ask_primary ? Repair::fetch_again : Repair::none;
-  if (reaction_to(Thread::receiver, receiver) == Reaction::account && can_ask_primary) return Repair::account;
-  return start_of(channel);
-}
-
-/// Also counts the repair as tried: one that kills its agent must not run at each monitor.
-bool may_repair(Memory& memory, const Settings& settings, std::int64_t now_ms, std::string& reason) {
-  if (memory.next_try_ms > now_ms) return false;
-  if (memory.window_ms < 0 || now_ms - memory.window_ms >= hour_ms) {
-    memory.window_ms = now_ms;
-    memory.repairs = 0;
-  }
-  if (memory.repairs >= settings.repair_limit) {
-    if (!reason.empty()) reason += "; ";
-    reason +=
-        fmt::format("{} repairs within an hour (repair_limit): an administrator must check the server", memory.repairs);
-    return false;
-  }
-  ++memory.repairs;
-  const std::int64_t doublings = std::min<std::int64_t>(memory.tries, 9);
-  memory.next_try_ms = now_ms + std::min(first_pause_ms << doublings, longest_pause_ms);
-  ++memory.tries;
-  return true;
-}
-
 std::string words_of(Thread thread, ErrorClass found, unsigned number, const std::string& text) {
   return fmt::format("{} stopped with error {} ({}): {}; {}",
                      thread == Thread::applier ? "the applier" : "the receiver", number, to_string(found), text,
                      advice(found));
 }
 
-/// Data that is in doubt or can never become current gets no readers, no promotion and no repair. Returns nullopt if
-/// the data is correct.
+/// Data that is in doubt or can never become current gets no readers and no promotion. Returns nullopt if the data is
+/// correct.
 std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, ErrorClass applier, const Facts& facts,
                                    const Memory& memory, const Settings& settings) {
   Verdict verdict{.condition = Condition::quarantined,
@@ -228,29 +188,7 @@ void note_flips(const Facts& facts, Memory& memory, std::int64_t now_ms) {
   memory.receiver = now;
 }
 
-void note_flow(const Channel& channel, Memory& memory, std::int64_t now_ms) {
-  const bool flows = channel.io == IoThread::running && channel.sql_running;
-  if (!flows) memory.flows_since_ms = -1;
-  if (flows && memory.flows_since_ms < 0) memory.flows_since_ms = now_ms;
-  if (flows && now_ms - memory.flows_since_ms >= calm_ms) memory.tries = 0;
-}
-
-/// Returns whether a stopped thread may be started. Without an error, an operator may have stopped it for a backup or a
-/// promotion, so `dwell` must pass first.
-bool may_start_thread(const Channel& channel, ErrorClass receiver, ErrorClass applier, Memory& memory,
-                      const Settings& settings, std::int64_t now_ms) {
-  const bool stopped = channel.io == IoThread::stopped || !channel.sql_running;
-  const bool has_reason = receiver != ErrorClass::none || applier != ErrorClass::none || channel.drain_interrupted();
-  if (!stopped || has_reason) {
-    memory.stands_since_ms = -1;
-    return stopped;
-  }
-  if (memory.stands_since_ms < 0) memory.stands_since_ms = now_ms;
-  return now_ms - memory.stands_since_ms >= to_ms(settings.dwell);
-}
-
-Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settings, bool partner_elsewhere,
-                      std::int64_t now_ms) {
+Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
   const Channel& channel = *facts.channel;
   // The status shows an error until the next one, even if it is over.
   const ErrorClass receiver = channel.io == IoThread::running
@@ -258,7 +196,6 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
                                   : classify(Thread::receiver, channel.io_errno, channel.io_error);
   const ErrorClass applier =
       channel.sql_running ? ErrorClass::none : classify(Thread::applier, channel.sql_errno, channel.sql_error);
-  note_flow(channel, memory, now_ms);
   note_flips(facts, memory, now_ms);
   auto lag = lag_of(facts, memory, settings.heartbeat, now_ms);
   if (lag) memory.fresh_ms = std::max<std::int64_t>(0, now_ms - *lag);
@@ -272,17 +209,10 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
     verdict.reason += fmt::format(
         "{}the receiver keeps losing its connection without an error: another replica may have the server_id {}",
         verdict.reason.empty() ? "" : "; ", facts.variables.server_id);
-  const bool may_start = may_start_thread(channel, receiver, applier, memory, settings, now_ms);
-  if (settings.repair == RepairMode::none || !channel.name.empty()) return verdict;
-  Repair wanted = repair_of(channel, receiver, applier, settings);
-  if (wanted == start_of(channel) && !may_start) wanted = Repair::none;
-  if (settings.repair == RepairMode::setup && partner_elsewhere) wanted = Repair::follow;
-  if (wanted != Repair::none && may_repair(memory, settings, now_ms, verdict.reason)) verdict.repair = wanted;
   return verdict;
 }
 
-Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& settings, bool partner_elsewhere,
-                        std::int64_t now_ms) {
+Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
   if (!facts.status_known) {
     // If the disk with the relay log is full, only this statement hangs. The data stays correct, but gets older.
     const bool full = facts.waits_for_space;
@@ -298,20 +228,16 @@ Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& sett
             .writable = false,
             .score = score(score_late)};
   }
-  if (facts.channel) return judge_replica(facts, memory, settings, partner_elsewhere, now_ms);
-  Verdict verdict{.condition = Condition::unconfigured,
-                  .reason = "the server is read-only and does not replicate",
-                  .code = settings.fault_code,
-                  .readers = ReaderVerdict::leave,
-                  .writable = false,
-                  .score = score(score_unrelated)};
-  if (settings.repair == RepairMode::setup && partner_elsewhere && may_repair(memory, settings, now_ms, verdict.reason))
-    verdict.repair = Repair::follow;
-  return verdict;
+  if (facts.channel) return judge_replica(facts, memory, settings, now_ms);
+  return {.condition = Condition::unconfigured,
+          .reason = "the server is read-only and does not replicate",
+          .code = settings.fault_code,
+          .readers = ReaderVerdict::leave,
+          .writable = false,
+          .score = score(score_unrelated)};
 }
 
-Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& settings, bool partner_elsewhere,
-                     std::int64_t now_ms) {
+Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
   if (settings.type == ClusterType::galera) {
     Verdict verdict{.condition = facts.synced ? Condition::primary : Condition::quarantined,
                     .readers = facts.synced ? ReaderVerdict::read : ReaderVerdict::leave,
@@ -335,9 +261,9 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
             .readers = ReaderVerdict::read,
             .writable = !facts.variables.read_only,
             .score = {.kind = Score::Kind::as_it_was}};
-  if (facts.variables.read_only) return judge_read_only(facts, memory, settings, partner_elsewhere, now_ms);
+  if (facts.variables.read_only) return judge_read_only(facts, memory, settings, now_ms);
   // The server replicates and is writable: clients that write here would make the databases differ.
-  Verdict verdict = judge_replica(facts, memory, settings, false, now_ms);
+  Verdict verdict = judge_replica(facts, memory, settings, now_ms);
   if (verdict.condition == Condition::quarantined || verdict.condition == Condition::outdated) return verdict;
   verdict.condition = Condition::writable_replica;
   verdict.code = settings.fault_code;
@@ -369,8 +295,7 @@ std::optional<std::int64_t> lag_of(const Facts& facts, const Memory& memory, boo
   return std::nullopt;
 }
 
-Judgement judge(const Facts& facts, Memory memory, const Settings& settings, bool partner_elsewhere,
-                std::int64_t now_ms) {
+Judgement judge(const Facts& facts, Memory memory, const Settings& settings, std::int64_t now_ms) {
   const bool blind = facts.contact == Contact::overloaded || facts.contact == Contact::refused;
   if (!blind) memory.blind_since_ms = -1;
   if (facts.peer) {
@@ -381,7 +306,7 @@ Judgement judge(const Facts& facts, Memory memory, const Settings& settings, boo
   }
   // The server has no source now, so what an earlier primary reported no longer applies.
   if (facts.contact == Contact::answers && facts.status_known && !facts.channel) memory.errant.clear();
-  Verdict verdict = facts.contact == Contact::answers ? judge_answer(facts, memory, settings, partner_elsewhere, now_ms)
+  Verdict verdict = facts.contact == Contact::answers ? judge_answer(facts, memory, settings, now_ms)
                                                       : judge_silence(facts, memory, settings, now_ms);
   memory.condition = to_string(verdict.condition);
   memory.reason = verdict.reason;
@@ -419,26 +344,6 @@ std::string_view to_string(Condition condition) {
       return "down";
     case Condition::blind:
       return "blind";
-  }
-  return "";
-}
-
-std::string_view to_string(Repair repair) {
-  switch (repair) {
-    case Repair::none:
-      return "none";
-    case Repair::start_receiver:
-      return "start the receiver";
-    case Repair::start_applier:
-      return "start the applier";
-    case Repair::start_both:
-      return "apply what was received, then start both threads";
-    case Repair::account:
-      return "follow with the account of replication_user";
-    case Repair::fetch_again:
-      return "fetch the transactions of the relay log from the primary again";
-    case Repair::follow:
-      return "follow the partner";
   }
   return "";
 }

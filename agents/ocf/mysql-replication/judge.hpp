@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Turns facts and memory into a monitor's answer: the condition of this replication, whether clients may read and write
-// here, the promotion score, the exit code, and at most one repair. Pure; a table in
-// tests/unit/agents/ocf/mysql-replication covers every line.
+// here, the promotion score and the exit code. Pure; a table in tests/unit/agents/ocf/mysql-replication covers every
+// line.
 //
 // Three rules hold everywhere: a server counts as writable only if it said so itself; a failed connection to the
 // primary is not a fault of the replica; and what cannot be read does not put the data in doubt.
@@ -28,7 +28,7 @@ enum class Contact {
   refused,     // the server refuses our account, so nothing else is known
 };
 
-/// The agent repairs the default connection, and only watches others.
+/// The connection without a name, or else the first one.
 using Channel = mysql::Replication;
 
 /// What the primary reported on a connection of our own.
@@ -76,17 +76,6 @@ enum class Condition {
 };
 std::string_view to_string(Condition condition);
 
-enum class Repair {
-  none,
-  start_receiver,
-  start_applier,
-  start_both,   // when both are stopped: first applies what was received
-  account,      // the primary refuses the account: use that of the parameters, if the primary accepts it
-  fetch_again,  // the relay log is damaged: fetch its contents again, if the primary has all of them
-  follow,       // set up replication from the partner
-};
-std::string_view to_string(Repair repair);
-
 struct Score {
   enum class Kind { as_it_was, none, value } kind = Kind::none;
   int points = 0;
@@ -102,7 +91,6 @@ struct Verdict {
   ReaderVerdict readers = ReaderVerdict::leave;
   std::optional<bool> writable = {};  // nullopt: unchanged
   Score score = {};
-  Repair repair = Repair::none;
 };
 
 /// Returns the lag in milliseconds; nullopt if nothing is known about it.
@@ -112,8 +100,6 @@ struct Judgement {
   Verdict verdict;
   Memory memory;
 };
-/// `partner_elsewhere`: a primary is known, and this server does not follow it.
-Judgement judge(const Facts& facts, Memory memory, const Settings& settings, bool partner_elsewhere,
-                std::int64_t now_ms);
+Judgement judge(const Facts& facts, Memory memory, const Settings& settings, std::int64_t now_ms);
 
 }  // namespace systole::mysql_replication

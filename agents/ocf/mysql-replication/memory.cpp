@@ -32,19 +32,17 @@ std::vector<std::pair<std::string_view, std::int64_t*>> moments(Memory& memory) 
           {"late_changed", &memory.late_changed_ms},
           {"fresh", &memory.fresh_ms},
           {"blind_since", &memory.blind_since_ms},
-          {"flows_since", &memory.flows_since_ms},
-          {"stands_since", &memory.stands_since_ms},
           {"flipped", &memory.flipped_ms},
           {"asked_peer", &memory.asked_peer_ms},
-          {"window", &memory.window_ms},
           {"told", &memory.reported_ms}};
 }
 
 std::vector<std::pair<std::string_view, std::int64_t*>> numbers(Memory& memory) {
-  return {
-      {"mark", &memory.readers.mark_lag_ms}, {"offset_us", &memory.offset_us}, {"round_trip_us", &memory.round_trip_us},
-      {"next_try", &memory.next_try_ms},     {"tries", &memory.tries},         {"flips", &memory.flips},
-      {"repairs", &memory.repairs},          {"lag", &memory.lag_ms}};
+  return {{"mark", &memory.readers.mark_lag_ms},
+          {"offset_us", &memory.offset_us},
+          {"round_trip_us", &memory.round_trip_us},
+          {"flips", &memory.flips},
+          {"lag", &memory.lag_ms}};
 }
 
 std::vector<std::pair<std::string_view, std::string*>> texts(Memory& memory) {
@@ -90,11 +88,7 @@ Memory parse_memory(std::string_view text, std::int64_t now_ms) {
     if (equals == std::string::npos) continue;
     take(memory, std::string_view(line).substr(0, equals), std::string_view(line).substr(equals + 1), now_ms);
   }
-  // Reject impossible values: negative counts, and a next try that is later than the longest pause allows.
-  memory.tries = std::clamp<std::int64_t>(memory.tries, 0, 1000);
   memory.flips = std::clamp<std::int64_t>(memory.flips, 0, 1000);
-  memory.repairs = std::clamp<std::int64_t>(memory.repairs, 0, 100'000);
-  if (memory.next_try_ms > now_ms + 300'000) memory.next_try_ms = -1;
   memory.round_trip_us = std::max<std::int64_t>(memory.round_trip_us, -1);
   return memory;
 }

@@ -17,8 +17,6 @@ struct Memory {
   std::int64_t late_changed_ms = -1;
   std::int64_t fresh_ms = -1;  // the time up to which the data is current: now minus the lag, when that was last known
   std::int64_t blind_since_ms = -1;
-  std::int64_t flows_since_ms = -1;
-  std::int64_t stands_since_ms = -1;  // when a thread was first seen stopped without an error
 
   // For a receiver that loses its connection and finds it again without an error.
   std::string receiver = {};
@@ -28,10 +26,6 @@ struct Memory {
   std::int64_t offset_us = 0, round_trip_us = -1;  // -1: not measured
   std::string errant = {};                         // a GTID here that the primary never had
   bool other_writes = false;                       // the server that this one follows, or followed, is writable
-
-  std::int64_t next_try_ms = -1;
-  std::int64_t tries = 0;                    // in a row, without a success in between
-  std::int64_t repairs = 0, window_ms = -1;  // within the hour that began at window_ms
 
   // What was last published in the cluster; "": nothing.
   std::string reported_readable = {}, reported_writable = {}, reported_score = {};

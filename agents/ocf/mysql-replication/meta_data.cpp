@@ -31,10 +31,9 @@ std::vector<Param> server_params() {
        .reloadable = true,
        .brief = "User of local statements",
        .about = "User with which the agent connects to its own server over the unix socket. It needs SLAVE MONITOR, "
-                "BINLOG MONITOR and PROCESS. For repairs it also needs REPLICATION SLAVE ADMIN, CONNECTION ADMIN and "
-                "RELOAD; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the table's database "
-                "and BINLOG ADMIN. Do not grant READ_ONLY ADMIN: without it, the server "
-                "itself prevents the heartbeat from writing to a replica."},
+                "BINLOG MONITOR and PROCESS; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the "
+                "table's database and BINLOG ADMIN. Do not grant READ_ONLY ADMIN: without it, the server itself "
+                "prevents the heartbeat from writing to a replica."},
       {.name = "password",
        .reloadable = true,
        .brief = "Password of user",
@@ -130,8 +129,7 @@ std::vector<Param> lag_params() {
        .reloadable = true,
        .brief = "Shortest time between two changes",
        .about = "Readers return to a server after this time at the earliest, and lag removes them again after this "
-                "time at the earliest; a replication thread that has stopped without an error is started after this "
-                "time. Errors take effect at once."},
+                "time at the earliest. Errors take effect at once."},
       {.name = "heartbeat",
        .type = ParamType::boolean,
        .fallback = "false",
@@ -175,62 +173,19 @@ std::vector<Param> lag_params() {
   };
 }
 
-std::vector<Param> repair_params() {
+std::vector<Param> primary_params() {
   return {
-      {.name = "repair",
-       .fallback = "reconnect",
-       .reloadable = true,
-       .brief = "none, reconnect or setup",
-       .about = "reconnect: replication threads that have stopped are started again, in the order that loses no "
-                "received transactions, with increasing pauses; a damaged relay log is fetched again if the primary is "
-                "known to have all of it; and an account that the primary refuses is replaced by replication_user. "
-                "setup: in addition, the agent sets up replication by GTID from the writable partner if "
-                "there is none or the server follows another one, unless their histories have diverged. none: the "
-                "agent changes nothing. A transaction is never skipped.",
-       .choices = {"none", "reconnect", "setup"}},
-      {.name = "repair_limit",
-       .type = ParamType::integer,
-       .fallback = "10",
-       .reloadable = true,
-       .brief = "Maximum number of repairs per hour",
-       .about = "After this number, an administrator must check the server.",
-       .least = 0,
-       .greatest = 1000},
-  };
-}
-
-std::vector<Param> partner_params() {
-  return {
-      {.name = "partners",
-       .reloadable = true,
-       .brief = "Addresses of the servers, one of which is the primary",
-       .about = "Separated by blanks, the same on all nodes; with repair=setup. The server follows the one that is "
-                "writable, or none if two are.",
-       .example = "192.0.2.1 192.0.2.2"},
-      {.name = "primary_from",
-       .reloadable = true,
-       .brief = "A resource that publishes the primary's address",
-       .about = "With repair=setup: a resource of ocf:systole:mysql, ocf:heartbeat:mysql or ocf:heartbeat:mariadb, "
-                "which stores its primary's address in the cluster's configuration as NAME_REPL_INFO."},
       {.name = "replication_user",
        .reloadable = true,
-       .brief = "Replication user",
-       .about = "User with which a replica connects to the primary (REPLICATION SLAVE). The agent also uses it to ask "
-                "the primary once a minute how far the clocks differ and whether this replica has transactions that "
-                "the primary never had. All repairs except starting threads need it."},
+       .brief = "User of statements on the primary",
+       .about = "User with which the agent asks the primary once a minute how far the clocks differ and whether this "
+                "replica has transactions that the primary never had. It needs no privileges."},
       {.name = "replication_passwd", .reloadable = true, .brief = "Password of replication_user"},
-      {.name = "replication_port",
-       .type = ParamType::integer,
-       .fallback = "3306",
-       .reloadable = true,
-       .brief = "TCP port of the partners",
-       .least = 1,
-       .greatest = 65535},
       {.name = "replication_require_ssl",
        .type = ParamType::boolean,
        .fallback = "false",
        .reloadable = true,
-       .brief = "Replication connections must be encrypted"},
+       .brief = "The connection to the primary must be encrypted"},
       {.name = "replication_master_ssl_ca",
        .reloadable = true,
        .brief = "File of the authority that signed the primary's certificate"},
@@ -249,9 +204,9 @@ About make_about() {
           "init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node "
           "attribute that says whether clients may read on this node and, if configured, promotion scores. It "
           "measures the lag; removes readers from a replica that is too far behind, but never the last ones "
-          "because of lag alone; excludes replicas whose data is in doubt from reading and promotion; and "
-          "restarts replication if that cannot lose data. It never starts or stops the server: start begins to "
-          "monitor it, and stop ends that and removes the attributes and scores.",
+          "because of lag alone; and excludes replicas whose data is in doubt from reading and promotion. It never "
+          "starts or stops the server or its replication: start begins to monitor it, and stop ends that and "
+          "removes the attributes and scores.",
       .params = server_params(),
       .actions = {{.name = "start", .timeout = "20s"},
                   {.name = "stop", .timeout = "20s"},
@@ -259,9 +214,8 @@ About make_about() {
                   {.name = "status", .timeout = "20s"},
                   {.name = "monitor", .timeout = "20s", .interval = "2s", .depth = "0"},
                   {.name = "validate-all", .timeout = "5s"},
-                  {.name = "meta-data", .timeout = "5s"}},
-      .retired = {{"repair_rows", "a replica whose rows differ needs a new copy of the primary"}}};
-  for (auto* const more : {attribute_params, lag_params, repair_params, partner_params})
+                  {.name = "meta-data", .timeout = "5s"}}};
+  for (auto* const more : {attribute_params, lag_params, primary_params})
     for (Param& param : more()) about.params.push_back(std::move(param));
   return about;
 }

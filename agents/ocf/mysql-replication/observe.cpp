@@ -4,9 +4,7 @@
 #include <fmt/format.h>
 #include <time.h>
 
-#include "agents/kit/attributes.hpp"
-#include "agents/mysql/record/cluster_manager.hpp"
-#include "agents/mysql/replication/replication.hpp"
+#include "agents/mysql/replication/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -18,7 +16,7 @@ using mysql::IoThread;
 using mysql::Phrase;
 
 constexpr std::int64_t peer_is_old_ms = 60'000;
-constexpr Duration peer_timeout = 2s, partner_timeout = 1s;
+constexpr Duration peer_timeout = 2s;
 constexpr int clock_questions = 5;
 
 Contact contact_of(const Error& error) {
@@ -139,65 +137,8 @@ Result<void> compare_clocks(sql::Connection& connection, Peer& peer, Deadline de
   return {};
 }
 
-}  // namespace
-
-std::int64_t wall_us() {
-  timespec at{};
-  ::clock_gettime(CLOCK_REALTIME, &at);
-  return std::int64_t{at.tv_sec} * 1'000'000 + at.tv_nsec / 1000;
-}
-
-std::int64_t boot_ms() {
-  return to_ms(boot_time().time_since_epoch());
-}
-
-Observation observe(const Settings& settings, Memory& memory, Deadline deadline) {
-  Observation seen;
-  Facts& facts = seen.facts;
-  const Deadline bound = deadline.within(settings.server.sql_timeout);
-  auto server = mysql::LocalServer::connect(settings.server, bound);
-  const auto silent = [&](const Error& error) {
-    facts.contact = contact_of(error);
-    facts.silence = error.what;
-  };
-  if (!server) {
-    silent(server.error());
-    return seen;
-  }
-  if (const auto asked = ask_variables(*server, settings, facts, bound); !asked) {
-    silent(asked.error());
-    return seen;
-  }
-  facts.contact = Contact::answers;
-  if (settings.type == ClusterType::replication) {
-    const std::string question(server->dialect()[Phrase::show_connections]);
-    const auto answer = facts.status_hangs
-                            ? Error{Errc::timeout, fmt::format("an earlier {} has no answer yet", question)}
-                            : server->ask(question, bound);
-    const auto status = answer ? server->replication(*answer) : answer.error();
-    facts.status_known = status.has_value();
-    if (!status && status.error().code == Errc::permission) {
-      silent(status.error());  // without SLAVE MONITOR, nothing is known about replication
-      return seen;
-    }
-    if (!status) {
-      facts.silence = status.error().what;
-      if (status.error().code == Errc::timeout || status.error().code == Errc::io) return seen;
-    } else {
-      facts.channel = *status;
-      facts.all_applied = facts.channel && has_applied_all(facts, *facts.channel);
-    }
-    if (settings.heartbeat && facts.channel) ask_heartbeat(*server, settings, facts, bound);
-    if (const std::int64_t now = boot_ms(); wants_peer(facts, memory, settings, now)) {
-      memory.asked_peer_ms = now;
-      memory.other_writes = false;
-      if (auto peer = ask_primary(settings, facts, deadline.within(peer_timeout))) facts.peer = std::move(*peer);
-    }
-  }
-  seen.server.emplace(std::move(*server));
-  return seen;
-}
-
+/// Asks the primary, as replication_user, for its history and the offset of its clock. The clocks are compared several
+/// times; the answer with the shortest round trip counts, and is accurate to half of it.
 Result<Peer> ask_primary(const Settings& settings, const Facts& facts, Deadline deadline) {
   const Channel& channel = *facts.channel;
   const sql::Endpoint endpoint{
@@ -216,28 +157,61 @@ Result<Peer> ask_primary(const Settings& settings, const Facts& facts, Deadline 
   return peer;
 }
 
-std::string find_partner(const Settings& settings, const Environment& env, Deadline deadline, Log& log) {
-  std::vector<std::string> asked = settings.partners;
-  if (!settings.primary_from.empty()) {
-    const auto published = agents::Attributes(env).property(mysql::primary_property(settings.primary_from),
-                                                            std::string(mysql::replication_properties), deadline.at());
-    // The shell agent appends |file|position.
-    if (published && !published->empty()) asked.push_back(published->substr(0, published->find('|')));
+}  // namespace
+
+std::int64_t wall_us() {
+  timespec at{};
+  ::clock_gettime(CLOCK_REALTIME, &at);
+  return std::int64_t{at.tv_sec} * 1'000'000 + at.tv_nsec / 1000;
+}
+
+std::int64_t boot_ms() {
+  return to_ms(boot_time().time_since_epoch());
+}
+
+Facts observe(const Settings& settings, Memory& memory, Deadline deadline) {
+  Facts facts;
+  const Deadline bound = deadline.within(settings.server.sql_timeout);
+  auto server = mysql::LocalServer::connect(settings.server, bound);
+  const auto silent = [&](const Error& error) {
+    facts.contact = contact_of(error);
+    facts.silence = error.what;
+  };
+  if (!server) {
+    silent(server.error());
+    return facts;
   }
-  std::string found;
-  for (const std::string& host : asked) {
-    if (host == found) continue;
-    const auto peer = mysql::ask_peer(settings.server, {.host = host, .port = settings.server.replication_port},
-                                      deadline.within(partner_timeout));
-    if (!peer || !peer->writable) continue;
-    if (!found.empty()) {
-      log.error("both {} and {} are writable, so this server follows neither until one of them is read-only", found,
-                host);
-      return {};
+  if (const auto asked = ask_variables(*server, settings, facts, bound); !asked) {
+    silent(asked.error());
+    return facts;
+  }
+  facts.contact = Contact::answers;
+  if (settings.type == ClusterType::replication) {
+    const std::string question(server->dialect()[Phrase::show_connections]);
+    const auto answer = facts.status_hangs
+                            ? Error{Errc::timeout, fmt::format("an earlier {} has no answer yet", question)}
+                            : server->ask(question, bound);
+    const auto status = answer ? server->replication(*answer) : answer.error();
+    facts.status_known = status.has_value();
+    if (!status && status.error().code == Errc::permission) {
+      silent(status.error());  // without SLAVE MONITOR, nothing is known about replication
+      return facts;
     }
-    found = host;
+    if (!status) {
+      facts.silence = status.error().what;
+      if (status.error().code == Errc::timeout || status.error().code == Errc::io) return facts;
+    } else {
+      facts.channel = *status;
+      facts.all_applied = facts.channel && has_applied_all(facts, *facts.channel);
+    }
+    if (settings.heartbeat && facts.channel) ask_heartbeat(*server, settings, facts, bound);
+    if (const std::int64_t now = boot_ms(); wants_peer(facts, memory, settings, now)) {
+      memory.asked_peer_ms = now;
+      memory.other_writes = false;
+      if (auto peer = ask_primary(settings, facts, deadline.within(peer_timeout))) facts.peer = std::move(*peer);
+    }
   }
-  return found;
+  return facts;
 }
 
 }  // namespace systole::mysql_replication

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Each monitor reads the facts, judges them, makes at most one repair, and publishes what is new. The resource runs as
-// long as its state file exists, whatever happens to the server: restarting the agent would not repair that, and
+// Each monitor reads the facts, judges them, and publishes what is new. It never changes replication. The resource runs
+// as long as its state file exists, whatever happens to the server: restarting the agent would not repair that, and
 // without the agent nothing would watch it.
 #include "agents/ocf/mysql-replication/replication_agent.hpp"
 
@@ -12,7 +12,6 @@
 #include "agents/ocf/mysql-replication/heartbeat.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "agents/ocf/mysql-replication/publisher.hpp"
-#include "agents/ocf/mysql-replication/repairs.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -25,23 +24,6 @@ namespace {
 
 bool is_running(const Settings& settings) {
   return ::access(settings.state.c_str(), F_OK) == 0;
-}
-
-/// Returns the primary that this server should follow instead; "" if there is none.
-std::string partner_elsewhere(Call& call, const Settings& settings, const Facts& facts, const Memory& memory) {
-  if (settings.repair != RepairMode::setup || facts.contact != Contact::answers || !facts.variables.read_only)
-    return {};
-  if (!facts.status_known || memory.next_try_ms > boot_ms()) return {};
-  const bool followed = facts.channel && facts.channel->io == mysql::IoThread::running;
-  if (followed && (!facts.peer || facts.peer->writable)) return {};
-  const Deadline deadline = Deadline(call.deadline()).within(3s);
-  std::string partner = find_partner(settings, call.environment(), deadline, call.log());
-  if (partner.empty() || !facts.channel) return partner;
-  if (partner == facts.channel->host) return {};
-  if (followed) return partner;
-  // One server may have two names, so a server that is followed and writable is kept.
-  const auto now = ask_primary(settings, facts, deadline);
-  return now && now->writable ? "" : partner;
 }
 
 void keep(Call& call, const Settings& settings, const Memory& memory) {
@@ -63,30 +45,10 @@ void handle_heartbeat(Call& call, const Settings& settings) {
   if (!done) call.log().warning("the heartbeat's writer: {}", done.error().what);
 }
 
-void repair(Call& call, const Settings& settings, Observation& seen, const std::string& partner, Judgement& judged) {
-  Verdict& verdict = judged.verdict;
-  call.log().notice("repair: {} ({})", to_string(verdict.repair),
-                    verdict.reason.empty() ? judged.memory.condition : verdict.reason);
-  const Deadline deadline = Deadline(call.deadline()).within(call.left() * 3 / 4);
-  const Channel* const channel = seen.facts.channel ? &*seen.facts.channel : nullptr;
-  const auto done = run_repair(verdict.repair, *seen.server, settings, channel, partner, mysql::receipt_place(call),
-                               deadline, call.log());
-  if (done) return;
-  call.log().warning("not repaired: {}", done.error().what);
-  if (done.error().code != Errc::refused) return;
-  verdict.code = settings.fault_code;
-  verdict.reason = judged.memory.reason = done.error().what;
-}
-
 OcfCode update(Call& call, const Settings& settings, Memory memory, bool insist) {
   const Memory before = memory;
-  Observation seen = observe(settings, memory, Deadline(call.deadline()));
-  const std::string partner = partner_elsewhere(call, settings, seen.facts, memory);
-  Judgement judged = judge(seen.facts, std::move(memory), settings, !partner.empty(), boot_ms());
-  if (judged.verdict.repair != Repair::none) {
-    keep(call, settings, judged.memory);  // remembers the attempt, in case the agent does not survive it
-    repair(call, settings, seen, partner, judged);
-  }
+  const Facts facts = observe(settings, memory, Deadline(call.deadline()));
+  Judgement judged = judge(facts, std::move(memory), settings, boot_ms());
   Publisher(call, settings, judged.memory).notify(judged.verdict, insist);
   keep(call, settings, judged.memory);
   handle_heartbeat(call, settings);

@@ -75,7 +75,6 @@ mysql::Settings server_from(const agents::Values& values, bool& has_account) {
   mysql::Settings server;
   server.socket = found_socket(values.text("socket"));
   take_account(values, server, has_account);
-  server.replication_port = static_cast<unsigned>(values.number("replication_port"));
   server.tls = {.required = values.flag("replication_require_ssl"),
                 .ca = values.text("replication_master_ssl_ca"),
                 .cert = values.text("replication_master_ssl_cert"),
@@ -111,11 +110,6 @@ Settings settings_of(const agents::Call& call) {
   settings.score_of = values.text("promotion_score_of");
   settings.semi_sync_expected = values.text("semi_sync") == "expected";
   settings.fault_code = fault_code_from(values.text("fault_code"));
-  const std::string& repair = values.text("repair");
-  settings.repair = repair == "none" ? RepairMode::none : repair == "setup" ? RepairMode::setup : RepairMode::reconnect;
-  settings.repair_limit = static_cast<int>(values.number("repair_limit"));
-  settings.partners = words(values.text("partners"));
-  settings.primary_from = values.text("primary_from");
   return settings;
 }
 
@@ -138,13 +132,8 @@ std::vector<std::string> value_faults(const Settings& settings) {
       all.push_back(fmt::format("parameter '{}' must be a name: letters, digits and - _ . :", name));
   if (settings.reader_attribute == settings.writer_attribute)
     all.emplace_back("parameters 'reader_attribute' and 'writer_attribute' must differ");
-  for (const auto& [name, value] :
-       {std::pair{"promotion_score_of", &settings.score_of}, std::pair{"primary_from", &settings.primary_from}})
-    if (!value->empty() && !is_name(*value, "-.:"))
-      all.push_back(fmt::format("parameter '{}' must be the name of a resource", name));
-  for (const std::string& partner : settings.partners)
-    if (!is_name(partner, "-.:"))
-      all.push_back(fmt::format("parameter 'partners': '{}' is not a valid address", partner));
+  if (!settings.score_of.empty() && !is_name(settings.score_of, "-.:"))
+    all.emplace_back("parameter 'promotion_score_of' must be the name of a resource");
   if (!is_table(settings.heartbeat_table))
     all.emplace_back("parameter 'heartbeat_table' must name a database and a table, as in systole.heartbeat");
   if (settings.return_lag > settings.max_lag)
@@ -155,10 +144,6 @@ std::vector<std::string> value_faults(const Settings& settings) {
     all.emplace_back("parameter 'max_slave_lag' must be at least twice heartbeat_interval");
   if (!settings.heartbeat && settings.max_lag < 1s)
     all.emplace_back("parameter 'max_slave_lag' below a second needs heartbeat=true");
-  if (settings.repair == RepairMode::setup && !settings.has_account)
-    all.emplace_back("repair=setup requires the parameter 'replication_user'");
-  if (settings.repair == RepairMode::setup && settings.partners.empty() && settings.primary_from.empty())
-    all.emplace_back("repair=setup requires the parameter 'partners' or 'primary_from'");
   return all;
 }
 

@@ -18,12 +18,6 @@ enum class ClusterType {
   galera,       // a node that its group counts as synced serves readers and writers
 };
 
-enum class RepairMode {
-  none,
-  reconnect,  // stopped threads are started if nothing can be lost
-  setup,      // also sets up replication from the partner if there is none, or the server follows another one
-};
-
 struct Settings {
   mysql::Settings server;  // how to reach it, and the replication account
   std::string state;       // file that exists while the resource runs, and holds the memory
@@ -38,10 +32,6 @@ struct Settings {
   std::string score_of;  // the resource whose promotion score this agent sets; "": none
   bool semi_sync_expected = false;
   OcfCode fault_code = OcfCode::degraded;
-  RepairMode repair = RepairMode::reconnect;
-  int repair_limit = 10;  // per hour
-  std::vector<std::string> partners;
-  std::string primary_from;  // a resource that publishes the primary's address
   bool has_account = false;  // replication_user or the credentials file names an account
 };
 

@@ -42,7 +42,7 @@ class Cluster {
   void note_primary(const std::string& node, const std::string& host);
 
   void publish_readable(bool may_read, bool insist = false);
-  /// Publishes this node's address as that of the primary, for the shell agents and for mysql-replication.
+  /// Publishes this node's address as that of the primary, for the shell agents.
   void publish_primary();
   /// Withdraws the reader attribute of a stopped server, and clears the memo.
   void withdraw();

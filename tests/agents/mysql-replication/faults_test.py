@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Replication failures on real servers: what the agent reports for each (condition, exit code, readable, promotion
-score), and what it repairs.
+score).
 
 usage: faults_test.py BUILD_FOLDER [unittest arguments]"""
 import pathlib
@@ -46,7 +46,6 @@ class Watching(Case):
             pathlib.Path(self.replica.home, "state").write_bytes(text)
             self.expect("replicating", 0, "1", "100")
 
-
     @unittest.skipUnless(shutil.which("strace"), "strace is not installed")
     def test_a_monitor_with_nothing_new_starts_no_process(self):
         self.healthy()
@@ -64,8 +63,7 @@ class Watching(Case):
         broken.touch(0o600)
         broken.write_text("[systole-control\nQQ\n")
         for code, params in ((6, {"socket": "x"}), (6, {"max_slave_lag": "soon"}), (6, {"cluster_type": "ring"}),
-                             (6, {"heartbeat": "true", "heartbeat_table": "a.b;c"}), (6, {"repair": "all"}),
-                             (6, {"reader_failcount": "0"}), (6, {"repair": "setup", "partners": ""}),
+                             (6, {"heartbeat": "true", "heartbeat_table": "a.b;c"}), (6, {"reader_failcount": "0"}),
                              (5, {"credentials": "/nonexistent"}), (4, {"credentials": secret}),
                              (2, {"credentials": broken})):
             with self.subTest(params=params):
@@ -79,13 +77,12 @@ class Watching(Case):
 
 
 class Receiver(Case):
-    def test_a_receiver_that_was_stopped_is_started_and_readers_stay(self):
+    def test_a_stopped_receiver_stays_stopped_and_keeps_its_readers(self):
         self.healthy()
         self.replica.sql("STOP SLAVE IO_THREAD")
-        self.expect("disconnected", 0, "1", "100", repair="reconnect")
-        self.assertEqual(self.replica.slave("Slave_IO_Running"), "No")  # an administrator may have stopped it
-        time.sleep(1.1)
-        self.expect("disconnected", 0, "1", "100", repair="reconnect")
+        self.expect("disconnected", 0, "1", "100")
+        self.assertEqual(self.replica.slave("Slave_IO_Running"), "No")
+        self.replica.sql("START SLAVE IO_THREAD")
         self.wait_slave("Slave_IO_Running", "Yes")
         self.expect("replicating", 0, "1", "100")
 
@@ -93,7 +90,7 @@ class Receiver(Case):
         self.healthy()
         self.primary.kill()
         self.wait_slave("Slave_IO_Running", "Connecting")
-        self.expect("disconnected", 0, "1", "100", repair="reconnect")
+        self.expect("disconnected", 0, "1", "100")
         self.assertIn("connection", self.nodes.memory("n2")["reason"])
 
     def test_losing_the_primary_beyond_max_slave_lag_counts_as_lag(self):
@@ -106,16 +103,13 @@ class Receiver(Case):
         time.sleep(2.2)
         self.expect("disconnected", 0, "0", "5", max_slave_lag="1s")
 
-    def test_a_wrong_password_is_replaced_where_the_primary_takes_ours(self):
+    def test_a_wrong_password_is_reported_but_not_shown(self):
         self.healthy()
         self.replica.sql("STOP SLAVE; CHANGE MASTER TO MASTER_PASSWORD='wrong'; START SLAVE")
         self.wait_slave("Last_IO_Errno", "1045")
-        answer = self.expect("disconnected", 0, "1", "100", replication_passwd="wrong too", repair="reconnect")
+        answer = self.expect("disconnected", 0, "1", "100", replication_passwd="wrong too")
         self.assertIn("credentials", self.nodes.memory("n2")["reason"])
         self.assertNotIn("wrong", answer.err)
-        time.sleep(1.1)
-        self.expect("disconnected", 0, "1", "100", repair="reconnect")
-        self.wait_slave("Slave_IO_Running", "Yes")
 
     def test_a_primary_without_a_free_connection_is_waited_for(self):
         self.healthy()
@@ -143,7 +137,7 @@ class Receiver(Case):
         self.replica.sql("START SLAVE IO_THREAD")
         self.wait_slave("Last_IO_Errno", "1236")
         self.wait_slave("Slave_IO_Running", "No")
-        answer = self.expect("outdated", DEGRADED, "0", NEVER, repair="reconnect")
+        answer = self.expect("outdated", DEGRADED, "0", NEVER)
         self.assertIn("new copy", answer.err)
 
     def test_a_transaction_that_the_primary_never_had_is_quarantined(self):
@@ -152,7 +146,7 @@ class Receiver(Case):
                          "START SLAVE")
         self.wait_slave("Last_IO_Errno", "1236")
         self.wait_slave("Slave_IO_Running", "No")
-        answer = self.expect("quarantined", DEGRADED, "0", NEVER, repair="reconnect")
+        answer = self.expect("quarantined", DEGRADED, "0", NEVER)
         self.assertIn("diverged", answer.err)
 
     def test_an_errant_transaction_in_an_unknown_domain_is_detected(self):
@@ -172,72 +166,33 @@ class Receiver(Case):
 
 
 class Applier(Case):
-    def test_an_applier_that_was_stopped_is_started(self):
+    def test_stopped_threads_stay_stopped_and_keep_their_relay_log(self):
+        """A start of both threads would delete what only this replica has."""
         self.healthy()
-        self.replica.sql("STOP SLAVE SQL_THREAD")
-        self.expect("standing", 0, "1", "5")
-        time.sleep(1.1)
-        self.expect("standing", 0, "1", "5", repair="reconnect")
-        self.wait_slave("Slave_SQL_Running", "Yes")
-
-    def test_both_threads_start_only_after_what_was_received_is_applied(self):
-        self.healthy()
-        self.replica.sql("STOP SLAVE SQL_THREAD")
-        for value in range(10, 20):
-            self.primary.sql(f"INSERT INTO d.t VALUES ({value}, 0)")
-        position = self.primary.sql("SELECT @@gtid_binlog_pos")
-        wait_until(lambda: self.replica.slave("Gtid_IO_Pos") == position, PATIENCE, "the replica to receive everything")
-        self.primary.kill()
-        self.replica.sql("STOP SLAVE")
-        self.expect("standing", 0, "1", "5")
-        time.sleep(1.1)
-        self.expect("standing", 0, "1", "5", repair="reconnect")
-        self.assertEqual(self.replica.sql("SELECT COUNT(*) FROM d.t"), "12")  # no other server has these rows now
-        self.wait_slave("Slave_SQL_Running", "Yes")
-
-    def test_a_restarted_replica_applies_its_relay_log_before_it_starts(self):
-        self.healthy()
-        # These servers flush once per second. This one must not forget what it has applied.
-        self.replica.sql("SET GLOBAL innodb_flush_log_at_trx_commit=1")
-        self.primary.sql("INSERT INTO d.t VALUES (3, 3)")
-        self.nodes.catch_up()
         self.replica.sql("STOP SLAVE SQL_THREAD")
         self.primary.sql("INSERT INTO d.t VALUES (10, 0)")
         position = self.primary.sql("SELECT @@gtid_binlog_pos")
         wait_until(lambda: self.replica.slave("Gtid_IO_Pos") == position, PATIENCE, "the replica to receive everything")
         self.primary.kill()
-        self.replica.kill()
-        self.replica.start("--read-only")
-        self.expect("standing", 0, "1", "5")
-        time.sleep(1.1)
-        self.expect("standing", 0, "1", "5", repair="reconnect")
-        self.assertEqual(self.replica.sql("SELECT COUNT(*) FROM d.t"), "4")
-
-    def test_replication_by_file_and_position_is_only_started(self):
-        self.replica.sql("STOP SLAVE; CHANGE MASTER TO MASTER_USE_GTID=no; START SLAVE")
-        self.healthy()
         self.replica.sql("STOP SLAVE")
-        self.expect("standing", 0, "1", "5")
-        time.sleep(1.1)
-        self.expect("standing", 0, "1", "5", repair="reconnect")
-        self.wait_slave("Slave_IO_Running", "Yes")
-        self.assertEqual((self.replica.slave("Using_Gtid"), self.replica.slave("Slave_SQL_Running")), ("No", "Yes"))
+        for _ in range(2):
+            self.expect("standing", 0, "1", "5", dwell="0")
+        self.assertEqual([self.replica.slave(f"Slave_{thread}_Running") for thread in ("IO", "SQL")], ["No", "No"])
+        self.assertIn(position, self.replica.sql(f"SHOW RELAYLOG EVENTS IN '{self.replica.slave('Relay_Log_File')}'"))
 
     def applier_fault(self, here, there, number, words):
         self.healthy()
         self.replica.sql(here)
         self.primary.sql(there)
         self.wait_slave("Last_SQL_Errno", number)
-        answer = self.expect("quarantined", DEGRADED, "0", NEVER, repair="reconnect")
+        answer = self.expect("quarantined", DEGRADED, "0", NEVER)
         self.assertIn(words, answer.err)
-        time.sleep(0.3)
-        self.assertEqual(self.replica.slave("Slave_SQL_Running"), "No")
 
-    def test_a_duplicate_row_is_never_skipped(self):
+    def test_a_duplicate_row_is_quarantined(self):
         self.applier_fault("SET sql_log_bin=0; INSERT INTO d.t VALUES (9, 1)", "INSERT INTO d.t VALUES (9, 2)", "1062",
                            "duplicate row")
 
-    def test_a_missing_row_is_never_skipped(self):
+    def test_a_missing_row_is_quarantined(self):
         self.applier_fault("SET sql_log_bin=0; DELETE FROM d.t WHERE k=1", "UPDATE d.t SET v=2 WHERE k=1", "1032",
                            "missing row")
 
@@ -245,7 +200,7 @@ class Applier(Case):
         self.applier_fault("SET sql_log_bin=0; INSERT INTO d.t VALUES (9, 1)", "INSERT INTO d.t VALUES (9, 1)", "1062",
                            "duplicate row")
 
-    def test_a_missing_table_is_never_skipped(self):
+    def test_a_missing_table_is_quarantined(self):
         self.applier_fault("SET sql_log_bin=0; DROP TABLE d.t", "INSERT INTO d.t VALUES (9, 2)", "1146", "schema")
 
     def test_a_write_on_the_replica_causes_an_ordering_error(self):
@@ -259,7 +214,7 @@ class Applier(Case):
         time.sleep(1)
         self.expect("replicating", 0, "1", "100")
 
-    def test_a_lock_wait_is_tried_again(self):
+    def test_a_lock_wait_does_not_put_the_data_in_doubt(self):
         self.healthy()
         self.replica.sql("STOP SLAVE SQL_THREAD; SET GLOBAL slave_transaction_retries=0, "
                          "GLOBAL innodb_lock_wait_timeout=1; START SLAVE SQL_THREAD")
@@ -268,14 +223,10 @@ class Applier(Case):
         wait_until(lambda: self.replica.sql(held), PATIENCE, "the row to be locked")
         self.primary.sql("UPDATE d.t SET v=5 WHERE k=1")
         self.wait_slave("Last_SQL_Errno", "1205")
-        self.expect("standing", DEGRADED, "1", "5")
-        self.replica.sql("KILL CONNECTION " + self.replica.sql(held))
-        wait_until(lambda: not self.replica.sql(held), PATIENCE, "the lock to be released")
-        self.expect("standing", DEGRADED, "1", "5", repair="reconnect")
-        self.wait_slave("Slave_SQL_Running", "Yes")
-        self.nodes.catch_up()
+        self.assertIn("START REPLICA", self.expect("standing", DEGRADED, "1", "5").err)
 
-    def damage_relay_log(self):
+    def test_a_damaged_relay_log_leaves_the_data_readable(self):
+        self.healthy()
         self.replica.sql("STOP SLAVE SQL_THREAD")
         for value in range(10, 14):
             self.primary.sql(f"INSERT INTO d.t VALUES ({value}, 0)")
@@ -288,23 +239,8 @@ class Applier(Case):
             file.write(b"\xff" * 60)
         self.replica.sql("START SLAVE SQL_THREAD")
         self.wait_slave("Slave_SQL_Running", "No")
-
-    def test_a_damaged_relay_log_is_fetched_again(self):
-        self.healthy()
-        self.damage_relay_log()
         self.assertEqual(self.replica.slave("Last_SQL_Errno"), "1594")
-        self.expect("standing", DEGRADED, "1", "5")
-        self.expect("standing", DEGRADED, "1", "5", repair="reconnect")
-        self.wait_slave("Slave_SQL_Running", "Yes")
-        self.nodes.catch_up()
-
-    def test_a_damaged_relay_log_is_kept_without_a_primary(self):
-        self.healthy()
-        self.damage_relay_log()
-        self.primary.kill()
-        self.expect("standing", DEGRADED, "1", "5", repair="reconnect")
-        self.assertEqual(self.replica.slave("Slave_SQL_Running"), "No")
-        self.assertIn("not repaired", self.nodes.log("n2"))
+        self.assertIn("relay log", self.expect("standing", DEGRADED, "1", "5").err)
 
     def test_reading_or_promoting_a_delayed_replica_must_be_enabled(self):
         self.replica.sql("STOP SLAVE; CHANGE MASTER TO MASTER_DELAY=3600; START SLAVE")
@@ -386,23 +322,7 @@ class OwnServer(Case):
     def test_a_server_without_replication_settings_is_not_readable(self):
         self.healthy()
         self.replica.sql("STOP SLAVE; RESET SLAVE ALL")
-        self.expect("unconfigured", DEGRADED, "0", "10", repair="reconnect")
-
-    def test_replication_is_set_up_from_the_partner_that_is_writable(self):
-        self.healthy()
-        self.replica.sql("STOP SLAVE; RESET SLAVE ALL")
-        partners = f"{self.primary.address} {self.replica.address}"
-        self.expect("unconfigured", DEGRADED, "0", "10", repair="setup", partners=partners)
-        self.wait_slave("Slave_SQL_Running", "Yes")
-        time.sleep(1)
-        self.expect("replicating", 0, "1", "100", repair="setup", partners=partners)
-
-    def test_a_partner_with_another_history_is_not_followed(self):
-        self.healthy()
-        self.replica.sql("STOP SLAVE; RESET SLAVE ALL; INSERT INTO d.t VALUES (70, 0)")
-        answer = self.expect("unconfigured", DEGRADED, "0", "10", repair="setup", partners=self.primary.address)
-        self.assertIn("never had", answer.err)
-        self.assertEqual(self.replica.slave("Slave_IO_Running"), "")
+        self.expect("unconfigured", DEGRADED, "0", "10")
 
 
 class FullDisk(Case):

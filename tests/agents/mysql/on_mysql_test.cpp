@@ -331,7 +331,7 @@ TEST_F(OnMysql, the_comparison_finds_a_row_that_no_log_shows) {
   EXPECT_TRUE(monitored_until("n2", [&] { return rig().log("n2").find("d.notes") != std::string::npos; }));
 }
 
-TEST_F(OnMysql, the_watcher_restarts_stopped_threads_and_quarantines_a_broken_replica) {
+TEST_F(OnMysql, the_watcher_quarantines_a_broken_replica) {
   for (const char* const node : {"n1", "n2"}) rig().end_background(node);
   run("n1", "SET GLOBAL rpl_semi_sync_source_enabled=OFF");
   const auto watch = [&](const std::string& action) {
@@ -346,9 +346,6 @@ TEST_F(OnMysql, the_watcher_restarts_stopped_threads_and_quarantines_a_broken_re
   };
   EXPECT_EQ(watch("start").code, 0);
   EXPECT_TRUE(is_readable("1"));
-  run("n2", "STOP REPLICA");
-  EXPECT_TRUE(
-      eventually([&] { return watch("monitor").code != 1 && rig().slave("n2", "Replica_SQL_Running") == "Yes"; }));
   run("n2", "SET GLOBAL super_read_only=OFF");
   for (const char* const node : {"n2", "n1"}) run(node, "INSERT INTO d.t VALUES (7)");
   EXPECT_TRUE(is_readable("0"));

@@ -2,7 +2,7 @@
 <!DOCTYPE resource-agent SYSTEM "/usr/share/systole/resource-agent.dtd">
 <resource-agent name="mysql-replication" version="0.1">
 <version>1.1</version>
-<longdesc lang="en">Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.27 or later) that init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node attribute that says whether clients may read on this node and, if configured, promotion scores. It measures the lag; removes readers from a replica that is too far behind, but never the last ones because of lag alone; excludes replicas whose data is in doubt from reading and promotion; and restarts replication if that cannot lose data. It never starts or stops the server: start begins to monitor it, and stop ends that and removes the attributes and scores.</longdesc>
+<longdesc lang="en">Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.27 or later) that init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node attribute that says whether clients may read on this node and, if configured, promotion scores. It measures the lag; removes readers from a replica that is too far behind, but never the last ones because of lag alone; and excludes replicas whose data is in doubt from reading and promotion. It never starts or stops the server or its replication: start begins to monitor it, and stop ends that and removes the attributes and scores.</longdesc>
 <shortdesc lang="en">Monitors the replication of a MariaDB or MySQL server</shortdesc>
 <parameters>
 <parameter name="state" unique="1" required="0" reloadable="0" unique-group="state">
@@ -21,7 +21,7 @@
 <content type="string"/>
 </parameter>
 <parameter name="user" unique="0" required="0" reloadable="1">
-<longdesc lang="en">User with which the agent connects to its own server over the unix socket. It needs SLAVE MONITOR, BINLOG MONITOR and PROCESS. For repairs it also needs REPLICATION SLAVE ADMIN, CONNECTION ADMIN and RELOAD; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the table's database and BINLOG ADMIN. Do not grant READ_ONLY ADMIN: without it, the server itself prevents the heartbeat from writing to a replica.</longdesc>
+<longdesc lang="en">User with which the agent connects to its own server over the unix socket. It needs SLAVE MONITOR, BINLOG MONITOR and PROCESS; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the table's database and BINLOG ADMIN. Do not grant READ_ONLY ADMIN: without it, the server itself prevents the heartbeat from writing to a replica.</longdesc>
 <shortdesc lang="en">User of local statements</shortdesc>
 <content type="string" default="root"/>
 </parameter>
@@ -94,7 +94,7 @@
 <content type="time"/>
 </parameter>
 <parameter name="dwell" unique="0" required="0" reloadable="1">
-<longdesc lang="en">Readers return to a server after this time at the earliest, and lag removes them again after this time at the earliest; a replication thread that has stopped without an error is started after this time. Errors take effect at once.</longdesc>
+<longdesc lang="en">Readers return to a server after this time at the earliest, and lag removes them again after this time at the earliest. Errors take effect at once.</longdesc>
 <shortdesc lang="en">Shortest time between two changes</shortdesc>
 <content type="time" default="10s"/>
 </parameter>
@@ -131,33 +131,9 @@
 <option value="expected"/>
 </content>
 </parameter>
-<parameter name="repair" unique="0" required="0" reloadable="1">
-<longdesc lang="en">reconnect: replication threads that have stopped are started again, in the order that loses no received transactions, with increasing pauses; a damaged relay log is fetched again if the primary is known to have all of it; and an account that the primary refuses is replaced by replication_user. setup: in addition, the agent sets up replication by GTID from the writable partner if there is none or the server follows another one, unless their histories have diverged. none: the agent changes nothing. A transaction is never skipped.</longdesc>
-<shortdesc lang="en">none, reconnect or setup</shortdesc>
-<content type="select" default="reconnect">
-<option value="none"/>
-<option value="reconnect"/>
-<option value="setup"/>
-</content>
-</parameter>
-<parameter name="repair_limit" unique="0" required="0" reloadable="1">
-<longdesc lang="en">After this number, an administrator must check the server.</longdesc>
-<shortdesc lang="en">Maximum number of repairs per hour</shortdesc>
-<content type="integer" default="10"/>
-</parameter>
-<parameter name="partners" unique="0" required="0" reloadable="1">
-<longdesc lang="en">Separated by blanks, the same on all nodes; with repair=setup. The server follows the one that is writable, or none if two are.</longdesc>
-<shortdesc lang="en">Addresses of the servers, one of which is the primary</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="primary_from" unique="0" required="0" reloadable="1">
-<longdesc lang="en">With repair=setup: a resource of ocf:systole:mysql, ocf:heartbeat:mysql or ocf:heartbeat:mariadb, which stores its primary's address in the cluster's configuration as NAME_REPL_INFO.</longdesc>
-<shortdesc lang="en">A resource that publishes the primary's address</shortdesc>
-<content type="string"/>
-</parameter>
 <parameter name="replication_user" unique="0" required="0" reloadable="1">
-<longdesc lang="en">User with which a replica connects to the primary (REPLICATION SLAVE). The agent also uses it to ask the primary once a minute how far the clocks differ and whether this replica has transactions that the primary never had. All repairs except starting threads need it.</longdesc>
-<shortdesc lang="en">Replication user</shortdesc>
+<longdesc lang="en">User with which the agent asks the primary once a minute how far the clocks differ and whether this replica has transactions that the primary never had. It needs no privileges.</longdesc>
+<shortdesc lang="en">User of statements on the primary</shortdesc>
 <content type="string"/>
 </parameter>
 <parameter name="replication_passwd" unique="0" required="0" reloadable="1">
@@ -165,14 +141,9 @@
 <shortdesc lang="en">Password of replication_user</shortdesc>
 <content type="string"/>
 </parameter>
-<parameter name="replication_port" unique="0" required="0" reloadable="1">
-<longdesc lang="en">TCP port of the partners</longdesc>
-<shortdesc lang="en">TCP port of the partners</shortdesc>
-<content type="integer" default="3306"/>
-</parameter>
 <parameter name="replication_require_ssl" unique="0" required="0" reloadable="1">
-<longdesc lang="en">Replication connections must be encrypted</longdesc>
-<shortdesc lang="en">Replication connections must be encrypted</shortdesc>
+<longdesc lang="en">The connection to the primary must be encrypted</longdesc>
+<shortdesc lang="en">The connection to the primary must be encrypted</shortdesc>
 <content type="boolean" default="false"/>
 </parameter>
 <parameter name="replication_master_ssl_ca" unique="0" required="0" reloadable="1">

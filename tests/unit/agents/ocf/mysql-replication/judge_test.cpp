@@ -18,7 +18,6 @@ Settings settings() {
   Settings all;
   all.max_lag = 10s;
   all.return_lag = 8s;
-  all.has_account = true;
   return all;
 }
 
@@ -34,11 +33,6 @@ Facts replica() {
 Facts changed(Facts facts, const std::function<void(Facts&)>& change) {
   change(facts);
   return facts;
-}
-
-void interrupt_drain(Facts& facts) {
-  facts.channel->by_gtid = false;
-  facts.channel->received_to.file = "none.000001";
 }
 
 Facts stopped(unsigned io_errno, const char* text, IoThread io = IoThread::stopped) {
@@ -64,7 +58,6 @@ Facts broken(unsigned sql_errno, IoThread io = IoThread::running) {
 Memory fresh() {
   Memory memory;
   memory.fresh_ms = judged_at - 5000;
-  memory.stands_since_ms = judged_at - 10'000;
   return memory;
 }
 
@@ -75,21 +68,18 @@ struct Case {
   OcfCode code;
   ReaderVerdict readers;
   std::optional<int> score;
-  Repair repair;
 };
 
 constexpr std::optional<int> no_score = std::nullopt;
 
-void check(const std::vector<Case>& cases, const Settings& with, const Memory& memory = fresh(),
-           bool elsewhere = false) {
+void check(const std::vector<Case>& cases, const Settings& with, const Memory& memory = fresh()) {
   for (const Case& each : cases) {
-    const Verdict verdict = judge(each.facts, memory, with, elsewhere, judged_at).verdict;
+    const Verdict verdict = judge(each.facts, memory, with, judged_at).verdict;
     EXPECT_EQ(to_string(verdict.condition), to_string(each.condition)) << each.name;
     EXPECT_EQ(verdict.code, each.code) << each.name;
     EXPECT_EQ(verdict.readers, each.readers) << each.name;
     EXPECT_EQ(verdict.score.kind == Score::Kind::value ? std::optional(verdict.score.points) : no_score, each.score)
         << each.name;
-    EXPECT_EQ(to_string(verdict.repair), to_string(each.repair)) << each.name;
     EXPECT_EQ(verdict.reason.empty(), each.condition == Condition::primary ||
                                           each.condition == Condition::replicating ||
                                           each.condition == Condition::delayed)
@@ -99,21 +89,21 @@ void check(const std::vector<Case>& cases, const Settings& with, const Memory& m
 
 TEST(Judge, recognizes_the_servers_role) {
   using enum Condition;
-  check({{"a good replica", replica(), replicating, OcfCode::ok, ReaderVerdict::read, 100, Repair::none},
+  check({{"a good replica", replica(), replicating, OcfCode::ok, ReaderVerdict::read, 100},
          {"a primary",
           changed(replica(),
                   [](Facts& f) {
                     f.variables.read_only = false;
                     f.channel.reset();
                   }),
-          primary, OcfCode::ok, ReaderVerdict::read, 1000, Repair::none},
+          primary, OcfCode::ok, ReaderVerdict::read, 1000},
          {"a primary whose former replication was left in place",
           changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables.read_only = false; }), primary, OcfCode::ok,
-          ReaderVerdict::read, 1000, Repair::none},
+          ReaderVerdict::read, 1000},
          {"a replica that is writable", changed(replica(), [](Facts& f) { f.variables.read_only = false; }),
-          writable_replica, OcfCode::degraded, ReaderVerdict::read, 100, Repair::none},
+          writable_replica, OcfCode::degraded, ReaderVerdict::read, 100},
          {"read-only, and follows no primary", changed(replica(), [](Facts& f) { f.channel.reset(); }), unconfigured,
-          OcfCode::degraded, ReaderVerdict::leave, 10, Repair::none},
+          OcfCode::degraded, ReaderVerdict::leave, 10},
          {"a primary whose disk is full",
           changed(replica(),
                   [](Facts& f) {
@@ -121,7 +111,7 @@ TEST(Judge, recognizes_the_servers_role) {
                     f.channel.reset();
                     f.waits_for_space = true;
                   }),
-          no_space, OcfCode::degraded, ReaderVerdict::read, 1000, Repair::none}},
+          no_space, OcfCode::degraded, ReaderVerdict::read, 1000}},
         settings());
 }
 
@@ -129,21 +119,21 @@ TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
   const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables.read_only = false; });
   Memory memory;
   memory.other_writes = true;
-  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::writable_replica);
-  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.writable, std::optional(false));
+  EXPECT_EQ(judge(facts, memory, settings(), judged_at).verdict.condition, Condition::writable_replica);
+  EXPECT_EQ(judge(facts, memory, settings(), judged_at).verdict.writable, std::optional(false));
   memory.reported_writable = "1";
-  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::primary);
+  EXPECT_EQ(judge(facts, memory, settings(), judged_at).verdict.condition, Condition::primary);
   memory.reported_writable = "0";
   memory.other_writes = false;  // the other server is read-only or gone
-  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::primary);
+  EXPECT_EQ(judge(facts, memory, settings(), judged_at).verdict.condition, Condition::primary);
 }
 
 TEST(Judge, calls_only_a_server_writable_that_said_so) {
   for (const Contact contact : {Contact::down, Contact::hung, Contact::overloaded, Contact::refused}) {
     const Facts facts{.contact = contact, .silence = "words", .variables = {.read_only = false}};
-    EXPECT_NE(judge(facts, {}, settings(), false, judged_at).verdict.writable, std::optional(true));
+    EXPECT_NE(judge(facts, {}, settings(), judged_at).verdict.writable, std::optional(true));
   }
-  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.variables.read_only = false; }), {}, settings(), false, judged_at)
+  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.variables.read_only = false; }), {}, settings(), judged_at)
                 .verdict.writable,
             std::optional(false));
 }
@@ -151,26 +141,21 @@ TEST(Judge, calls_only_a_server_writable_that_said_so) {
 TEST(Judge, does_not_blame_the_replica_for_connection_errors) {
   using enum Condition;
   const auto connecting = IoThread::connecting;
-  check(
-      {{"no primary", stopped(2003, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
-        Repair::none},
-       {"it gave up", stopped(2013, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::start_receiver},
-       {"stopped by hand", stopped(0, ""), disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::start_receiver},
-       {"full primary", stopped(1040, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
-        Repair::none},
-       {"refused", stopped(1045, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
-        Repair::account},
-       {"same server_id", stopped(1593, "have equal MySQL server ids"), disconnected, OcfCode::ok, ReaderVerdict::read,
-        100, Repair::start_receiver},
-       {"an unknown error", stopped(4999, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
-        Repair::start_receiver}},
-      settings());
+  check({{"no primary", stopped(2003, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100},
+         {"it gave up", stopped(2013, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100},
+         {"stopped by hand", stopped(0, ""), disconnected, OcfCode::ok, ReaderVerdict::read, 100},
+         {"full primary", stopped(1040, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100},
+         {"refused", stopped(1045, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100},
+         {"same server_id", stopped(1593, "have equal MySQL server ids"), disconnected, OcfCode::ok,
+          ReaderVerdict::read, 100},
+         {"an unknown error", stopped(4999, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100}},
+        settings());
 }
 
-TEST(Judge, quarantines_doubtful_data_without_repairing_it) {
+TEST(Judge, quarantines_doubtful_data) {
   using enum Condition;
   const auto row = [](const char* name, Facts facts, Condition condition = quarantined) {
-    return Case{name, std::move(facts), condition, OcfCode::degraded, ReaderVerdict::leave, score_never, Repair::none};
+    return Case{name, std::move(facts), condition, OcfCode::degraded, ReaderVerdict::leave, score_never};
   };
   check({row("duplicate row", broken(1062)), row("missing row", broken(1032)), row("out of order", broken(1950)),
          row("missing table", broken(1146)), row("an unknown error", broken(4999)),
@@ -183,87 +168,18 @@ TEST(Judge, quarantines_doubtful_data_without_repairing_it) {
   check({row("a transaction that the primary never had", replica())}, settings(), errant);
 }
 
-TEST(Judge, starts_what_stands_still_in_the_order_that_loses_nothing) {
+TEST(Judge, keeps_the_readers_of_a_stopped_applier_with_correct_data) {
   using enum Condition;
-  check(
-      {{"the applier", broken(0), applier_stopped, OcfCode::ok, ReaderVerdict::read, 5, Repair::start_applier},
-       {"both", broken(0, IoThread::stopped), applier_stopped, OcfCode::ok, ReaderVerdict::read, 5, Repair::start_both},
-       {"the applier, while the primary is away", broken(0, IoThread::connecting), applier_stopped, OcfCode::ok,
-        ReaderVerdict::read, 5, Repair::start_applier},
-       {"a lock wait", broken(1205), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5, Repair::start_applier},
-       {"a deadlock, both", broken(1213, IoThread::stopped), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5,
-        Repair::start_both},
-       {"no room", broken(1114), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5, Repair::start_applier},
-       {"a damaged relay log", broken(1594), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5,
-        Repair::fetch_again},
-       {"applying the relay log from its files was interrupted",
-        changed(broken(0, IoThread::stopped), [](Facts& f) { interrupt_drain(f); }), applier_stopped, OcfCode::ok,
-        ReaderVerdict::read, 5, Repair::start_both},
-       {"the relay log is still being applied from its files",
-        changed(stopped(0, ""),
-                [](Facts& f) {
-                  f.channel->by_gtid = false;
-                  interrupt_drain(f);
-                }),
-        disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::none}},
-      settings());
-}
-
-TEST(Judge, leaves_what_was_stopped_without_an_error_for_the_dwell) {
-  for (const Facts& facts : {stopped(0, ""), broken(0), broken(0, IoThread::stopped)}) {
-    Memory memory = fresh();
-    memory.stands_since_ms = -1;
-    Judgement judged = judge(facts, memory, settings(), false, judged_at);
-    EXPECT_EQ(judged.verdict.repair, Repair::none);
-    EXPECT_EQ(judge(facts, judged.memory, settings(), false, judged_at + 9'999).verdict.repair, Repair::none);
-    EXPECT_NE(judge(facts, judged.memory, settings(), false, judged_at + 10'000).verdict.repair, Repair::none);
-    judged = judge(replica(), judged.memory, settings(), false, judged_at + 5'000);
-    EXPECT_EQ(judged.memory.stands_since_ms, -1);
-  }
-}
-
-TEST(Judge, touches_nothing_where_it_may_not) {
-  Settings none = settings();
-  none.repair = RepairMode::none;
-  for (const Facts& facts : {stopped(0, ""), broken(0), broken(0, IoThread::stopped), broken(1594), stopped(1045, "")})
-    EXPECT_EQ(judge(facts, fresh(), none, true, judged_at).verdict.repair, Repair::none);
-  const Facts named = changed(broken(0), [](Facts& f) { f.channel->name = "other"; });
-  EXPECT_EQ(judge(named, fresh(), settings(), false, judged_at).verdict.repair, Repair::none);
-  Settings stranger = settings();
-  stranger.has_account = false;
-  EXPECT_EQ(judge(broken(1594), fresh(), stranger, false, judged_at).verdict.repair, Repair::none);
-  EXPECT_EQ(judge(stopped(1045, ""), fresh(), stranger, false, judged_at).verdict.repair, Repair::start_receiver);
-}
-
-TEST(Judge, sets_replication_up_only_where_it_is_told_to) {
-  const Facts nobody = changed(replica(), [](Facts& f) { f.channel.reset(); });
-  EXPECT_EQ(judge(nobody, {}, settings(), true, judged_at).verdict.repair, Repair::none);
-  Settings setup = settings();
-  setup.repair = RepairMode::setup;
-  EXPECT_EQ(judge(nobody, {}, setup, true, judged_at).verdict.repair, Repair::follow);
-  EXPECT_EQ(judge(nobody, {}, setup, false, judged_at).verdict.repair, Repair::none);
-  EXPECT_EQ(judge(stopped(2003, "", IoThread::connecting), fresh(), setup, true, judged_at).verdict.repair,
-            Repair::follow);
-  EXPECT_EQ(judge(broken(1146), fresh(), setup, true, judged_at).verdict.repair, Repair::none);
-}
-
-TEST(Judge, repairs_with_growing_pauses_and_not_without_end) {
-  Memory memory = fresh();
-  std::int64_t at = judged_at, last = -1, repairs = 0, longest = 0;
-  std::string reason;
-  for (; at < judged_at + 3'600'000; at += 500) {
-    Judgement judged = judge(stopped(0, ""), memory, settings(), false, at);
-    memory = std::move(judged.memory);
-    memory.fresh_ms = at;
-    reason = judged.verdict.reason;
-    if (judged.verdict.repair == Repair::none) continue;
-    ++repairs;
-    if (last >= 0) longest = std::max(longest, at - last);
-    last = at;
-  }
-  EXPECT_EQ(repairs, 10);
-  EXPECT_GE(longest, 256'000);
-  EXPECT_NE(reason.find("repair_limit"), std::string::npos);
+  check({{"the applier", broken(0), applier_stopped, OcfCode::ok, ReaderVerdict::read, 5},
+         {"both", broken(0, IoThread::stopped), applier_stopped, OcfCode::ok, ReaderVerdict::read, 5},
+         {"the applier, while the primary is away", broken(0, IoThread::connecting), applier_stopped, OcfCode::ok,
+          ReaderVerdict::read, 5},
+         {"a lock wait", broken(1205), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5},
+         {"a deadlock, both", broken(1213, IoThread::stopped), applier_stopped, OcfCode::degraded, ReaderVerdict::read,
+          5},
+         {"no room", broken(1114), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5},
+         {"a damaged relay log", broken(1594), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5}},
+        settings());
 }
 
 TEST(Judge, measures_lag_by_the_heartbeat_in_the_primarys_clock) {
@@ -292,7 +208,7 @@ TEST(Judge, without_a_heartbeat_uses_server_lag_then_elapsed_time) {
   EXPECT_EQ(lag_of(facts, {}, false, judged_at), 7000);
   EXPECT_EQ(lag_of(stopped(2003, ""), fresh(), false, judged_at), 5000);
   EXPECT_EQ(lag_of(stopped(2003, ""), {}, false, judged_at), std::nullopt);
-  EXPECT_EQ(judge(stopped(2003, ""), {}, settings(), false, judged_at).verdict.readers, ReaderVerdict::leave);
+  EXPECT_EQ(judge(stopped(2003, ""), {}, settings(), judged_at).verdict.readers, ReaderVerdict::leave);
 }
 
 TEST(Judge, changes_at_most_once_per_dwell_when_lag_oscillates) {
@@ -302,7 +218,7 @@ TEST(Judge, changes_at_most_once_per_dwell_when_lag_oscillates) {
     Facts facts = replica();
     facts.channel->behind_s = at / 1000 % 4 == 0 ? 12 : 2;
     const bool before = memory.late;
-    memory = judge(facts, memory, settings(), false, at).memory;
+    memory = judge(facts, memory, settings(), at).memory;
     if (memory.late != before) changes.push_back(at);
   }
   ASSERT_GT(changes.size(), 5U);
@@ -314,7 +230,7 @@ TEST(Judge, has_two_bounds_of_lag) {
   const auto late_at = [&](std::int64_t behind, std::int64_t at) {
     Facts facts = replica();
     facts.channel->behind_s = behind;
-    const Judgement judged = judge(facts, memory, settings(), false, at);
+    const Judgement judged = judge(facts, memory, settings(), at);
     memory = judged.memory;
     return judged.verdict.condition == Condition::lagging;
   };
@@ -330,25 +246,25 @@ TEST(Judge, of_a_delayed_replica_counts_from_its_delay_on) {
   facts.channel->delay_s = 3600;
   facts.channel->behind_s = 3605;
   Settings with = settings();
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::leave);
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.score.points, score_never);
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.code, OcfCode::ok);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::leave);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_never);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.code, OcfCode::ok);
   with.read_delayed = with.promote_delayed = true;
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::read);
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.score.points, score_replica);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::read);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_replica);
   facts.channel->behind_s = 3611;
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::late);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::late);
 }
 
 TEST(Judge, keeps_its_verdict_briefly_when_the_login_is_refused) {
   const Facts facts{.contact = Contact::refused, .silence = "words"};
-  const Judgement first = judge(facts, fresh(), settings(), false, judged_at);
+  const Judgement first = judge(facts, fresh(), settings(), judged_at);
   EXPECT_EQ(first.verdict.readers, ReaderVerdict::as_it_was);
   EXPECT_EQ(first.verdict.score.kind, Score::Kind::as_it_was);
   EXPECT_FALSE(first.verdict.writable);
-  EXPECT_EQ(judge(facts, first.memory, settings(), false, judged_at + 9'999).verdict.readers, ReaderVerdict::as_it_was);
-  EXPECT_EQ(judge(facts, first.memory, settings(), false, judged_at + 10'000).verdict.readers, ReaderVerdict::late);
-  EXPECT_EQ(judge(replica(), first.memory, settings(), false, judged_at + 10'000).memory.blind_since_ms, -1);
+  EXPECT_EQ(judge(facts, first.memory, settings(), judged_at + 9'999).verdict.readers, ReaderVerdict::as_it_was);
+  EXPECT_EQ(judge(facts, first.memory, settings(), judged_at + 10'000).verdict.readers, ReaderVerdict::late);
+  EXPECT_EQ(judge(replica(), first.memory, settings(), judged_at + 10'000).memory.blind_since_ms, -1);
 }
 
 TEST(Judge, without_a_status_uses_the_age_of_the_last_one) {
@@ -357,27 +273,27 @@ TEST(Judge, without_a_status_uses_the_age_of_the_last_one) {
   facts.channel.reset();
   facts.silence = "words";
   facts.waits_for_space = true;
-  const Verdict verdict = judge(facts, fresh(), settings(), false, judged_at).verdict;
+  const Verdict verdict = judge(facts, fresh(), settings(), judged_at).verdict;
   EXPECT_EQ(verdict.condition, Condition::no_space);
   EXPECT_EQ(verdict.readers, ReaderVerdict::as_it_was);
   EXPECT_EQ(verdict.code, OcfCode::degraded);
-  EXPECT_EQ(judge(facts, fresh(), settings(), false, judged_at + 60'000).verdict.readers, ReaderVerdict::late);
+  EXPECT_EQ(judge(facts, fresh(), settings(), judged_at + 60'000).verdict.readers, ReaderVerdict::late);
   facts.waits_for_space = false;
-  EXPECT_EQ(judge(facts, {}, settings(), false, judged_at).verdict.condition, Condition::hung);
+  EXPECT_EQ(judge(facts, {}, settings(), judged_at).verdict.condition, Condition::hung);
 }
 
 TEST(Judge, knows_the_types_of_clusters) {
   Settings with = settings();
   with.type = ClusterType::read_only;
-  EXPECT_EQ(judge(broken(1062), {}, with, false, judged_at).verdict.readers, ReaderVerdict::read);
+  EXPECT_EQ(judge(broken(1062), {}, with, judged_at).verdict.readers, ReaderVerdict::read);
   with.type = ClusterType::galera;
-  EXPECT_EQ(judge(replica(), {}, with, false, judged_at).verdict.readers, ReaderVerdict::leave);
+  EXPECT_EQ(judge(replica(), {}, with, judged_at).verdict.readers, ReaderVerdict::leave);
   const Verdict synced = judge(changed(replica(),
                                        [](Facts& f) {
                                          f.synced = true;
                                          f.variables.read_only = false;
                                        }),
-                               {}, with, false, judged_at)
+                               {}, with, judged_at)
                              .verdict;
   EXPECT_EQ(synced.readers, ReaderVerdict::read);
   EXPECT_EQ(synced.writable, std::optional(true));
@@ -387,9 +303,9 @@ TEST(Judge, returns_the_configured_fault_code) {
   Settings with = settings();
   for (const OcfCode code : {OcfCode::ok, OcfCode::degraded, OcfCode::error}) {
     with.fault_code = code;
-    EXPECT_EQ(judge(broken(1062), {}, with, false, judged_at).verdict.code, code);
-    EXPECT_EQ(judge(Facts{}, {}, with, false, judged_at).verdict.code, code);
-    EXPECT_EQ(judge(stopped(2003, ""), fresh(), with, false, judged_at).verdict.code, OcfCode::ok);
+    EXPECT_EQ(judge(broken(1062), {}, with, judged_at).verdict.code, code);
+    EXPECT_EQ(judge(Facts{}, {}, with, judged_at).verdict.code, code);
+    EXPECT_EQ(judge(stopped(2003, ""), fresh(), with, judged_at).verdict.code, OcfCode::ok);
   }
 }
 
@@ -398,24 +314,24 @@ TEST(Judge, suspects_a_duplicate_server_id_when_the_connection_flaps) {
   std::string reason;
   for (int i = 0; i < 5; ++i) {
     const Facts facts = i % 2 == 0 ? replica() : stopped(0, "", IoThread::connecting);
-    Judgement judged = judge(facts, memory, settings(), false, judged_at + i * 2000);
+    Judgement judged = judge(facts, memory, settings(), judged_at + i * 2000);
     memory = std::move(judged.memory);
     reason = judged.verdict.reason;
     EXPECT_EQ(judged.verdict.code, OcfCode::ok);
     EXPECT_EQ(reason.find("server_id 2") != std::string::npos, i == 4) << i;
   }
-  memory = judge(replica(), memory, settings(), false, judged_at + 100'000).memory;
+  memory = judge(replica(), memory, settings(), judged_at + 100'000).memory;
   EXPECT_EQ(memory.flips, 0);
 }
 
 TEST(Judge, penalizes_missing_acknowledgements_only_where_semi_sync_is_expected) {
   Facts facts = replica();
   facts.acknowledges = false;
-  EXPECT_EQ(judge(facts, {}, settings(), false, judged_at).verdict.score.points, score_replica);
+  EXPECT_EQ(judge(facts, {}, settings(), judged_at).verdict.score.points, score_replica);
   Settings with = settings();
   with.semi_sync_expected = true;
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.score.points, score_late);
-  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::read);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_late);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::read);
 }
 
 }  // namespace

@@ -17,8 +17,7 @@ TEST(Memory, is_the_same_after_its_way_through_a_file) {
   memory.fresh_ms = 50;
   memory.offset_us = -1234;
   memory.errant = "9-2-1";
-  memory.next_try_ms = remembered_at + 5000;
-  memory.tries = 3;
+  memory.flips = 3;
   memory.reported_score = "-INFINITY";
   memory.reason = "it = so";
   EXPECT_EQ(to_text(parse_memory(to_text(memory), remembered_at)), to_text(memory));
@@ -38,13 +37,6 @@ TEST(Memory, discards_timestamps_from_another_boot) {
   EXPECT_EQ(memory.fresh_ms, -1);
   EXPECT_EQ(memory.reported_ms, -1);
   EXPECT_EQ(memory.readers.marked_ms, -1);
-}
-
-TEST(Memory, with_hostile_counts_does_not_stop_repairs_for_ever) {
-  const Memory memory = parse_memory("next_try=999999999999\ntries=999999999\nrepairs=-3\n", remembered_at);
-  EXPECT_EQ(memory.next_try_ms, -1);
-  EXPECT_EQ(memory.tries, 1000);
-  EXPECT_EQ(memory.repairs, 0);
 }
 
 TEST(Memory, writes_one_line_per_value_whatever_a_server_says) {

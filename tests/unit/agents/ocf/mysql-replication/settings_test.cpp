@@ -31,7 +31,6 @@ TEST(ReplicationSettings, have_the_defaults_that_people_know) {
   EXPECT_EQ(all.type, ClusterType::replication);
   EXPECT_EQ(all.server.control.user, "root");
   EXPECT_EQ(all.state, "/x/systole-mysql-replication-watch.state");
-  EXPECT_EQ(all.repair, RepairMode::reconnect);
   EXPECT_EQ(all.fault_code, OcfCode::degraded);
   EXPECT_FALSE(all.heartbeat);
   EXPECT_FALSE(all.has_account);
@@ -70,8 +69,6 @@ TEST(ReplicationSettings, refuse_values_that_are_unsafe_in_statements_or_command
                                                         {"reader_attribute", "a b"},
                                                         {"reader_attribute", "writable"},
                                                         {"promotion_score_of", "a;b"},
-                                                        {"primary_from", "-x"},
-                                                        {"partners", "192.0.2.1 'x'"},
                                                         {"heartbeat_table", "t"},
                                                         {"heartbeat_table", "a.b.c"},
                                                         {"heartbeat_table", "a.`b`"},
@@ -80,7 +77,6 @@ TEST(ReplicationSettings, refuse_values_that_are_unsafe_in_statements_or_command
                                                         {"max_slave_lag", "500ms"},
                                                         {"replication_user", std::string(200, 'u')}})
     EXPECT_EQ(faults(name, value).size(), 1U) << name << "=" << value;
-  EXPECT_EQ(faults("repair", "setup").size(), 2U);
   EXPECT_EQ(faults("heartbeat", "true", {{"OCF_RESKEY_heartbeat_interval", "10ms"}}).size(), 1U);
   EXPECT_EQ(faults("heartbeat", "true", {{"OCF_RESKEY_max_slave_lag", "900ms"}}).size(), 1U);
   EXPECT_TRUE(faults("heartbeat", "true", {{"OCF_RESKEY_max_slave_lag", "1000ms"}}).empty());
