@@ -380,8 +380,7 @@ Shows the durability that is in force and which databases have every acknowledge
 now.
 
 Exit status: 0 if every acknowledged write is on two nodes. 1 if it is on only one node, or if the replica cannot take over. 2 if no node
-accepts writes, or if that is unknown, as on a node that is cut off from the cluster. With durability _available_: 0 if a replica follows
-the primary, 1 if none does.
+accepts writes, or if that is unknown, as on a node that is cut off from the cluster.
 
 ## systole mysql check [RESOURCE]
 

@@ -102,7 +102,7 @@ std::optional<std::int64_t> utc_seconds(const std::string& text) {
 }  // namespace
 
 std::optional<Durability> parse_durability(std::string_view word) {
-  for (const Durability each : {Durability::lossless, Durability::crash_safe, Durability::available})
+  for (const Durability each : {Durability::lossless, Durability::crash_safe})
     if (word == to_string(each)) return each;
   return std::nullopt;
 }
@@ -113,8 +113,6 @@ std::string_view to_string(Durability durability) {
       return "lossless";
     case Durability::crash_safe:
       return "crash-safe";
-    case Durability::available:
-      return "available";
   }
   return "";
 }
@@ -145,8 +143,6 @@ std::string_view to_string(Evidence evidence) {
       return "an administrator confirmed it";
     case Evidence::silence:
       return "the other node is silent (crash-safe)";
-    case Evidence::timeout:
-      return "commits have waited for ack_timeout (durability available)";
   }
   return "";
 }
@@ -231,8 +227,7 @@ Evidence may_release(const PromotionFacts& promotion_facts) {
   // has to give up its place itself.
   PromotionFacts without = promotion_facts;
   without.other.member = false;
-  const Evidence by = promotion_facts.other.member && !promotion_facts.majority ? Evidence::none : evidence(without);
-  return by == Evidence::none && promotion_facts.durability == Durability::available ? Evidence::timeout : by;
+  return promotion_facts.other.member && !promotion_facts.majority ? Evidence::none : evidence(without);
 }
 
 bool is_eligible(const PromotionFacts& promotion_facts) {

@@ -19,7 +19,6 @@ namespace systole::mysql {
 enum class Durability {
   lossless,    // no acknowledged write is ever lost: without evidence the cluster waits
   crash_safe,  // like lossless, but the silence of a former member is evidence: if all links fail, writes can be lost
-  available,   // like crash_safe, but the primary continues after ack_timeout without any evidence
 };
 std::optional<Durability> parse_durability(std::string_view word);
 std::string_view to_string(Durability durability);
@@ -40,7 +39,6 @@ enum class Evidence {
   fenced,         // the other node was confirmed fenced, and this node has been up since the record was written
   operator_confirmed,  // the operator has confirmed it
   silence,             // not lossless: the other node was a member since this node was started, but no longer is
-  timeout,             // available only, and only to continue without a replica: commits have waited for ack_timeout
 };
 std::string_view to_string(Evidence evidence);
 

@@ -165,22 +165,20 @@ std::vector<Param> durability_params() {
   return {
       {.name = "durability",
        .fallback = "auto",
-       .brief = "lossless, crash-safe, available or auto",
+       .brief = "lossless, crash-safe or auto",
        .about = "lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until "
                 "it is proven that the replica is out of service. crash-safe: the same for each single crash or power "
                 "failure, but a silent node counts as out of service, so that a failure of all links can lose writes. "
-                "available: like crash-safe, but after ack_timeout the primary continues without its replica, even if "
-                "that may be alive. auto: lossless if a majority of "
-                "three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker "
-                "fences lost nodes (stonith-enabled), otherwise crash-safe.",
-       .choices = {"auto", "lossless", "crash-safe", "available"}},
+                "auto: lossless if a majority of three or more votes stores the primary record (Systole's modes "
+                "majority and witness) or if Pacemaker fences lost nodes (stonith-enabled), otherwise crash-safe.",
+       .choices = {"auto", "lossless", "crash-safe"}},
       {.name = "ack_timeout",
        .type = ParamType::time,
        .fallback = "1s",
        .brief = "How long a commit waits before the primary checks its replica",
        .about =
            "If a commit waits longer than this for the replica, the primary looks for proof that the replica is out of "
-           "service, and continues without it if there is proof, or if durability is available."},
+           "service, and continues without it if there is proof."},
       {.name = "apply_lag_max",
        .type = ParamType::time,
        .fallback = "10s",
@@ -294,10 +292,7 @@ About make_about() {
           "each start and promotion. The parameter durability determines what an acknowledged write survives. After "
           "the loss of a replica, new commits exist on one machine only until a replica is back.",
       .params = server_params(),
-      .actions = actions(),
-      .retired = {{"replicate_by", "all replicas use GTIDs, and one that uses file and position is converted"},
-                  {"semi_sync", "commits always wait for the in-sync replica; durability=available limits the wait"},
-                  {"semi_sync_timeout", "ack_timeout, with durability=available"}}};
+      .actions = actions()};
   for (Param& param : control_params()) about.params.push_back(std::move(param));
   for (Param& param : replication_params()) about.params.push_back(std::move(param));
   for (Param& param : durability_params()) about.params.push_back(std::move(param));

@@ -213,15 +213,6 @@ TEST(MysqlFailover, is_not_delayed_by_long_statements_or_frozen_replicas) {
   EXPECT_NE(rig.log("n1").find("may not have reached a replica"), std::string::npos);
 }
 
-TEST(MysqlFailover, with_the_durability_available_releases_a_silent_replica) {
-  Rig rig({"n1", "n2"}, Product::mariadb, {{"durability", "available"}});
-  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  rig.end_background("n2");
-  rig.kill_server("n2");
-  EXPECT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
-  EXPECT_TRUE(rig.has_in_sync(""));
-}
-
 TEST(MysqlFailover, does_not_wait_for_a_primary_that_has_fallen_silent) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));

@@ -98,13 +98,9 @@ class Catalogue(unittest.TestCase):
             for durability in promise.DURABILITIES:
                 self.assertIn(scenario.promise.of(durability), (promise.KEPT, promise.REFUSE, promise.COUNTED))
 
-    def test_weaker_durabilities_never_promise_more_than_stronger_ones(self):
-        rank = {promise.COUNTED: 0, promise.REFUSE: 1, promise.KEPT: 2}
+    def test_lossless_promises_something_in_every_scenario(self):
         for scenario in catalogue.ALL:
             self.assertNotEqual(scenario.promise.lossless, promise.COUNTED, scenario.name)
-            if scenario.promise.crash_safe == promise.COUNTED:
-                self.assertEqual(scenario.promise.available, promise.COUNTED, scenario.name)
-            self.assertGreaterEqual(rank[scenario.promise.crash_safe], rank[scenario.promise.available], scenario.name)
 
     def test_an_unknown_scenario_name_is_an_error(self):
         with self.assertRaises(KeyError):

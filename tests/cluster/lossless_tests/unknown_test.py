@@ -208,14 +208,14 @@ class UnknownTest(Scenarios):
         self.write_alone_and_forget(self.primary)
 
     @given(NEW, leaves=SPENT)
-    def test_the_status_knows_the_durability_available(self):
+    def test_the_status_knows_a_changed_durability(self):
         change = ('<primitive id="db"><instance_attributes id="db-late"><nvpair id="db-late-durability" '
-                  'name="durability" value="available"/></instance_attributes></primitive>')
+                  'name="durability" value="crash-safe"/></instance_attributes></primitive>')
         servers = {self.pair.server(node) for node in self.pair.names}
         self.pair.at("n1", "cibadmin", "--modify", "--xml-text", change)
         wait_until(lambda: not servers & {self.pair.server(n) for n in self.pair.names}, PATIENCE, "the restart", 1)
         for command in ("systole status", "systole mysql status"):
-            wait_until(lambda: re.search("durability +available", self.run_at("n1", command)[1]) and
+            wait_until(lambda: re.search("durability +crash-safe", self.run_at("n1", command)[1]) and
                        self.run_at("n1", command)[0] == 0, PATIENCE, f"'{command}' to succeed", 1,
                        lambda: self.run_at("n1", command)[1])
 

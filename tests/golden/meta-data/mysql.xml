@@ -146,17 +146,16 @@
 <content type="string" default="readable"/>
 </parameter>
 <parameter name="durability" unique="0" required="0" reloadable="0">
-<longdesc lang="en">lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until it is proven that the replica is out of service. crash-safe: the same for each single crash or power failure, but a silent node counts as out of service, so that a failure of all links can lose writes. available: like crash-safe, but after ack_timeout the primary continues without its replica, even if that may be alive. auto: lossless if a majority of three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker fences lost nodes (stonith-enabled), otherwise crash-safe.</longdesc>
-<shortdesc lang="en">lossless, crash-safe, available or auto</shortdesc>
+<longdesc lang="en">lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until it is proven that the replica is out of service. crash-safe: the same for each single crash or power failure, but a silent node counts as out of service, so that a failure of all links can lose writes. auto: lossless if a majority of three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker fences lost nodes (stonith-enabled), otherwise crash-safe.</longdesc>
+<shortdesc lang="en">lossless, crash-safe or auto</shortdesc>
 <content type="select" default="auto">
 <option value="auto"/>
 <option value="lossless"/>
 <option value="crash-safe"/>
-<option value="available"/>
 </content>
 </parameter>
 <parameter name="ack_timeout" unique="0" required="0" reloadable="0">
-<longdesc lang="en">If a commit waits longer than this for the replica, the primary looks for proof that the replica is out of service, and continues without it if there is proof, or if durability is available.</longdesc>
+<longdesc lang="en">If a commit waits longer than this for the replica, the primary looks for proof that the replica is out of service, and continues without it if there is proof.</longdesc>
 <shortdesc lang="en">How long a commit waits before the primary checks its replica</shortdesc>
 <content type="time" default="1s"/>
 </parameter>

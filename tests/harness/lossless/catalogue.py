@@ -2,12 +2,12 @@
 """All scenarios, and what each durability guarantees in them; promise.py explains the terms.
 
 lossless: no acknowledged write is lost in any scenario. crash-safe: none is lost by a crash or a power failure of one
-machine; losses after a cut of all links are only counted. available: the primary does not wait for its replica."""
+machine; losses after a cut of all links are only counted."""
 import dataclasses
 import typing
 
 from harness.lossless import cold, crashes, cuts, proofs, returns, strain, tables, thirds
-from harness.lossless.promise import COUNTED, KEPT, REFUSE, Promise, always
+from harness.lossless.promise import COUNTED, KEPT, REFUSE, Promise
 from harness.mysql import SERVERS
 
 
@@ -29,12 +29,12 @@ ALL = (
              databases=ANY),
     Scenario("power-primary", "the primary's machine loses power", crashes.power_off_primary, Promise(KEPT, KEPT),
              databases=ANY),
-    Scenario("power-replica", "the replica's machine loses power", crashes.power_off_replica, always(KEPT),
+    Scenario("power-replica", "the replica's machine loses power", crashes.power_off_replica, Promise(KEPT, KEPT),
              databases=ANY),
     Scenario("stop-replica-server", "the replica's server is frozen for 12 s", crashes.freeze_replica_server,
-             always(KEPT, stays=True), databases=ANY),
+             Promise(KEPT, KEPT, stays=True), databases=ANY),
     Scenario("flap-replica", "kill -9 of the replica's server, 5 times in 20 s", crashes.flap_replica_server,
-             always(KEPT, stays=True), databases=ANY),
+             Promise(KEPT, KEPT, stays=True), databases=ANY),
     Scenario("drain", "the replica has not applied the last 10 s when the primary's machine loses power", crashes.drain,
              Promise(KEPT, KEPT), databases=ANY),
     Scenario("drain-restart", "the same, and then the replica's server is killed, too", crashes.drain_restart,
@@ -56,9 +56,9 @@ ALL = (
              cold.replica_first, Promise(KEPT, KEPT)),
     Scenario("kill-query", "KILL QUERY of commits that wait for the replica", cuts.kill_query,
              Promise(KEPT, KEPT, says=True)),
-    Scenario("switch-over", "planned switchovers", strain.switch_overs, always(KEPT), databases=ANY),
+    Scenario("switch-over", "planned switchovers", strain.switch_overs, Promise(KEPT, KEPT), databases=ANY),
     Scenario("switch-over-helpers-killed", "the same, and the agents' helpers are killed during each",
-             strain.switch_overs_without_helpers, always(KEPT)),
+             strain.switch_overs_without_helpers, Promise(KEPT, KEPT)),
     Scenario("replica-in-standby", "the database starts while the replica's node is in standby",
              strain.replica_in_standby, Promise(KEPT, KEPT, gap_limit_ms=60_000)),
     Scenario("sigstop-primary-server", "the primary's server is frozen for 12 s", crashes.freeze_primary_server,
@@ -70,18 +70,18 @@ ALL = (
     Scenario("power-primary-tables", "the primary's machine loses power while tables are created and filled",
              tables.power_off_primary, Promise(KEPT, KEPT)),
     Scenario("too-many-connections", "idle clients occupy all connections for 15 s", strain.too_many_connections,
-             always(KEPT, stays=True)),
+             Promise(KEPT, KEPT, stays=True)),
     Scenario("metadata-lock", "the table is locked on the primary for 15 s", strain.metadata_lock,
-             always(KEPT, stays=True)),
+             Promise(KEPT, KEPT, stays=True)),
     Scenario("broken-replica", "the replica's applier has stopped when the primary's machine loses power",
              crashes.broken_replica, Promise(REFUSE, REFUSE), spoils=True),
     Scenario("errant-rows", "rows are written to the replica that the primary does not have", returns.errant_rows,
-             always(KEPT, stays=True), databases=ANY),
+             Promise(KEPT, KEPT, stays=True), databases=ANY),
     Scenario("errant-table", "a table is created on the replica that the primary does not have", returns.errant_table,
-             always(KEPT, stays=True), databases=ANY),
+             Promise(KEPT, KEPT, stays=True), databases=ANY),
     Scenario("donor-dies", "the same, and the primary's machine loses power while it sends a new copy",
              returns.donor_dies, Promise(REFUSE, REFUSE)),
-    Scenario("empty-disk", "the replica's machine returns with an empty disk", returns.empty_disk, always(KEPT),
+    Scenario("empty-disk", "the replica's machine returns with an empty disk", returns.empty_disk, Promise(KEPT, KEPT),
              databases=ANY),
     Scenario("outsider-acknowledges", "an outside replica asks for semi-sync; then a cut, and the primary is lost",
              proofs.outsider_acknowledges, Promise(REFUSE, REFUSE)),

@@ -7,7 +7,7 @@ import dataclasses
 KEPT = "no loss"                # and a database accepts writes again during the fault
 REFUSE = "refuse or no loss"    # a database that may lack writes may refuse new ones until the fault ends
 COUNTED = "counted"             # nothing is guaranteed; losses are counted
-DURABILITIES = ("lossless", "crash-safe", "available", "none")
+DURABILITIES = ("lossless", "crash-safe", "none")
 WRONGS = ("lost", "duplicated", "extra", "altered")
 
 
@@ -16,19 +16,12 @@ class Promise:
     """The guarantee of a scenario for each durability, and additional conditions unless that is COUNTED."""
     lossless: str
     crash_safe: str
-    available: str = COUNTED
     gap_limit_ms: int = 0      # the longest time without an acknowledged write; 0: no limit
     stays: bool = False        # the primary must stay the primary, and no server may be restarted
     says: bool = False         # writes that only the primary has acknowledged must be reported immediately
 
     def of(self, durability):
-        return {"lossless": self.lossless, "crash-safe": self.crash_safe, "available": self.available,
-                "none": COUNTED}[durability]
-
-
-def always(kind, **more):
-    """Returns the same promise for every durability."""
-    return Promise(kind, kind, kind, **more)
+        return {"lossless": self.lossless, "crash-safe": self.crash_safe, "none": COUNTED}[durability]
 
 
 def sum_of(audit, *kinds):

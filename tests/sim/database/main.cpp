@@ -43,7 +43,6 @@ constexpr const char* rare_branches[] = {
     "release: the other node was fenced",
     "release: an administrator confirmed it",
     "release: the other node is silent",
-    "release: commits have waited for ack_timeout",
     "promotion refused",
     "the in-sync replica takes over from an ended server",
     "renounced by the helper",

@@ -54,8 +54,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode, std::optional<Scena
   if (dice.chance(7, 8)) plan.failure_timeout = std::chrono::seconds(dice.between(2, 8));
   plan.watchdog_fencing = plan.mode == Mode::majority && dice.chance(1, 4);
   plan.loses_stores = plan.mode != Mode::pair && dice.chance(1, 2);
-  if (plan.mode == Mode::pair)
-    plan.durability = dice.chance(1, 3) ? mysql::Durability::available : mysql::Durability::crash_safe;
+  if (plan.mode == Mode::pair) plan.durability = mysql::Durability::crash_safe;
   plan.has_myisam = dice.chance(1, 10);
   // Here no majority and no fencing stands behind the protocol, so each of its rules matters.
   if (plan.mode == Mode::pair && dice.chance(1, 2))

@@ -226,8 +226,8 @@ TEST_F(Action, defaults_to_the_best_durability_that_the_cluster_supports) {
   EXPECT_EQ(durability(), Durability::lossless);
   env_["SYSTOLE_MODE"] = "none";  // given to actions, which need not ask then
   EXPECT_EQ(durability(), Durability::crash_safe);
-  env_["OCF_RESKEY_durability"] = "available";
-  EXPECT_EQ(durability(), Durability::available);
+  env_["OCF_RESKEY_durability"] = "lossless";
+  EXPECT_EQ(durability(), Durability::lossless);
 }
 
 TEST_F(Action, takes_an_unknown_cluster_for_a_lossless_one) {
