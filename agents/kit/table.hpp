@@ -40,12 +40,6 @@ struct Action {
   std::string_view depth = {};
 };
 
-/// A parameter that no longer exists. It is ignored, with a warning.
-struct RetiredParam {
-  std::string_view name;
-  std::string_view instead;  // what replaces it
-};
-
 struct About {
   std::string_view name;     // the NAME in ocf:systole:NAME
   std::string_view version;  // that of the agent
@@ -53,7 +47,6 @@ struct About {
   std::string_view about;
   std::vector<Param> params;
   std::vector<Action> actions;  // including meta-data
-  std::vector<RetiredParam> retired = {};
 };
 
 /// Returns the meta-data document, which is valid XML for any text in the table. It names a DTD of OCF 1.1,

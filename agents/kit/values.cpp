@@ -104,10 +104,7 @@ std::vector<std::string> Values::notices(const About& about, const Environment& 
   for (const auto& [variable, value] : env) {
     const auto name = unknown_parameter(about, variable);
     if (name.empty() || value.empty()) continue;
-    const auto retired = std::ranges::find(about.retired, name, &RetiredParam::name);
-    all.push_back(retired == about.retired.end()
-                      ? fmt::format("parameter '{}' is not a parameter of {}; ignoring it", name, about.name)
-                      : fmt::format("parameter '{}' no longer exists, and is ignored: {}", name, retired->instead));
+    all.push_back(fmt::format("parameter '{}' is not a parameter of {}; ignoring it", name, about.name));
   }
   return all;
 }

@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Earlier releases made these files readable for all users, so that any user may still have one open or locked. Such a
-// file is replaced, and a lock on it counts only if the process id in it belongs to a living process of the same user.
 #include "common/base/lock_file.hpp"
 
 #include <fcntl.h>
@@ -24,17 +22,6 @@ pid_t named_in(const Fd& file) {
   return parse_int<pid_t>(trim(std::string_view(text, got > 0 ? static_cast<std::size_t>(got) : 0))).value_or(0);
 }
 
-bool is_one_of_ours(pid_t pid) {
-  struct stat about {};
-  return pid > 0 && pid != ::getpid() && ::stat(fmt::format("/proc/{}", pid).c_str(), &about) == 0 &&
-         about.st_uid == ::geteuid();
-}
-
-bool is_open_to_others(const Fd& file) {
-  struct stat about {};
-  return ::fstat(file.get(), &about) == 0 && (about.st_mode & 077) != 0;
-}
-
 bool is_still_at(const std::string& path, const Fd& file) {
   struct stat there {
   }, ours{};
@@ -45,25 +32,20 @@ bool is_still_at(const std::string& path, const Fd& file) {
 }  // namespace
 
 Result<LockFile> LockFile::take(const std::string& path) {
-  Fd replaced;  // stays locked until the new file is: a process that waits for it finds the new one
-  bool held_before = false;
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
     if (!file) return errno_error(fmt::format("cannot open {}", path));
     const bool locked = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0;
     if (!locked && errno != EWOULDBLOCK) return errno_error(fmt::format("cannot lock {}", path));
     const pid_t named = named_in(file);
-    if (!locked && (!is_open_to_others(file) || is_one_of_ours(named)))
+    if (!locked)
       return Error{Errc::exists, fmt::format("already running (pid {}): {} is locked",
                                              named > 0 ? std::to_string(named) : "unknown", path)};
     if (!is_still_at(path, file)) continue;
-    held_before = held_before || named == ::getpid();
     const std::string pid = fmt::format("{}\n", ::getpid());
     // On a full disk, the file stays empty. Only the lock matters.
     if (::ftruncate(file.get(), 0) == 0 && ::pwrite(file.get(), pid.data(), pid.size(), 0) < 0) errno = 0;
-    if (!is_open_to_others(file)) return LockFile(std::move(file), path, held_before);
-    if (::unlink(path.c_str()) != 0) return errno_error(fmt::format("cannot replace {}", path));
-    replaced = std::move(file);
+    return LockFile(std::move(file), path, named == ::getpid());
   }
   return Error{Errc::exists, fmt::format("{} was replaced repeatedly while this process tried to lock it", path)};
 }

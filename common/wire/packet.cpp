@@ -10,8 +10,7 @@ namespace systole::wire {
 
 namespace {
 
-/// Counting never overflows from here, and never gets here: a witness raises the term only slowly, and earlier versions
-/// accepted at most half as much.
+/// Counting never overflows from here, and never gets here: a witness raises the term only slowly.
 constexpr std::uint64_t term_number_max = std::uint64_t{1} << 63;
 
 Error bad(std::string why) {

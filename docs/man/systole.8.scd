@@ -517,8 +517,8 @@ The command refuses to replace a database that contains data, unless you add *--
 ## systole mysql password [RESOURCE]
 
 Changes the replication password without interrupting replication. Run it on the primary's node first: the replication account then
-accepts both the old and the new password, requires TLS if all servers offer it, and loses privileges that earlier versions granted but
-it does not need. Then run the command on each replica's node. The last one removes the old password.
+accepts both the old and the new password, requires TLS if all servers offer it, and loses any privileges
+that it does not need. Then run the command on each replica's node. The last one removes the old password.
 
 *--password-file* _FILE_
 	A file whose only line is the new password. Use the same password on each node. Default: the password is derived from the cluster's key.

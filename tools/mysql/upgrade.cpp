@@ -59,10 +59,7 @@ class Upgrade {
     self_ = facts.view.self;
     if (facts.view.unknown) return *facts.view.unknown;
     std::set<std::string> nodes{self_};
-    for (const auto& [node, notice] : facts.view.notices) {
-      nodes.insert(node);
-      if (notice.kind != mysql::Notice::Kind::down && !notice.release.running) facts.earlier_agent.insert(node);
-    }
+    for (const auto& [node, notice] : facts.view.notices) nodes.insert(node);
     for (const std::string& node : nodes) {
       const auto on = is_switched_on(attributes_.permanent("standby", node, boot_time() + tool_timeout));
       if (!on) return on.error();

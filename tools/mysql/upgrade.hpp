@@ -22,7 +22,6 @@ struct UpgradeFacts {
   MysqlView view;
   bool begin = false;                            // --begin
   std::set<std::string> standby = {};            // among the nodes of the database
-  std::set<std::string> earlier_agent = {};      // the nodes that publish no version, and so lack this command
   std::optional<mysql::Version> installed = {};  // on this node
   mysql::DataVersion data = {};                  // of this node
   std::string packages_busy = {};                // why this node's packages are not complete now; "": they are

@@ -90,12 +90,7 @@ class UpgradePlanner {
   }
 
   std::string next_on(const std::string& node, std::string_view option) const {
-    const std::string first =
-        facts_.earlier_agent.contains(node)
-            ? fmt::format("{} has an earlier version of Systole: install the packages that {} has first.\n", node,
-                          view_.self)
-            : "";
-    return fmt::format("{}Next, on {}: {}\n", first, node, command(option));
+    return fmt::format("Next, on {}: {}\n", node, command(option));
   }
 
   Result<void> check_cluster() const {

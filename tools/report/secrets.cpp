@@ -55,7 +55,7 @@ constexpr std::string_view quantities =
     // node attributes
     "master-.+ fail-count-.+ last-failure-.+ pingd readable writable terminate #health.* #node-unfenced "
     // agents
-    "(ack|sql|semi-sync)-timeout (apply-lag-max|max-slave-lag|return-slave-lag) arp-(count|count-refresh|interval) "
+    "(ack|sql)-timeout (apply-lag-max|max-slave-lag|return-slave-lag) arp-(count|count-refresh|interval) "
     "attempts dampen dwell multiplier failure-score heartbeat-interval op-sleep notify-delay answer-timeout "
     "preferred-lft "
     "(copy-|extra-|replication-|mcast)?port "
@@ -69,7 +69,7 @@ constexpr std::string_view single_words =
     "target-role cluster-(name|infrastructure) dc-version no-quorum-policy placement-strategy node-health-strategy "
     "stonith-action fence-reaction multiple-active on-fail requires restart-type role #(uname|id|kind|is-dc|role) "
     "#health.* systole-(disk|mode|ping) pcmk-(host-check|\\w+-action) plug nic iflabel fstype group "
-    "(test-|replication-)?user durability rejoin reseed replicate-by semi-sync cluster-type resource "
+    "(test-|replication-)?user durability rejoin reseed semi-sync cluster-type resource "
     "promotion-score-of (reader|writer)-attribute (test|heartbeat)-table conflict-check arp-sender fail-start-on "
     "transport mode provider syslog-facility interface binlog-(format|row-image|checksum) log-basename "
     "(character-set|collation)-server default-storage-engine innodb-flush-method rpl-semi-sync-master-wait-point "

@@ -28,7 +28,7 @@ std::string product_of(const Version& version);
 /// Parses "8.0.36-28" as 8.0.36; anything may follow the digits. MariaDB's greeting can begin with "5.5.5-".
 std::optional<Version> parse_version(std::string_view text);
 
-/// What a node knows about its server's release. Earlier versions of the agent publish none of it.
+/// What a node knows about its server's release.
 struct Release {
   std::optional<Version> running = {};
   bool replaced = false;                  // the server's program file was replaced after its start

@@ -46,7 +46,7 @@ struct Obstacle {
   bool heals = false;  // it ends soon by itself
 };
 /// Marks a Notice::why_incomplete if the replica may have rows that the primary has lost: only a person can decide. It
-/// is stored and sent, so do not reword it. It comes first, because long texts are cut; older agents put it last.
+/// is stored and sent, so do not reword it. It comes first, because long texts are cut.
 inline constexpr std::string_view either_may_be_right = "either one may be right";
 /// Returns why the server on this node cannot take over; nullopt if it can.
 std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::string_view resource,

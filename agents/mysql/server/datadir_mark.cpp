@@ -68,7 +68,7 @@ DatadirMark::DatadirMark(const Settings& settings, const std::string& folder, st
       manifest_(fmt::format("{}/{}manifest", folder, mark_prefix)) {}
 
 bool DatadirMark::is_set() const {
-  return ::access(path_.c_str(), F_OK) == 0 || whole_text();
+  return describes_directory(name_) ? ::access(path_.c_str(), F_OK) == 0 : whole_text().has_value();
 }
 
 bool DatadirMark::may_be_set() const {
@@ -92,7 +92,7 @@ Result<void> DatadirMark::enter(const std::optional<std::string>& text) const {
 Result<void> DatadirMark::set(const std::string& text) const {
   const auto rights = owner_.rights();
   if (!rights) return rights.error();
-  return describes_directory(name_) || may_exist(path_) ? write_file(path_, text, true) : enter(text);
+  return describes_directory(name_) ? write_file(path_, text, true) : enter(text);
 }
 
 Result<std::string> DatadirMark::whole_text() const {
@@ -101,8 +101,8 @@ Result<std::string> DatadirMark::whole_text() const {
     return rights ? read_file(path) : Error{Errc::io, rights.error().what};
   };
   const Error unset{Errc::not_found, fmt::format("the database has no mark '{}'", name_)};
-  if (may_exist(path_)) return read(path_);
-  if (describes_directory(name_) || !may_exist(manifest_)) return unset;
+  if (describes_directory(name_)) return may_exist(path_) ? read(path_) : unset;
+  if (!may_exist(manifest_)) return unset;
   const auto text = read(manifest_);
   const auto marks = text ? marks_in(*text, manifest_) : text.error();
   if (!marks) return marks.error();
@@ -118,8 +118,9 @@ Result<void> DatadirMark::remove() const {
   if (!may_be_set()) return {};
   const auto rights = owner_.rights();
   if (!rights) return rights.error();
+  if (!describes_directory(name_)) return enter(std::nullopt);
   if (::unlink(path_.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("removing '{}'", path_));
-  return may_be_set() ? enter(std::nullopt) : Result<void>();
+  return {};
 }
 
 Result<void> remove_marks(const Settings& settings) {

@@ -3,8 +3,7 @@
 // the data, and it is one of the four stores (docs/database-controller.md). Each of its entries is a mark with a text.
 //
 // Three marks describe the directory while its contents are replaced, manifest and all. Each of them is a file of its
-// own, systole_NAME: unfinished, seeded and exchange. Such a file also counts for any other mark, because earlier
-// versions had no manifest.
+// own, systole_NAME: unfinished, seeded and exchange.
 #pragma once
 
 #include <optional>

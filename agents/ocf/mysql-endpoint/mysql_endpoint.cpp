@@ -53,8 +53,7 @@ About make_about() {
                       {.name = "status", .timeout = "20s"},
                       {.name = "monitor", .timeout = "20s", .interval = "10s"},
                       {.name = "validate-all", .timeout = "5s"},
-                      {.name = "meta-data", .timeout = "5s"}},
-          .retired = {{"patience", "use answer_timeout"}}};
+                      {.name = "meta-data", .timeout = "5s"}}};
 }
 
 std::string pid_file(const Call& call) {

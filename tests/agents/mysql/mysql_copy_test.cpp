@@ -33,12 +33,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Settings settings_on(Rig& rig, const std::string& node) {
-  const Environment env = rig.environment(node, "start");
-  const agents::Call call(about_mysql(), env, "start", boot_time());
-  return settings_of(call);
-}
-
 std::string fresh_folder(Rig& rig, const std::string& name) {
   const std::string path = rig.folder("n2") + "/" + name;
   fs::create_directories(path);

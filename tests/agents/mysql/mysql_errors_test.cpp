@@ -16,6 +16,7 @@
 #include <cstdlib>
 #include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/rejoin.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/handles.hpp"
 #include "common/os/child.hpp"
@@ -152,7 +153,7 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   const Answer seen = rig.call("n2", "monitor");
   EXPECT_TRUE(seen.code == 0 || seen.code == 190) << seen.code << ": " << seen.err;
   // The rejoin begins, waits for the primary, and then finds its own server full.
-  ASSERT_TRUE(write_file(rig.folder("n2") + "/data/systole_rejoin", ""));
+  ASSERT_TRUE(RejoinMark(settings_on(rig, "n2")).set());
   ASSERT_EQ(rig.call("n2", "monitor", {{"sql_timeout", "2s"}}).code, 190);
   const auto helper =
       find_background(StateFile(agents::paths_from(rig.environment("n2", "")), "db").beside("helper.pid"));

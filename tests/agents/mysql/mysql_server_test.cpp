@@ -29,12 +29,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Settings settings_on(Rig& rig, const std::string& node) {
-  const Environment env = rig.environment(node, "monitor");
-  const agents::Call call(about_mysql(), env, "monitor", boot_time());
-  return settings_of(call);
-}
-
 TEST(MysqlServer, starts_read_only_and_stops_and_each_twice) {
   Rig rig({"n1"});
   EXPECT_EQ(rig.call("n1", "monitor").code, 7);

@@ -21,11 +21,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Settings settings_on(Rig& rig, const std::string& node) {
-  const Environment env = rig.environment(node, "monitor");
-  return settings_of(agents::Call(about_mysql(), env, "monitor", boot_time()));
-}
-
 /// Makes the data look like a copy from a server of that version: a copy lacks the file of mariadb-upgrade.
 void make_data_of(Rig& rig, const std::string& node, std::uint32_t version) {
   const std::string data = rig.folder(node) + "/data";

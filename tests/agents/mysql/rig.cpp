@@ -426,6 +426,11 @@ void Writer::work(const std::string& socket, int first) {
   }
 }
 
+Settings settings_on(const Rig& rig, const std::string& node) {
+  const Environment env = rig.environment(node, "monitor");
+  return settings_of(agents::Call(about_mysql(), env, "monitor", boot_time()));
+}
+
 bool eventually(const std::function<bool()>& question) {
   const Time end = boot_time() + wait_timeout;
   do {

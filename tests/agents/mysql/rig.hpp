@@ -134,6 +134,9 @@ class Writer {
 /// Gives the file, or the folder with all its contents, to the user who runs the servers.
 void give_to_server(const std::string& path);
 
+/// Returns what the agent makes of the node's parameters.
+Settings settings_on(const Rig& rig, const std::string& node);
+
 /// Waits until `question` returns true, for at most `wait_timeout`.
 bool eventually(const std::function<bool()>& question);
 

@@ -76,16 +76,5 @@ TEST_F(Stores, never_take_an_invalid_manifest_for_an_empty_one) {
   }
 }
 
-TEST_F(Stores, honour_the_marks_of_an_earlier_version) {
-  ASSERT_TRUE(write_file(folder_ + "/systole_identity", "abc\n") &&
-              write_file(folder_ + "/systole_incomplete", "why\n"));
-  ASSERT_TRUE(MustFollow(settings_).set());
-  EXPECT_EQ(database_identity(settings_), "abc");
-  EXPECT_EQ(IncompleteMark(settings_).note("later"), "why");
-  ASSERT_TRUE(IncompleteMark(settings_).remove());
-  EXPECT_FALSE(IncompleteMark(settings_).may_be_set());
-  EXPECT_TRUE(MustFollow(settings_).is_set());
-}
-
 }  // namespace
 }  // namespace systole::mysql

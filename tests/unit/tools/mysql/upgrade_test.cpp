@@ -144,8 +144,6 @@ TEST(MysqlUpgrade, names_the_node_that_is_next) {
   UpgradeFacts facts = pair_on("n2", v10, v11);
   EXPECT_EQ(steps_for(facts), Steps{});
   EXPECT_EQ(advice_for(facts), "Next, on n1: systole mysql upgrade db --yes\n");
-  facts.earlier_agent = {"n1"};
-  EXPECT_TRUE(has_facts(advice_for(facts), {"earlier version of Systole", "Next, on n1"}));
   EXPECT_TRUE(has_facts(advice_for(with_n2_in_standby(pair_on("n1", v10, v10))), {"Next, on n2"}));
 }
 
