@@ -315,7 +315,7 @@ std::string settings_in(std::string_view document) {
   if (const xmlNode* const properties = section(cib, "crm_config"))
     for (xmlNode* const set : elements(properties)) {
       const std::string id = text_of(set, "id");
-      if (id == "systole-lineage" || id == "mysql_replication") remove_node(set);
+      if (id == "systole-records" || id == "mysql_replication") remove_node(set);
     }
   return print(cib);
 }

@@ -97,7 +97,7 @@ _/etc/systole/mysql-NAME.cnf_
 	The replication password of the database _NAME_.
 
 _/var/lib/systole_
-	The stored configuration, the leader's decisions (_pengine_), the primary records (_lineage_), and archived transactions (_rejoin_).
+	The stored configuration, the leader's decisions (_pengine_), the primary records (_records_), and archived transactions (_rejoin_).
 
 _/run/systole_
 	The daemon's socket and PID file.

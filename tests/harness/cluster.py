@@ -242,7 +242,7 @@ class Cluster(Machines):
         rows = self.sql(node, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_slave_status'", 2)
         return rows[0][1] == "ON" if rows else None
 
-    def lineage(self, node=None):
+    def record(self, node=None):
         """Returns the primary record as this node knows it, as a dictionary, or None if there is none."""
         node = node or next((n for n in self.names if self.rig.pid(n) is not None), None)
         if node is None:
@@ -252,7 +252,7 @@ class Cluster(Machines):
             listed = ElementTree.fromstring(done.stdout)
         except ElementTree.ParseError:
             return None
-        found = listed.find(".//cluster_property_set[@id='systole-lineage']/nvpair[@name='db']")
+        found = listed.find(".//cluster_property_set[@id='systole-records']/nvpair[@name='db']")
         return None if found is None else dict(w.split("=", 1) for w in found.get("value").split() if "=" in w)
 
     def redundant(self):
@@ -262,7 +262,7 @@ class Cluster(Machines):
             return None
         if self.semi_sync and self.semi_sync_clients(primary) < 1:  # may still count a dead connection
             return None
-        record = self.lineage()
+        record = self.record()
         if record and (record.get("p") != primary or record.get("s") not in self.others(primary)):
             return None
         return primary if len(self.names) == 2 or self.one_acknowledges(primary, record) else None

@@ -168,7 +168,7 @@ Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {
       left.push_back(state + "/cib*");
   const auto daemon = running_daemon(paths.run_directory);
   if (left.empty() && !daemon) return {};
-  for (const char* const folder : {"/lineage", "/pengine"}) check_for(state + folder);
+  for (const char* const folder : {"/records", "/pengine"}) check_for(state + folder);
   const bool systemd = std::filesystem::exists("/run/systemd/system", code);
   std::string todo = systemd ? "  systemctl disable --now systole systole-witness\n" : "  /etc/init.d/systole stop\n";
   if (!left.empty())

@@ -66,7 +66,7 @@ constexpr Duration stall_timeout = 3s;
 
 /// Returns the databases with a primary record.
 Result<std::vector<std::string>> recorded() {
-  const auto found = query_cib("//cluster_property_set[@id='systole-lineage']/nvpair");
+  const auto found = query_cib("//cluster_property_set[@id='systole-records']/nvpair");
   if (!found && found.error().code != Errc::not_found) return Error{Errc::not_connected, found.error().what};
   return cib::select(found ? *found : "", "//nvpair", "name");
 }

@@ -107,7 +107,7 @@ Result<void> forget_replication(const Leaving& it) {
     // The agents created the schema 'systole', but users may have added tables.
     const auto others = client.value(
         "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME NOT IN "
-        "('canary', 'events', 'heartbeat', 'lineage', 'rejoin')",
+        "('canary', 'events', 'heartbeat', 'record', 'rejoin')",
         tool_timeout);
     if (!others) return others.error();
     if (*others == "0") statements += "DROP DATABASE IF EXISTS systole;\n";

@@ -236,7 +236,7 @@ class RestoreRun {
     const MysqlClient client(side->login);
     if (auto adapted = adapt_accounts(client); !adapted) return adapted;
     // On new machines, the database has seen higher epochs than the cluster. MySQL marks each epoch with a GTID.
-    const auto row = client.value("SELECT record FROM systole.lineage WHERE id = 1", tool_timeout);
+    const auto row = client.value("SELECT record FROM systole.record WHERE id = 1", tool_timeout);
     if (!row) return row.error();
     journal_.epoch = mysql::parse_record(*row).value_or(mysql::Record{}).epoch;
     if (auto stopped = side->stop(); !stopped) return stopped;

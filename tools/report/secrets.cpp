@@ -145,7 +145,7 @@ bool is_harmless_value(const xmlNode* element, const std::string& value) {
   if (!xml::is_element(element, "nvpair")) return false;
   static const RE2 record(R"((?:[a-z]+=[\w.,:-]* ?)+)", any_bytes);
   const bool is_record = xml::is_element(element->parent, "cluster_property_set") &&
-                         xml::text_of(element->parent, "id") == "systole-lineage";
+                         xml::text_of(element->parent, "id") == "systole-records";
   return is_harmless(xml::text_of(element, "name"), value) || (is_record && RE2::FullMatch(value, record)) ||
          (xml::is_element(element->parent, "utilization") && is_quantity(value));
 }

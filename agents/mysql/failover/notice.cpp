@@ -155,7 +155,7 @@ std::optional<Fault> parse_fault(std::string_view text) {
 }
 
 std::string notice_attribute(std::string_view resource) {
-  return fmt::format("{}-lineage", resource);
+  return fmt::format("{}-report", resource);
 }
 
 std::string to_string(const Notice& notice) {

@@ -18,7 +18,7 @@
 namespace systole::mysql {
 
 /// The set of cluster properties with the record of each resource.
-inline constexpr std::string_view record_properties = "systole-lineage";
+inline constexpr std::string_view record_properties = "systole-records";
 /// The set in which database agents, also the shell agents, publish the primary's address and the state of its events.
 inline constexpr std::string_view replication_properties = "mysql_replication";
 

@@ -14,7 +14,7 @@
 namespace systole::mysql {
 
 OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
-    : path_(fmt::format("{}/lineage/{}", paths.kept, resource)),
+    : path_(fmt::format("{}/records/{}", paths.kept, resource)),
       override_path_(path_ + ".forced"),
       state_(paths, resource) {}
 

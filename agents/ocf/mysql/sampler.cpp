@@ -444,16 +444,16 @@ Result<void> log_transaction(LocalServer& server, const Record& record, int time
   if (const auto set = server.run(fmt::format("SET SESSION innodb_lock_wait_timeout={}", timeout_s), deadline); !set)
     return set;
   const std::string row = fmt::format(
-      "INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY UPDATE record = {0}, barrier = barrier + 1",
+      "INSERT INTO systole.record VALUES (1, {0}, 0) ON DUPLICATE KEY UPDATE record = {0}, barrier = barrier + 1",
       server.quoted(to_string(record)));
   const auto written = server.ask(row, deadline);
   if (written) return {};
-  if (written.error().number == lock_wait_timeout) return server.run("ANALYZE TABLE systole.lineage", deadline);
+  if (written.error().number == lock_wait_timeout) return server.run("ANALYZE TABLE systole.record", deadline);
   if (!written.error().is_missing_table()) return written.error();
   // Only if needed, because even a statement that changes nothing is replicated.
   for (const char* const statement :
        {"CREATE DATABASE IF NOT EXISTS systole",
-        "CREATE TABLE IF NOT EXISTS systole.lineage (id INT PRIMARY KEY, record VARCHAR(600) NOT NULL, barrier BIGINT "
+        "CREATE TABLE IF NOT EXISTS systole.record (id INT PRIMARY KEY, record VARCHAR(600) NOT NULL, barrier BIGINT "
         "UNSIGNED NOT NULL) ENGINE=InnoDB COMMENT='which database is the true one; kept by Systole'"})
     if (const auto made = server.run(statement, deadline); !made) return made;
   return server.run(row, deadline);

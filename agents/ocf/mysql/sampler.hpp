@@ -158,7 +158,7 @@ class Sampler {
   SkipFinder::Sample applier_;  // of the last sample
 };
 
-/// Writes a row to the table systole.lineage, which is created if needed, and then takes a new server_id. This is the
+/// Writes a row to the table systole.record, which is created if needed, and then takes a new server_id. This is the
 /// first transaction of each epoch. No later one has its server_id, so after RESET MASTER it is missing from
 /// gtid_binlog_state, however quickly clients reach the former numbers again. If the row stays locked, it keeps the
 /// former record, and another statement is logged.

@@ -59,7 +59,7 @@ Result<History> SqlServer::history(Time deadline) {
 
 Result<Record> SqlServer::stored_record(Time deadline) {
   return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<Record> {
-    const auto row = server.ask("SELECT record FROM systole.lineage WHERE id = 1", end);
+    const auto row = server.ask("SELECT record FROM systole.record WHERE id = 1", end);
     if (!row && !row.error().is_missing_table()) return row.error();
     return !row || row->rows.empty() ? Record{} : parse_record(row->value()).value_or(Record{});
   });

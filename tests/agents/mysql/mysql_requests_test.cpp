@@ -100,7 +100,7 @@ TEST_F(Requests, a_damaged_manifest_is_reported_and_demotes_no_primary) {
   for (const char* const node : {"n1", "n2"}) {
     ASSERT_TRUE(replace_manifest(node, "{"));
     EXPECT_TRUE(
-        eventually([&] { return rig.attribute(node, "db-lineage").find(" fault=manifest") != std::string::npos; }));
+        eventually([&] { return rig.attribute(node, "db-report").find(" fault=manifest") != std::string::npos; }));
   }
   EXPECT_TRUE(rig.gets_score("n2", ""));
   EXPECT_TRUE(rig.gets_score("n1", "1000"));

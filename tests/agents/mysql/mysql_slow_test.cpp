@@ -83,13 +83,13 @@ class Slow : public testing::TestWithParam<Product> {
   /// The helper decides about the score before it publishes the progress for the second time.
   void expect_no_score_while_it_applies() {
     ASSERT_TRUE(eventually([&] { return progress("n2").starts_with("is applying"); }));
-    rig->set_attribute("n2", "db-lineage", "");
+    rig->set_attribute("n2", "db-report", "");
     ASSERT_TRUE(eventually([&] { return progress("n2").starts_with("is applying"); }));
     EXPECT_TRUE(rig->gets_score("n2", ""));
   }
   int monitor(const std::string& node) { return rig->call(node, "monitor", {{"CRM_meta_interval", "1000"}}).code; }
   std::string progress(const std::string& node) {
-    return parse_notice(rig->attribute(node, "db-lineage")).value_or(Notice{}).progress;
+    return parse_notice(rig->attribute(node, "db-report")).value_or(Notice{}).progress;
   }
 
   /// Lets the server finish, and checks that it asks for its promotion then, without having been restarted.

@@ -67,7 +67,7 @@ class Pair : public testing::Test {
   }
 
   std::string fault() {
-    const auto notice = parse_notice(rig.attribute("n2", "db-lineage"));
+    const auto notice = parse_notice(rig.attribute("n2", "db-report"));
     return notice && notice->fault ? to_string(*notice->fault) : "";
   }
 

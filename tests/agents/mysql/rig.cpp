@@ -308,7 +308,7 @@ Record Rig::record() const {
 }
 
 bool Rig::knows(const std::string& node, const Record& record) const {
-  const auto notice = parse_notice(attribute(node, "db-lineage"));
+  const auto notice = parse_notice(attribute(node, "db-report"));
   return notice && notice->epoch == record.epoch && notice->sequence == record.sequence;
 }
 
@@ -338,7 +338,7 @@ void Rig::prepare_first_promotion(const std::string& node) const {
   if (!std::ranges::all_of(nodes_, [&](const std::string& each) { return server(each).has_value(); }))
     return force(node);
   for (const std::string& each : nodes_)
-    eventually([&] { return each == node || attribute(each, "db-lineage").starts_with("replica"); });
+    eventually([&] { return each == node || attribute(each, "db-report").starts_with("replica"); });
 }
 
 void Rig::end_background(const std::string& node) const {

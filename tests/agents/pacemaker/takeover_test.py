@@ -59,7 +59,7 @@ class Takeover(story.Story):
         begin = time.monotonic()
         self.prepare_servers(primary, replica)
         self.replace_agents(primary)
-        self.wait(lambda: (cluster.lineage() or {}).get("s") == replica, 180, "the replica to be in sync")
+        self.wait(lambda: (cluster.record() or {}).get("s") == replica, 180, "the replica to be in sync")
         self.expect(self.uses_gtids(replica), "the replica still follows by file and position")
         self.expect(cluster.server(primary) == server, "the primary was restarted")
         self.say(f"converted; longest time without a commit {cluster.gap(begin, time.monotonic()):.2f} s")

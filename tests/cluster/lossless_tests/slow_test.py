@@ -45,7 +45,7 @@ class Slow(unittest.TestCase):
         for statements in ("GRANT ALL ON *.* TO app@'%'", SLOW, write):
             self.assertIsNotNone(self.pair.sql(self.primary, statements, PATIENCE))
         self.pair.rig.poweroff(self.primary)
-        notice = ("attrd_updater", "--query", "--name", "db-lineage", "--node", self.replica)
+        notice = ("attrd_updater", "--query", "--name", "db-report", "--node", self.replica)
         self.wait(lambda: "is~applying" in self.pair.at(self.replica, *notice, check=False).stdout,
                   "the promotion to be postponed")
 

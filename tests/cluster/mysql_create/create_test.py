@@ -359,11 +359,11 @@ class CreateAndJoin(PairTest, Scenarios):
             self.assertEqual(helpers, "", "a helper still manages a server that no longer belongs to the cluster")
             self.assertNotIn("systole", self.databases(node))
             self.assertNotIn("systole", self.pair.at(node, "ls", f"/{DATADIR}").stdout)
-            self.assertIsNone(self.pair.file(node, "var/lib/systole/lineage/db"))
+            self.assertIsNone(self.pair.file(node, "var/lib/systole/records/db"))
         configuration = self.pair.cib().split("<status")[0]
         self.assertNotIn("db-clone", configuration)
         self.assertNotIn("db-vip", configuration)
-        for name in ("systole-lineage-db", "db_REPL_INFO", "db_events"):
+        for name in ("systole-records-db", "db_REPL_INFO", "db_events"):
             self.assertNotIn(name, configuration)
         for node in ("n1", "n2"):
             self.assertIn("systole mysql create", self.pair.systole(node, "status")[1])

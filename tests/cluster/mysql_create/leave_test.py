@@ -26,7 +26,7 @@ class Leave(PairTest):
 
     def has_lost(self, node, other):
         """Returns whether the node leads the cluster without the other one, and has started its server."""
-        asked = ("attrd_updater", "--query", "--all", "--name", "db-lineage")
+        asked = ("attrd_updater", "--query", "--all", "--name", "db-report")
         reports = self.pair.at(node, *asked, check=False).stdout
         return f'"{node}"' in reports and f'"{other}"' not in reports and self.pair.server(node)
 
@@ -35,10 +35,10 @@ class Leave(PairTest):
         for node, verb in (("n1", "create"), ("n2", "join")):
             code, said = self.systole(node, verb, "--yes")
             self.assertEqual(code, 0, said)
-        self.wait(lambda: self.pair.lineage("n1")["s"] == "n2", "a replica in sync")
+        self.wait(lambda: self.pair.record("n1")["s"] == "n2", "a replica in sync")
 
         self.pair.at("n1", "systole", "standby", "n2")
-        self.wait(lambda: self.pair.lineage("n2")["s"] == "-" and not self.pair.server("n2"), "n2 to be outdated")
+        self.wait(lambda: self.pair.record("n2")["s"] == "-" and not self.pair.server("n2"), "n2 to be outdated")
         self.pair.rig.poweroff("n1")
         self.wait(lambda: self.pair.at("n2", "systole", "standby", "--off", "n2", check=False).returncode == 0,
                   "n2 to lead")
@@ -46,7 +46,7 @@ class Leave(PairTest):
         self.assert_refused("n2", "n1")
 
         self.pair.rig.poweron("n1")
-        self.wait(lambda: self.pair.role("n1") == "primary" and self.pair.lineage("n1")["s"] == "n2", "the pair")
+        self.wait(lambda: self.pair.role("n1") == "primary" and self.pair.record("n1")["s"] == "n2", "the pair")
         self.pair.rig.poweroff("n2")
         self.wait(lambda: self.has_lost("n1", "n2"), "the primary to be alone")
         self.assert_refused("n1", "n2")

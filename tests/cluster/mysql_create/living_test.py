@@ -80,7 +80,7 @@ class Living(PairTest, Scenarios):
                 self.pair.sql("n1", statement)
             return self.pair.sql("n1", "SELECT @@GLOBAL.replicate_do_db") == [["demo"]]
         wait_until(filtered, 60, "the filter to be set")
-        wait_until(lambda: (self.pair.lineage() or {}).get("s") == "-", 60, "n1 to be no longer in sync")
+        wait_until(lambda: (self.pair.record() or {}).get("s") == "-", 60, "n1 to be no longer in sync")
         self.pair.sql("n2", "CREATE DATABASE shop")
         # `status` says so, too, but only for the second before the copy begins.
         wait_until(lambda: "replicate-do-db=demo" in self.pair.file("n1", "var/log/systole.log"), 60, "the reason")
@@ -153,7 +153,7 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.pair.systole("n2", "status")[0], 0)
 
     def test_a_new_password_of_replication_interrupts_nothing(self):
-        before, record = self.pair.file("n1", CREDENTIALS), self.pair.lineage()
+        before, record = self.pair.file("n1", CREDENTIALS), self.pair.record()
         rights = "SELECT PRIVILEGE_TYPE FROM information_schema.USER_PRIVILEGES WHERE GRANTEE LIKE " \
                  "'_systole_replication_@%' ORDER BY 1"
         of_a_new_account = self.pair.sql("n2", rights)
@@ -166,7 +166,7 @@ class Living(PairTest, Scenarios):
             self.assertEqual(code, 0, said)
         self.assertIn("the old one is no longer valid", said)
         self.assertNotEqual(self.pair.file("n1", CREDENTIALS), before)
-        self.assertEqual(self.pair.lineage(), record, "the replica was in sync all the time")
+        self.assertEqual(self.pair.record(), record, "the replica was in sync all the time")
         old = before.split('password="')[1].split('"')[0]
         hashes = self.pair.sql("n1", "SELECT Priv LIKE CONCAT('%', PASSWORD('" + old + "'), '%') FROM "
                                      "mysql.global_priv WHERE User = 'systole_replication'")

@@ -82,7 +82,7 @@ class Case(Scenarios):
     def assert_nothing_moved(self):
         self.assertEqual(self.pair.server("n1"), self.server)
         self.assertEqual(self.pair.primary(), "n1")
-        self.assertEqual(self.pair.lineage()["e"], self.epoch)
+        self.assertEqual(self.pair.record()["e"], self.epoch)
 
     def until_lossless(self):
         self.until_status("All is well", "mode witness", "durability lossless", "Promoted n1")
@@ -95,7 +95,7 @@ class Story(Case):
         self.assertIsNone(self.pair.file("n1", CONF))
         said = self.systole("n1", *INIT)
         type(self).node, type(self).witness = re.findall(r"systole join (?:--witness )?(\S+)", said)
-        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.lineage()["e"]
+        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.record()["e"]
         self.assertEqual(self.tokens("n1", *INIT), (self.node, self.witness))
         self.assertEqual(self.result("n1", *INIT), "unchanged")
         self.assertIn("another address", self.systole("n1", "init", "--database", "10.77.0.101/24", code=108))
@@ -282,7 +282,7 @@ class Modes(Case):
     def test_a_pair_begins_without_a_witness(self):
         self.assertIn("accept-split-brain", self.systole("n2", "join", self.tokens("n1", *INIT)[0]))
         self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
-        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.lineage()["e"]
+        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.record()["e"]
         self.pair.start_writers(rate=40, writers=2)
 
     @given("a pair", leaves="an unreachable ping target")

@@ -99,7 +99,7 @@ class Case(unittest.TestCase):
         """Cuts replication, and lets the primary continue alone."""
         with harm.replication_cut(types.SimpleNamespace(cluster=self.cluster)):
             self.sql(self.primary, WRITE)
-            self.assertEqual(self.cluster.lineage(self.primary)["s"], "-")
+            self.assertEqual(self.cluster.record(self.primary)["s"], "-")
             yield
 
     def copies(self, node):
@@ -125,7 +125,7 @@ class Promotion(Case):
                 ("reader", ("HANDLER demo.t OPEN",), ALTER),
                 ("root", ("FLUSH TABLES WITH READ LOCK",), WRITE),
                 ("root", ("BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"), "DO 0"),
-                ("auditor", ("BEGIN", "SELECT id INTO @i FROM systole.lineage LOCK IN SHARE MODE"), "DO 0"),
+                ("auditor", ("BEGIN", "SELECT id INTO @i FROM systole.record LOCK IN SHARE MODE"), "DO 0"),
                 ("root", ("LOCK TABLES mysql.gtid_slave_pos READ",), WRITE),
                 ("reader", ("XA START 'x'", ROW_LOCK[1], "XA END 'x'", "XA PREPARE 'x'"), WRITE)):
             with self.subTest(statements):
@@ -135,13 +135,13 @@ class Promotion(Case):
                 self.assert_ended(node, session, user)
 
     def test_a_replicated_prepared_transaction_is_bypassed_and_kept(self):
-        self.session(self.primary, "root", "XA START 'r'", "UPDATE systole.lineage SET barrier = barrier + 1",
+        self.session(self.primary, "root", "XA START 'r'", "UPDATE systole.record SET barrier = barrier + 1",
                      "XA END 'r'", "XA PREPARE 'r'").close()
         self.wait(lambda: self.cluster.sql(self.replica, "XA RECOVER"), "the replica to prepare it")
         self.fail_over()
         self.sql(self.replica, "XA COMMIT 'r'")
         self.setUp()
-        self.assertIn(f"p={self.primary}", self.sql(self.primary, "SELECT record FROM systole.lineage")[0][0])
+        self.assertIn(f"p={self.primary}", self.sql(self.primary, "SELECT record FROM systole.record")[0][0])
 
     def test_locks_against_writers_are_ended_but_snapshots_stay(self):
         node, dump = self.replica, self.session(self.replica, "owner", *DUMP)
@@ -204,7 +204,7 @@ class IntoSync(Case):
         self.wait(self.cluster.redundant, "a replica in sync")
 
     def test_a_lock_on_the_primary_is_ended(self):
-        for user, statements in (("auditor", ("BEGIN", "SELECT id INTO @i FROM systole.lineage LOCK IN SHARE MODE")),
+        for user, statements in (("auditor", ("BEGIN", "SELECT id INTO @i FROM systole.record LOCK IN SHARE MODE")),
                                  ("root", ("FLUSH TABLES WITH READ LOCK",))):
             with self.subTest(statements):
                 with self.out_of_sync():
@@ -217,7 +217,7 @@ class IntoSync(Case):
     def test_a_prepared_transaction_is_bypassed_and_kept(self):
         with self.out_of_sync():
             self.session(self.primary, "root", "XA START 'p'", "INSERT INTO demo.t VALUES (3, 0)",
-                         "SELECT id INTO @i FROM systole.lineage FOR UPDATE", "XA END 'p'", "XA PREPARE 'p'").close()
+                         "SELECT id INTO @i FROM systole.record FOR UPDATE", "XA END 'p'", "XA PREPARE 'p'").close()
         self.wait_for_redundancy()
         self.sql(self.primary, "XA COMMIT 'p'")
 

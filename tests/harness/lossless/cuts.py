@@ -62,7 +62,7 @@ def kill_query(trial):
 
 def count_alone(trial, answers):
     """Counts writes that were acknowledged without a replica, unless the record allows that."""
-    record = trial.cluster.lineage()
+    record = trial.cluster.record()
     released = record is not None and record.get("s") == "-"
     trial.alone = 0 if released else answers
     why = "the record says that no replica is in sync" if released else "the record still names the replica as in sync"

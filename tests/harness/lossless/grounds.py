@@ -68,7 +68,7 @@ class Grounds:
 
     def in_sync(self, primary):
         """Returns the replica for which the primary's commits wait."""
-        record = self.lineage() if self.databases > 2 else None
+        record = self.record() if self.databases > 2 else None
         return record["s"] if record else self.other(primary)
 
     # -- servers ---------------------------------------------------------------------------------------------------

@@ -50,7 +50,7 @@ def never_promoted(trial, node, seconds):
 
 
 def record_words(trial, node):
-    record = trial.cluster.lineage(node) or {}
+    record = trial.cluster.record(node) or {}
     return " ".join(f"{name}={value}" for name, value in record.items()) or "no record"
 
 
@@ -143,7 +143,7 @@ def third_has_too_much(trial):
 def third_is_brought_in_sync(trial, since):
     """Waits until the primary record and the third's own state say that it is in sync."""
     def done():
-        record = trial.cluster.lineage(trial.primary)
+        record = trial.cluster.record(trial.primary)
         return (record is not None and (record["p"], record["s"]) == (trial.primary, trial.third)
                 and trial.cluster.acknowledges(trial.third))
 

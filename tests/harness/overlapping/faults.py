@@ -90,7 +90,7 @@ def emptied(*folders):
     def fault(trial, node):
         with trial.rig.power:
             trial.rig.poweroff(node)
-            record = (trial.cluster.file(node, "var/lib/systole/lineage/db") or "").split()
+            record = (trial.cluster.file(node, "var/lib/systole/records/db") or "").split()
             if f"p={node}" in record and "s=-" in record:
                 trial.note(f"{node} keeps its disk: it has the only copy")
             else:

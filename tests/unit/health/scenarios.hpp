@@ -27,7 +27,7 @@ inline void reported_earlier(Shop& shop, const std::string& reason) {
 
 inline void replace_machine(Shop& shop) {
   shop.record("-");
-  shop.daemon.attributes.erase({"n2", "db-lineage"});
+  shop.daemon.attributes.erase({"n2", "db-report"});
   reported_earlier(shop, fmt::format("{}: …", mysql::not_joined));
 }
 
@@ -48,7 +48,7 @@ inline const std::vector<Scenario>& scenarios_of_replication() {
        [](Shop& shop) {
          shop.record("-");
          shop.done("n2", "db", "stop");
-         shop.daemon.attributes.erase({"n2", "db-lineage"});
+         shop.daemon.attributes.erase({"n2", "db-report"});
          shop.daemon.change(R"(<meta_attributes id="m"><nvpair id="m-p" name="promotable" value="true"/>)"
                             R"(<nvpair id="m-m" name="clone-max" value="1"/></meta_attributes>)",
                             "");
@@ -179,7 +179,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
       {"the other node is off, and only it has every acknowledged write", 2,
        [](Shop& shop) {
          shop.record("-");
-         shop.set_properties(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" )"
+         shop.set_properties(R"(<cluster_property_set id="systole-records"><nvpair id="l" name="db" )"
                              R"(value="e=3 q=7 p=n2 s=-"/></cluster_property_set>)");
          shop.done("n1", "db", "demote");
          shop.done("n1", "vip", "stop");

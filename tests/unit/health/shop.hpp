@@ -108,7 +108,7 @@ struct Shop {
 
   /// Sets the primary record of the database and the helpers' notices.
   void record(const std::string& in_sync) {
-    set_properties(fmt::format(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" )"
+    set_properties(fmt::format(R"(<cluster_property_set id="systole-records"><nvpair id="l" name="db" )"
                                R"(value="e=3 q=7 p=n1 s={}"/></cluster_property_set>)",
                                in_sync));
     notify("n1", "primary 3.7");
@@ -116,7 +116,7 @@ struct Shop {
     score("n2") = in_sync == "n2" ? "100" : "-INFINITY";
   }
   void begin_maintenance() {
-    set_properties(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" value="e=3 q=7 p=n1 s=n2"/>)"
+    set_properties(R"(<cluster_property_set id="systole-records"><nvpair id="l" name="db" value="e=3 q=7 p=n1 s=n2"/>)"
                    R"(</cluster_property_set><cluster_property_set id="mm"><nvpair id="mm-on" name="maintenance-mode" )"
                    R"(value="true"/></cluster_property_set>)");
     notify("n1", "primary 3.7");
@@ -128,9 +128,9 @@ struct Shop {
                       more + "</crm_config>",
                   "crm_config");
   }
-  void notify(const std::string& node, const std::string& notice) { daemon.attributes[{node, "db-lineage"}] = notice; }
+  void notify(const std::string& node, const std::string& notice) { daemon.attributes[{node, "db-report"}] = notice; }
   void add_to_notice(const std::string& node, const std::string& word) {
-    daemon.attributes[{node, "db-lineage"}] += " " + word;
+    daemon.attributes[{node, "db-report"}] += " " + word;
   }
   /// `fault` is its kind and its text, which must have no character that a notice encodes.
   void report_fault(const std::string& node, std::string fault) {

@@ -316,7 +316,7 @@ TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
   shop.notify("n1", "replica 3.7");  // as the promotion leaves it
   EXPECT_EQ(shop.view().exit_code(), 2);
   EXPECT_TRUE(shop.view().findings.healing());
-  shop.daemon.attributes.erase({"n1", "db-lineage"});
+  shop.daemon.attributes.erase({"n1", "db-report"});
   EXPECT_EQ(shop.view().exit_code(), 2);
 }
 

@@ -32,8 +32,8 @@ TEST_F(InTheCluster, it_is_replaced_only_where_the_old_value_stands) {
   EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::done);
   EXPECT_EQ(
       calls(),
-      "cibadmin --replace --xpath //crm_config/cluster_property_set[@id='systole-lineage']/nvpair[@name='db']"
-      "[@value='e=3 q=7 p=n1 s=n2'] --xml-text <nvpair id=\"systole-lineage-db\" name=\"db\" value=\"e=3 q=8 p=n1 "
+      "cibadmin --replace --xpath //crm_config/cluster_property_set[@id='systole-records']/nvpair[@name='db']"
+      "[@value='e=3 q=7 p=n1 s=n2'] --xml-text <nvpair id=\"systole-records-db\" name=\"db\" value=\"e=3 q=8 p=n1 "
       "s=-\"/>\n");
 }
 
@@ -67,11 +67,11 @@ TEST_F(InTheCluster, only_members_that_know_no_newer_record_count_as_seen) {
   fake("crm_attribute", "echo 'e=3 q=7 p=n1 s=n2'");
   fake("crm_node", "echo n1 n2 n3 n4");
   fake("attrd_updater",
-       "echo 'name=\"db-lineage\" host=\"n1\" value=\"primary 3.7\"'\n"
-       "echo 'name=\"db-lineage\" host=\"n2\" value=\"replica 3.7 streams\"'\n"
-       "echo 'name=\"db-lineage\" host=\"n3\" value=\"replica 4.0\"'\n"
-       "echo 'name=\"db-lineage\" host=\"n4\" value=\"no notice at all\"'\n"
-       "echo 'name=\"db-lineage\" host=\"n5\" value=\"replica 3.7\"'");
+       "echo 'name=\"db-report\" host=\"n1\" value=\"primary 3.7\"'\n"
+       "echo 'name=\"db-report\" host=\"n2\" value=\"replica 3.7 streams\"'\n"
+       "echo 'name=\"db-report\" host=\"n3\" value=\"replica 4.0\"'\n"
+       "echo 'name=\"db-report\" host=\"n4\" value=\"no notice at all\"'\n"
+       "echo 'name=\"db-report\" host=\"n5\" value=\"replica 3.7\"'");
   const OwnCopy own(agents::paths_from(env_), "db");
   const SeenCluster seen = check_cluster(shared(), own, soon());
   EXPECT_EQ(seen.shared, old_one);
@@ -87,7 +87,7 @@ TEST_F(InTheCluster, of_a_removed_database_no_property_remains) {
   EXPECT_EQ(calls(),
             "crm_attribute -t crm_config -n db_REPL_INFO -D -s mysql_replication\n"
             "crm_attribute -t crm_config -n db_events -D -s mysql_replication\n"
-            "crm_attribute -t crm_config -n db -D -s systole-lineage\n");
+            "crm_attribute -t crm_config -n db -D -s systole-records\n");
 }
 
 TEST_F(InTheCluster, of_a_removed_database_no_copy_of_the_record_remains) {
@@ -122,8 +122,8 @@ class AfterALoss : public InTheCluster {
     fake("crm_attribute", "case $* in *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
     fake("crm_node", "echo n1 n2");
     fake("attrd_updater",
-         "echo 'name=\"db-lineage\" host=\"n1\" value=\"primary 3.7\"'\n"
-         "echo 'name=\"db-lineage\" host=\"n2\" value=\"replica 3.7 streams\"'");
+         "echo 'name=\"db-report\" host=\"n1\" value=\"primary 3.7\"'\n"
+         "echo 'name=\"db-report\" host=\"n2\" value=\"replica 3.7 streams\"'");
     ASSERT_EQ(look().seen.size(), 2U);
     fake("crm_node", "echo n1");
   }
@@ -188,9 +188,9 @@ TEST_F(AfterALoss, a_fenced_node_stays_out_until_it_publishes_anything) {
   tools_say("down", "success");
   ASSERT_EQ(look().fenced, std::vector<std::string>{"n2"});
   fake("crm_node", "echo n1 n2");
-  fake("attrd_updater", "echo 'name=\"db-lineage\" host=\"n1\" value=\"replica 3.7\"'");
+  fake("attrd_updater", "echo 'name=\"db-report\" host=\"n1\" value=\"replica 3.7\"'");
   EXPECT_EQ(look().fenced, std::vector<std::string>{"n2"});
-  fake("attrd_updater", "echo 'name=\"db-lineage\" host=\"n2\" value=\"down 4.0\"'");
+  fake("attrd_updater", "echo 'name=\"db-report\" host=\"n2\" value=\"down 4.0\"'");
   EXPECT_TRUE(look().fenced.empty());
   fake("attrd_updater", "exit 105");
   EXPECT_TRUE(look().fenced.empty()) << "the agent has run there since";

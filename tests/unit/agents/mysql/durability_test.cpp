@@ -34,8 +34,8 @@ class Action : public InTheCluster {
                               (record.empty() ? std::string("exit 105") : "echo '" + record + "'") + ";; esac");
   }
   void notices_are(const std::string& n1, const std::string& n2) {
-    fake("attrd_updater", "echo 'name=\"db-lineage\" host=\"n1\" value=\"" + n1 +
-                              "\"'\necho 'name=\"db-lineage\" host=\"n2\" value=\"" + n2 + "\"'");
+    fake("attrd_updater", "echo 'name=\"db-report\" host=\"n1\" value=\"" + n1 +
+                              "\"'\necho 'name=\"db-report\" host=\"n2\" value=\"" + n2 + "\"'");
   }
   void keep(const char* record) { ASSERT_TRUE(own().keep(parse_record(record).value())); }
   OwnCopy own() const { return {agents::paths_from(env_), "db"}; }
@@ -148,8 +148,8 @@ TEST(OwnRecord, is_restored_from_a_newer_row_of_this_database) {
 }
 
 TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
-  ASSERT_TRUE(make_folder(folder_ + "/kept/lineage"));
-  ASSERT_TRUE(write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
+  ASSERT_TRUE(make_folder(folder_ + "/kept/records"));
+  ASSERT_TRUE(write_file(folder_ + "/kept/records/db", "e=3 q", true));
   EXPECT_EQ(promotion_facts().error().code, Errc::corrupt);
   EXPECT_EQ(plan().error().code, Errc::corrupt);
 }
@@ -188,7 +188,7 @@ TEST_F(Action, start_flushes_the_relay_log_only_in_sync_and_lossless) {
 
 TEST_F(Action, stop_records_leaving_sync_locally_before_telling_the_cluster) {
   keep("e=3 q=7 p=n2 s=n1");
-  fake("cibadmin", "cat $SYSTOLE_STATEDIR/lineage/db >>$LOG");
+  fake("cibadmin", "cat $SYSTOLE_STATEDIR/records/db >>$LOG");
   leave(WhenToLeave::primary_serves);
   EXPECT_EQ(to_string(own().read().value()), "e=3 q=8 p=n2 s=-");
   const std::string after = calls().substr(calls().find("cibadmin"));
@@ -266,8 +266,8 @@ TEST_F(Action, is_never_granted_a_promotion_because_a_tool_fails) {
 }
 
 TEST_F(Action, publishes_no_version_of_a_damaged_record) {
-  ASSERT_TRUE(make_folder(folder_ + "/kept/lineage"));
-  ASSERT_TRUE(write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
+  ASSERT_TRUE(make_folder(folder_ + "/kept/records"));
+  ASSERT_TRUE(write_file(folder_ + "/kept/records/db", "e=3 q", true));
   report_down();
   EXPECT_EQ(calls().find("down"), std::string::npos) << "version 0.0 would agree with every record: " << calls();
   EXPECT_TRUE(with_ports([](const Instance& it, const Request&) { return has_authoritative_data(it, soon()); }));
@@ -299,7 +299,7 @@ class EndedPrimary : public Action {
   /// Returns whether n1, whose server has ended, leaves the primary's role to n2, which published this notice.
   bool steps_aside(const std::string& notice) {
     fake("attrd_updater",
-         notice.empty() ? "exit 105" : fmt::format(R"(echo 'name="db-lineage" host="n2" value="{}"')", notice));
+         notice.empty() ? "exit 105" : fmt::format(R"(echo 'name="db-report" host="n2" value="{}"')", notice));
     std::filesystem::remove(folder_ + "/calls");
     with_ports([](const Instance& it, const Request&) { operations::step_aside(it, soon()); });
     const auto called = read_file(folder_ + "/calls");

@@ -513,7 +513,7 @@ TEST(SameSettings, ignore_the_version_and_the_state_of_database_agents) {
     return fmt::format(
         R"(<cib epoch="{}"><configuration><crm_config><cluster_property_set id="b"><nvpair id="t" )"
         R"(name="stop-all-resources" value="{}"/></cluster_property_set><cluster_property_set )"
-        R"(id="systole-lineage"><nvpair id="l" name="db" value="{}"/></cluster_property_set></crm_config>)"
+        R"(id="systole-records"><nvpair id="l" name="db" value="{}"/></cluster_property_set></crm_config>)"
         R"(<nodes/><resources/><constraints/></configuration><status/></cib>)",
         epoch, threshold, state);
   };

@@ -138,7 +138,7 @@ TEST_F(ReporterTest, an_undelivered_outage_is_reported_by_the_next_leader) {
 TEST_F(ReporterTest, reports_an_outage_in_maintenance_mode) {
   shop_.begin_maintenance();
   run(5);
-  shop_.daemon.attributes.erase({"n1", "db-lineage"});
+  shop_.daemon.attributes.erase({"n1", "db-report"});
   run(20);
   shop_.notify("n1", "primary 3.7");
   run(20);

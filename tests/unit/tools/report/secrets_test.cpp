@@ -44,7 +44,7 @@ TEST(Secrets, do_not_include_what_explains_a_decision) {
     <nvpair name="master-db" value="-INFINITY"/><nvpair name="fail-count-db#monitor_2000" value="17"/>
     <nvpair name="target-role" value="Stopped"/><nvpair name="datadir" value="/var/lib/mysql"/>
     <nvpair name="ip" value="2001:db8::7"/><nvpair name="vm" value="node-one"/>
-    <cluster_property_set id="systole-lineage"><nvpair name="db" value="e=3 q=7 p=n1 s="/></cluster_property_set></cib>)");
+    <cluster_property_set id="systole-records"><nvpair name="db" value="e=3 q=7 p=n1 s="/></cluster_property_set></cib>)");
   EXPECT_TRUE(
       tests::has_facts(cib.value(), {R"(name="site" value="****1")", R"(attribute="site" value="****1")", "-INFINITY",
                                      "17", "Stopped", "/var/lib/mysql", "2001:db8::7", "e=3 q=7"}));

@@ -134,7 +134,7 @@ TEST(Events, leave_out_what_the_agents_write_for_themselves) {
                              .what = Happened::configured,
                              .node = "n1",
                              .operation = "cibadmin",
-                             .why = "root changed systole-lineage-db"}})
+                             .why = "root changed systole-records-db"}})
                   .empty());
 }
 
