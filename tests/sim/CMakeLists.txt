@@ -8,13 +8,14 @@ systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 # sim_seeds(NAME PROGRAM SHORT ALL OPTIONS…): the short run has the seeds up to SHORT. NAME_all has enough of them to take every rare
 # branch, which the simulator checks.
 function(sim_seeds name program short all)
-  add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare)
+  add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare --jobs 1)
   add_computing_test(${name}_all 3600 ${program} ${ARGN} --seeds 1..${all})
 endfunction()
 
+# With one thread each, these tests run beside the clusters, which leave a part of the processors idle.
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
-  add_test(NAME sim COMMAND ${product}/tests/sim/sim --seeds 1..1000)
+  add_test(NAME sim COMMAND ${product}/tests/sim/sim --seeds 1..1000 --jobs 1)
   sim_seeds(sim_core ${product}/tests/sim/sim 200 1000 --core)
   sim_seeds(sim_edits ${product}/tests/sim/sim 50 600 --edits)
   sim_seeds(sim_fencing ${product}/tests/sim/sim 80 600 --fencing --mode none)
@@ -23,14 +24,14 @@ if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
   list(APPEND sim_tests sim sim_core sim_edits sim_fencing sim_fencing_modes sim_liar)
 endif()
 if(SYSTOLE_SANITIZE)
-  add_test(NAME sim_checked COMMAND sim --seeds 1..100 --no-rare)
-  add_test(NAME sim_checked_core COMMAND sim --core --seeds 1..20 --no-rare)
-  add_test(NAME sim_checked_edits COMMAND sim --edits --seeds 1..10 --no-rare)
-  add_test(NAME sim_checked_liar COMMAND sim --liar --seeds 1..10 --no-rare)
+  add_test(NAME sim_checked COMMAND sim --seeds 1..100 --no-rare --jobs 1)
+  add_test(NAME sim_checked_core COMMAND sim --core --seeds 1..20 --no-rare --jobs 1)
+  add_test(NAME sim_checked_edits COMMAND sim --edits --seeds 1..10 --no-rare --jobs 1)
+  add_test(NAME sim_checked_liar COMMAND sim --liar --seeds 1..10 --no-rare --jobs 1)
   list(APPEND sim_tests sim_checked sim_checked_liar sim_checked_core sim_checked_edits)
 endif()
 # Short stacks at each allocation: the sanitizer's bookkeeping would otherwise be the larger part of the run.
-set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2
+set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900
   ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3:quarantine_size_mb=16")
 
 add_test(NAME sim_mutants_texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product} --texts)

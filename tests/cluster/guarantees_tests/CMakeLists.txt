@@ -23,5 +23,5 @@ foreach(mode witness none majority ping fencing)
   set(scenarios --only power-off --only cut --only owner-isolated --only leader-isolated --only freeze-processes
                 --only cold-start)
 endforeach()
-# These modes allow two owners after a cut.
-set_tests_properties(guarantees_none guarantees_ping PROPERTIES LABELS all)
+# Two modes allow two owners after a cut, and the witness is one of a majority.
+set_tests_properties(guarantees_none guarantees_ping guarantees_majority PROPERTIES LABELS all)

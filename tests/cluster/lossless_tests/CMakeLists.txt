@@ -20,10 +20,11 @@ set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent PROP
 set_tests_properties(lossless_notices_shell_agent PROPERTIES LABELS all)
 
 # The other tests have a longer deadtime and disks in memory. This sample runs as the product is shipped, and therefore alone.
+# It runs first, when it need not wait for others to end.
 add_test(NAME lossless_as_shipped COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../lossless --build ${product} --prefix test-l-shipped
   --logs ${CMAKE_BINARY_DIR}/lossless-as-shipped --page ${CMAKE_BINARY_DIR}/lossless-as-shipped.md --mode witness
   --only kill-server power-primary power-replica cut-all switch-over)
-set_tests_properties(lossless_as_shipped PROPERTIES LABELS full TIMEOUT 900 RUN_SERIAL ON ENVIRONMENT SYSTOLE_RIG_IN_MEMORY=0)
+set_tests_properties(lossless_as_shipped PROPERTIES COST 5000 LABELS full TIMEOUT 900 RUN_SERIAL ON ENVIRONMENT SYSTOLE_RIG_IN_MEMORY=0)
 
 # All scenarios with a witness. For the other kinds of cluster, only those whose outcome depends on the cluster manager or
 # its quorum. Each runs on this machine's Debian, and as NAME_trixie on Debian 13.
@@ -49,6 +50,8 @@ lossless_test(pacemaker --manager pacemaker
 lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cut-all cut-replication-then-kill switch-over
   donor-dies)
 lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over)
+# The witness is one of a majority, and the tests with MySQL include Pacemaker with fencing.
+set_tests_properties(lossless_majority lossless_fencing PROPERTIES LABELS all)
 # Three databases: the replica in sync loses its place behind a cut, and comes back.
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
 

@@ -164,15 +164,15 @@ class Promotion(Case):
         self.assertEqual(self.sql(node, "SELECT @@init_connect"), [["SET @own = 1"]])
 
     def test_works_without_a_free_connection_or_reports_of_locks(self):
-        self.sql(self.replica, "SET GLOBAL max_connections = 10; "
-                               "UPDATE performance_schema.setup_instruments SET ENABLED = 'NO'")
+        self.sql(self.replica, "UPDATE performance_schema.setup_instruments SET ENABLED = 'NO'")
         node, dump = self.replica, self.session(self.replica, "owner", *DUMP)
         self.sql(self.primary, WRITE)
-        for user in ("guest", "root"):  # root takes the reserved connection
-            with contextlib.suppress(OSError):
-                while True:
-                    self.session(node, user)
-        self.wait(lambda: "taking their connections" in self.cluster.log_of(node), "a connection to be freed")
+        for _ in range(9):
+            self.session(node, "guest")
+        # This takes the reserved connection. The limit is lowered last, so that no other session's end makes room.
+        self.session(node, "root", "SET GLOBAL max_connections = 10")
+        self.wait(lambda: "taking their connections" in self.cluster.log_of(node), "a session to be ended")
+        self.wait(lambda: self.cluster.sql(node, "SELECT 1"), "a free connection")
         self.fail_over()
         self.assert_ended(node, dump, "owner")
         self.assertEqual(self.sql(node, "SELECT @@max_connections"), [["10"]])
