@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/ocf/mysql-replication/observe.hpp"
+#include "agents/mysql/replication/server.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::mysql_replication {
