@@ -480,8 +480,8 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
                  fmt::format("{} has the authoritative data, and waits for quorum, which this command cannot replace: "
                              "start another node or the witness. 'systole status' names them",
                              view.self)};
-  // A forced promotion may have been interrupted after it has written the record.
-  if (view.own.exists() && view.notice_of(view.self).kind == mysql::Notice::Kind::replica)
+  // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
+  if (view.own.exists() && view.notice_of(view.self).kind != mysql::Notice::Kind::primary)
     return fmt::format(
         "{} has the authoritative data, but is not promoted. With this command, it is promoted as it is.", view.self);
   if (view.own.exists())

@@ -39,8 +39,9 @@ TEST(MysqlForce, founds_a_cluster_whose_other_instances_never_came) {
   EXPECT_TRUE(has(reported("e=1 q=0 p=n1 s=-", ""), "n1 has the authoritative data"));
 }
 
-TEST(MysqlForce, is_refused_when_no_other_node_is_awaited) {
-  EXPECT_TRUE(has(reported("e=3 q=1 p=n1 s=-", "e=3 q=1 p=n1 s=-"), "refused: n1"));
+TEST(MysqlForce, can_be_repeated_while_the_server_is_stopped) {
+  EXPECT_TRUE(has(reported("e=2 q=0 p=n1 s=-", "e=1 q=3 p=n2 s=-"), "it is promoted as it is"));
+  EXPECT_TRUE(has(reported("e=2 q=0 p=n1 s=-", "e=2 q=0 p=n1 s=-"), "it is promoted as it is"));
 }
 
 TEST(MysqlForce, can_be_repeated_after_an_interrupted_promotion) {
