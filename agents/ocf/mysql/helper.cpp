@@ -53,7 +53,7 @@ constexpr Duration check_interval = 100ms;
 constexpr Duration longest_check = 60s;
 constexpr Duration stuck_before_check = 500ms, stuck_check_again = 10s;
 constexpr Duration silence_reported_after = 3s, silence_reported_again = 57s;
-constexpr Duration comparison_checked_at = 5s, receipts_checked_at = 10s;
+constexpr Duration comparison_checked_at = 5s;
 // The in-sync replica can take over regardless of the reason, and must not lose time then.
 constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s;
 constexpr Duration login_again = 5s, reconnect_timeout = 7s;
@@ -302,8 +302,7 @@ class Helper {
                               "the server's certificate");
   }
 
-  /// Reads the accounts, requests, and the state of a rejoin from their files, once per second. Lists the receipts less
-  /// often.
+  /// Reads the accounts, requests, the state of a rejoin, and the receipts from their files, once per second.
   void check_files(const SeenServer& seen) {
     const Time now = boot_time();
     if (now - files_seen_at_ < 1s) return;
@@ -322,8 +321,6 @@ class Helper {
       if (seen.answers) handle_request(stored->reseed, seen.writable);
     }
     if (seen.answers && seen.longest_wait < check_interval) handle_deleted_logs();  // else it would wait, too
-    if (now < next_receipts_check_) return;
-    next_receipts_check_ = now + receipts_checked_at;
     receipts_ = unread_receipts(cluster_.receipts().folder, call_.meta().resource());
   }
 
@@ -479,7 +476,7 @@ class Helper {
   std::vector<std::string> members_;  // of the cluster
   std::optional<Time> address_lost_at_;
   Time next_address_check_{};
-  Time files_seen_at_{}, next_receipts_check_{};
+  Time files_seen_at_{};
   bool is_rejoining_ = false, wants_copy_ = false;
   Receipts receipts_ = Receipts::none;
   std::string rejoin_obstacle_, manifest_error_;
