@@ -441,17 +441,10 @@ class WhatLiesAround(Case):
         self.assertIn("Pacemaker is running on this node", done.stderr)
         self.daemon.start()
 
-    def test_a_stranger_who_locks_the_pid_file_cannot_prevent_starts(self):
-        file = self.daemon.folder / "run/crmd.pid"
-        file.chmod(0o644)
-        with self.stranger(LOCKER, file):
-            self.reexec()
-        pid = file.read_text()
-        self.assertEqual(self.daemon.stop(), 0)
-        file.write_text(pid)
-        file.chmod(0o644)
-        with self.stranger(LOCKER, file):
-            self.daemon.start()
+    def test_a_stranger_cannot_lock_the_pid_file(self):
+        done = subprocess.run([PYTHON, "-c", LOCKER, self.daemon.folder / "run/crmd.pid"], capture_output=True,
+                              text=True, stdin=subprocess.DEVNULL, cwd="/", user=NOBODY, group=NOBODY, extra_groups=[])
+        self.assertIn("PermissionError", done.stderr)
         self.assertEqual(self.about("run/crmd.pid"), (0o600, 0, 0))
 
     def test_a_folder_without_access_is_named_as_the_cause(self):
