@@ -8,7 +8,10 @@ systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 # sim_seeds(NAME PROGRAM SHORT ALL OPTIONS…): the short run has the seeds up to SHORT. NAME_all has enough of them to take every rare
 # branch, which the simulator checks.
 function(sim_seeds name program short all)
-  add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare --jobs 1)
+  if(program MATCHES "/sim$") # sim_database always has one thread
+    set(one_thread --jobs 1)
+  endif()
+  add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare ${one_thread})
   add_computing_test(${name}_all 3600 ${program} ${ARGN} --seeds 1..${all})
 endfunction()
 
