@@ -33,7 +33,7 @@ Result<std::string> output_of(const Result<Ran>& ran, const Argv& argv) {
   if (!ran) return ran.error();
   if (ran->code == no_such_object) return Error{Errc::not_found, fmt::format("'{}' returned nothing", shown(argv))};
   if (ran->code != 0) {
-    return Error{Errc::refused, fmt::format("'{}' exited with {}: {}", shown(argv), ran->code, trim(ran->err))};
+    return Error{Errc::io, fmt::format("'{}' exited with {}: {}", shown(argv), ran->code, trim(ran->err))};
   }
   return ran->out;
 }

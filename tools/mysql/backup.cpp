@@ -35,11 +35,11 @@ constexpr std::int64_t backup_every_s = 24 * 3600;
 
 /// Returns why this node's database may differ from the cluster's; "" if it does not.
 std::string why_no_backup(const MysqlView& view) {
-  if (view.unknown) return "the state of the database is unknown: " + view.unknown->what;
   if (view.cut_off) return view.self + " is cut off from the cluster";
-  const mysql::Notice own = view.notice_of(view.self);
   if (view.record.primary == view.self && is_primary(view)) return {};
-  if (view.is_replicating(view.self) && own.why_incomplete.empty() && !view.rejoin) return {};
+  if (view.is_replicating(view.self) && view.why_incomplete(view.self).empty() &&
+      view.repair.kind == mysql::RepairProgress::Kind::none)
+    return {};
   return fmt::format("{} is neither the primary nor a working replica: see 'systole mysql status'", view.self);
 }
 

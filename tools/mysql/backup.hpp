@@ -9,6 +9,6 @@
 namespace systole::tools {
 
 int mysql_backup(const BackupOptions& options, const MysqlView& view);
-int mysql_restore(const MysqlOptions& options, const ViewReader& read_view, Log& log);
+int mysql_restore(const MysqlOptions& options, const std::string& resource, const ViewReader& read_view, Log& log);
 
 }  // namespace systole::tools

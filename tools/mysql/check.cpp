@@ -30,9 +30,9 @@ std::vector<mysql::Finding> check_replicas_of(const Result<std::string>& resourc
   const Environment env = process_environment();
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
-  const MysqlView view = check_database(*resource, env, log);
-  if (view.unknown) return {mysql::could_not_check(mysql::Check::replica, view.unknown->what)};
-  return mysql::check_replicas(facts_of(view));
+  const auto view = check_database(*resource, env, log);
+  if (!view) return {mysql::could_not_check(mysql::Check::replica, view.error().what)};
+  return mysql::check_replicas(facts_of(*view));
 }
 
 }  // namespace

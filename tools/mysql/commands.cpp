@@ -108,9 +108,9 @@ std::string notice_words(const mysql::Notice& notice) {
 mysql::Permission judge_promotion(const MysqlView& view, const std::string& node) {
   mysql::PromotionFacts facts{.self = node,
                               .identity = identity_of(facts_of(view), node),
-                              .shared = view.unknown ? std::nullopt : view.shared,
+                              .shared = view.shared,
                               .own = node == view.self ? view.own : view.record,
-                              .why_incomplete = view.notice_of(node).why_incomplete,
+                              .why_incomplete = view.why_incomplete(node),
                               .majority = view.cluster.majority && !view.cut_off};
   if (!view.cut_off) facts.other = mysql::what_is_known_of(mysql::other_node(facts), view.cluster, view.record);
   return mysql::may_promote(facts);
@@ -118,7 +118,7 @@ mysql::Permission judge_promotion(const MysqlView& view, const std::string& node
 
 /// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
 std::string doubt_about(const MysqlView& view, const std::string& node) {
-  const std::string incomplete = view.notice_of(node).why_incomplete;
+  const std::string incomplete = view.why_incomplete(node);
   const std::string other = mysql::other_node(view.record, node), ahead = mysql::who_knows_more(facts_of(view));
   const std::string why =
       !incomplete.empty() ? incomplete
@@ -133,9 +133,9 @@ std::string who_has_all(const MysqlView& view) {
   const mysql::Record& record = view.record;
   const std::vector<std::string> all = mysql::holders(facts_of(view));
   for (const std::string& node : all)
-    if (const std::string progress = view.notice_of(node).progress;
-        !progress.empty() && judge_promotion(view, node).granted())
-      return fmt::format("NO PRIMARY yet: {} {}. No action is needed.", node, progress);
+    if (const mysql::Notice* const notice = view.notice_of(node);
+        notice != nullptr && !notice->progress.empty() && judge_promotion(view, node).granted())
+      return fmt::format("NO PRIMARY yet: {} {}. No action is needed.", node, notice->progress);
   if (all.empty())
     return fmt::format(
         "NO PRIMARY: no known database has every acknowledged write. The database on {} is not the one in the "
@@ -198,7 +198,6 @@ std::string sentence(const MysqlView& view) {
         "{0} IS CUT OFF from the cluster, so it does not know what the other servers do now. Run this on "
         "another node, and look at the links: 'systole link status'.",
         view.self);
-  if (view.unknown) return fmt::format("UNKNOWN: {}", view.unknown->what);
   if (!record.exists())
     return "No instance has been promoted yet, so no record says which database has the authoritative data. All "
            "instances must be up.";
@@ -217,10 +216,10 @@ std::string sentence(const MysqlView& view) {
   const auto has_lost = [](const auto& reported) { return reported.second.receipts == mysql::Receipts::lost; };
   if (std::ranges::any_of(view.notices, has_lost))
     return fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view));
-  const unsigned behind = view.notice_of(record.in_sync).behind_s;
   if (const auto obstacle = mysql::obstacle_to_takeover(facts_of(view), view.resource, record.in_sync))
     return fmt::format("Every acknowledged write is on {} and on {}, but {} cannot take over:{}", record.primary,
                        record.in_sync, record.in_sync, obstacles(view));
+  const unsigned behind = view.notices.at(record.in_sync).behind_s;  // without a notice, there is an obstacle
   return fmt::format(
       "Every acknowledged write is on {} and on {}{}{}.", record.primary, record.in_sync,
       mysql::uncovered_tables(facts_of(view)).empty() ? "" : " (InnoDB tables only)",
@@ -238,6 +237,19 @@ MysqlView with_evidence(MysqlView view, Environment env, Log& log) {
       mysql::check_cluster(mysql::ClusterManager(env, log, view.resource), mysql::OwnCopy(paths, view.resource),
                            boot_time() + tool_timeout, mysql::Asker::command);
   return view;
+}
+
+int status(ToolContext& here, const std::string& resource, const Result<MysqlView>& view, const Environment& env,
+           Log& log) {
+  if (view) {
+    here.out += mysql_status_text(with_evidence(*view, env, log));
+    return mysql_status_code(*view);
+  }
+  if (const auto own = mysql::OwnCopy(agents::paths_from(env), resource).read(); own && own->exists())
+    here.out +=
+        fmt::format("Database {}, by this node's own copy of the record: {}\n\n", resource, mysql::record_words(*own));
+  here.out += status_or_error(view);
+  return 2;
 }
 
 int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env, Log& log) {
@@ -351,33 +363,35 @@ Result<bool> is_in_maintenance(const Environment& env, Time deadline) {
   return is_switched_on(agents::Attributes(env).property("maintenance-mode", "", deadline));
 }
 
-MysqlView check_database(const std::string& resource, const Environment& env, Log& log) {
+Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log, OwnRecord own_record) {
   const agents::Paths paths = agents::paths_from(env);
-  const mysql::ClusterManager shared(env, log, resource);
-  const mysql::OwnCopy own(paths, resource);
+  const mysql::ClusterManager manager(env, log, resource);
   const Time deadline = boot_time() + tool_timeout;
-  MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
-  const auto record = shared.record(deadline);
-  const auto copy = own.read();
-  if (record) view.shared = *record;
-  if (copy) view.own = *copy;
-  if (!copy) view.unknown = copy.error();
-  view.record = view.shared ? mysql::newer(*view.shared, view.own) : view.own;
-  const auto notices = shared.notices(deadline);
-  if (notices) view.notices = *notices;
-  if (!notices) view.unknown = notices.error();
-  if (!record) view.unknown = record.error();
+  const auto shared = manager.record(deadline);
+  if (!shared) return shared.error();
+  const auto notices = manager.notices(deadline);
+  if (!notices) return notices.error();
+  auto own = mysql::OwnCopy(paths, resource).read();
+  if (!own && own.error().code == Errc::corrupt && own_record == OwnRecord::replaceable) own = mysql::Record{};
+  if (!own) return own.error();
+
+  MysqlView view{.resource = resource,
+                 .self = agents::Attributes(env).local_node(deadline),
+                 .record = mysql::newer(*shared, *own),
+                 .shared = *shared,
+                 .own = *own,
+                 .notices = *notices};
   if (!is_primary(view)) {
     const auto maintenance = is_in_maintenance(env, deadline);
-    if (maintenance) view.maintenance = *maintenance;
-    if (!maintenance && !view.unknown) view.unknown = maintenance.error();
+    if (!maintenance) return maintenance.error();
+    view.maintenance = *maintenance;
   }
   const mysql::StateFile state(paths, resource);
   view.helper = state.helper();
-  view.rejoin = state.rejoin();
-  if (const std::string kept = state.read_or_empty().comparison;
-      view.helper && view.record.primary != view.self && !kept.empty())
-    view.comparison = mysql::parse_comparison(kept);
+  const mysql::State stored = state.read_or_empty();
+  view.repair = stored.repairs.progress;
+  if (view.helper && view.record.primary != view.self && !stored.comparison.empty())
+    view.comparison = mysql::parse_comparison(stored.comparison);
   view.receipts = mysql::receipts_in(mysql::receipts_folder(paths), resource);
   return view;
 }
@@ -387,19 +401,18 @@ mysql::DatabaseFacts facts_of(const MysqlView& view) {
 }
 
 bool is_primary(const MysqlView& view) {
-  return view.notice_of(view.record.primary).kind == mysql::Notice::Kind::primary;
+  return view.reports(view.record.primary, mysql::Notice::Kind::primary);
 }
 
 bool is_stalled(const MysqlView& view) {
-  return view.notice_of(view.record.primary).stalled && !view.record.in_sync.empty();
+  return view.reports(view.record.primary, &mysql::Notice::stalled) && !view.record.in_sync.empty();
 }
 
 std::string mysql_status_text(const MysqlView& view) {
   std::string text = fmt::format("Database {}, seen from {}\n\n", view.resource, view.self);
   text += fmt::format("  {:<12} {}{}\n", "record", view.cut_off ? "last known as: " : "",
                       view.record.exists() ? mysql::record_words(view.record) : "none");
-  if (!view.shared) text += fmt::format("  {:<12} the cluster does not answer: this node's own copy is shown\n", "");
-  if (view.shared && mysql::is_newer(view.own, *view.shared))
+  if (mysql::is_newer(view.own, view.shared))
     text += fmt::format("  {:<12} this node's copy: {}\n", "", mysql::record_words(view.own));
   for (const auto& [node, notice] : view.notices)
     text += fmt::format("  {:<12} {}{}\n", node, view.cut_off && node != view.self ? "last known as: " : "",
@@ -419,10 +432,12 @@ std::string mysql_status_text(const MysqlView& view) {
   }
   if (view.comparison && !view.comparison->is_plain())
     text += fmt::format("  {:<12} {}\n", "", mysql::comparison_words(*view.comparison, std::time(nullptr)));
-  if (view.rejoin)
+  if (view.repair.kind != mysql::RepairProgress::Kind::none)
     text += fmt::format("  {:<12} {}: {} (since {})\n", "",
-                        view.rejoin->needs_copy ? "NEEDS A NEW COPY of the primary" : "rejoins", view.rejoin->text,
-                        view.rejoin->since);
+                        view.repair.needs_copy()     ? "NEEDS A NEW COPY of the primary"
+                        : view.repair.is_under_way() ? "rejoins"
+                                                     : "CANNOT FOLLOW the primary",
+                        view.repair.text, view.repair.since);
   if (!view.receipts.empty())
     text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql receipts' lists what was rolled back\n",
                         "receipts", view.receipts.size(), view.receipts.rbegin()->substr(0, 20));
@@ -432,11 +447,11 @@ std::string mysql_status_text(const MysqlView& view) {
   return text;
 }
 
+std::string status_or_error(const Result<MysqlView>& view) {
+  return view ? mysql_status_text(*view) : fmt::format("UNKNOWN: {}\n", view.error().what);
+}
+
 Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
-  if (view.unknown && view.unknown->code == Errc::corrupt) return *view.unknown;
-  if (!view.shared && !view.own.exists())
-    return Error{Errc::not_connected,
-                 "cannot read the cluster's record: check that the cluster manager is running on this node"};
   const mysql::Record& record = view.record;
   const std::vector<std::string> complete = mysql::holders(facts_of(view));
   const bool replaced = mysql::is_replaced(record, view.self, identity_of(facts_of(view), view.self));
@@ -452,7 +467,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
         "acknowledged after that backup are lost{}.",
         view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
   const std::string other = mysql::other_node({.self = view.self, .shared = view.shared, .own = view.own});
-  const bool alive = !view.cut_off && view.notice_of(other).kind != mysql::Notice::Kind::down;
+  const bool alive = !view.cut_off && view.reports(other, has_server);
   if (alive && !is_stalled(view))
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",
@@ -481,7 +496,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
                              "start another node or the witness. 'systole status' names them",
                              view.self)};
   // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
-  if (view.own.exists() && view.notice_of(view.self).kind != mysql::Notice::Kind::primary)
+  if (view.own.exists() && !view.reports(view.self, mysql::Notice::Kind::primary))
     return fmt::format(
         "{} has the authoritative data, but is not promoted. With this command, it is promoted as it is.", view.self);
   if (view.own.exists())
@@ -498,7 +513,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
 
 int mysql_status_code(const MysqlView& view) {
   const mysql::DatabaseFacts facts = facts_of(view);
-  if (view.cut_off || view.unknown || !view.record.exists() || !is_primary(view)) return 2;
+  if (view.cut_off || !view.record.exists() || !is_primary(view)) return 2;
   health::Findings findings;
   health::judge_database(view.resource, facts, findings);
   if (findings.exit_code() != 0) return findings.exit_code();
@@ -576,29 +591,26 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (!resource) return fail(here, mysql_tool, resource.error());
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
-  const auto read_view = [&] {
-    MysqlView view = check_database(*resource, env, log);
-    const auto cut_off = read_cut_off(here);
-    view.cut_off = cut_off && *cut_off;
-    if (!cut_off && !view.unknown && name == "status") view.unknown = cut_off.error();
+  const ViewReader read_view = [&]() -> Result<MysqlView> {
+    auto view = check_database(*resource, env, log);
+    const auto cut_off = view ? read_cut_off(here) : view.error();
+    if (!cut_off) return Error{cut_off.error().code, "the state of the database is unknown: " + cut_off.error().what};
+    view->cut_off = *cut_off;
     return view;
   };
-  if (name == "force") return force(here, with_evidence(read_view(), env, log), options, env, log);
-  if (name == "switch") return mysql_switch(here, options, read_view(), read_view);
-  if (name == "restart") return mysql_restart(here, options, read_view(), read_view);
-  if (name == "backup") return mysql_backup(options.backup, read_view());
-  if (name == "restore") return mysql_restore(options, read_view, log);
+  if (name == "restore") return mysql_restore(options, *resource, read_view, log);
   if (name == "upgrade") return mysql_upgrade(here, options, read_view);
-  MysqlView view = read_view();
+  auto view = read_view();
   // Writers also wait for a moment when the replica reconnects. That needs no action.
-  if (is_stalled(view))
-    await(read_view, boot_time() + stall_timeout, [&](const MysqlView& now) {
-      view = now;
-      return !is_stalled(view);
-    });
-  if (name == "reseed") return reseed(here, view, options, env);
-  here.out += mysql_status_text(with_evidence(with_versions(view), env, log));
-  return mysql_status_code(view);
+  if (view && is_stalled(*view) && (name == "status" || name == "reseed"))
+    await(read_view, boot_time() + stall_timeout, [&](const MysqlView& now) { return !is_stalled(*view = now); });
+  if (name == "status") return status(here, *resource, view, env, log);
+  if (!view) return fail(here, mysql_tool, {Errc::refused, view.error().what});
+  if (name == "force") return force(here, with_evidence(*view, env, log), options, env, log);
+  if (name == "switch") return mysql_switch(here, options, *view, read_view);
+  if (name == "restart") return mysql_restart(here, options, *view, read_view);
+  if (name == "backup") return mysql_backup(options.backup, *view);
+  return reseed(here, *view, options, env);
 }
 
 }  // namespace systole::tools

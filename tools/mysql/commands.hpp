@@ -67,46 +67,65 @@ void describe_mysql(CLI::App& app, MysqlOptions& options);
 /// or there is no primary, or if that is unknown.
 int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options);
 
-/// What `status` shows.
+/// What is known about a database. All of it was read from the cluster and from this node; nothing is a default.
 struct MysqlView {
   std::string resource = {}, self = {};
-  mysql::Record record = {};                 // the newer one of `shared` and `own`
-  std::optional<mysql::Record> shared = {};  // the cluster's copy; nullopt if the cluster did not answer
+  mysql::Record record = {};  // the newer one of `shared` and `own`
+  mysql::Record shared = {};  // the cluster's copy
   mysql::Record own = {};
   std::map<std::string, mysql::Notice> notices = {};
-  mysql::SeenCluster cluster = {};    // as the agent sees it; set by `status` and `force` if no primary serves
-  std::optional<Error> unknown = {};  // why `shared`, `own`, the notices or `maintenance` are missing
+  mysql::SeenCluster cluster = {};  // as the agent sees it; set by `status` and `force` if no primary serves
   std::optional<mysql::HelperState> helper = {};          // of this node
-  std::optional<mysql::RejoinState> rejoin = {};          // of this node
+  mysql::RepairProgress repair = {};                      // of this node
   std::optional<mysql::ComparisonState> comparison = {};  // of this node's replica
   std::set<std::string> receipts = {};                    // names of the receipts on this node
   bool maintenance = false;                               // of the cluster; only known without a primary
   bool cut_off = false;                                   // set by `status`: knowledge of other nodes may be outdated
 
-  /// A node that has published nothing gets the notice of a server that is down.
-  mysql::Notice notice_of(const std::string& node) const {
+  /// Returns nullptr if the node has published nothing. That says nothing about its server.
+  const mysql::Notice* notice_of(const std::string& node) const {
     const auto found = notices.find(node);
-    return found == notices.end() ? mysql::Notice{} : found->second;
+    return found == notices.end() ? nullptr : &found->second;
+  }
+  /// Returns whether the node has published a notice for which `test` is true.
+  bool reports(const std::string& node, const std::function<bool(const mysql::Notice&)>& test) const {
+    return notice_of(node) != nullptr && test(*notice_of(node));
+  }
+  bool reports(const std::string& node, mysql::Notice::Kind kind) const {
+    return notice_of(node) != nullptr && notice_of(node)->kind == kind;
   }
   bool is_replicating(const std::string& node) const {
-    const mysql::Notice notice = notice_of(node);
-    return notice.kind == mysql::Notice::Kind::replica && notice.streams;
+    return reports(node, mysql::Notice::Kind::replica) && notice_of(node)->streams;
+  }
+  /// Returns why the node says that its database is incomplete; "" if it does not say so.
+  std::string why_incomplete(const std::string& node) const {
+    return notice_of(node) == nullptr ? std::string{} : notice_of(node)->why_incomplete;
   }
 };
+
 /// Returns the present view each time it is called.
-using ViewReader = std::function<MysqlView()>;
+using ViewReader = std::function<Result<MysqlView>()>;
 
 /// Converts a boolean attribute or property. One that is not set is false; a failed read stays an error.
 Result<bool> is_switched_on(const Result<std::string>& value);
 Result<bool> is_in_maintenance(const Environment& env, Time deadline);
 
-MysqlView check_database(const std::string& resource, const Environment& env, Log& log);
+/// Whether a damaged copy of the record on this node is an error, or counts as none because the command replaces it.
+enum class OwnRecord { required, replaceable };
+/// Fails if any part cannot be read.
+Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log,
+                                 OwnRecord own_record = OwnRecord::required);
 mysql::DatabaseFacts facts_of(const MysqlView& view);
+inline bool has_server(const mysql::Notice& notice) {
+  return notice.kind != mysql::Notice::Kind::down;
+}
 /// Returns whether the recorded primary says that it is the primary.
 bool is_primary(const MysqlView& view);
 /// Returns whether the primary says that its writers are blocked.
 bool is_stalled(const MysqlView& view);
 std::string mysql_status_text(const MysqlView& view);
+/// The same, or why the state is unknown.
+std::string status_or_error(const Result<MysqlView>& view);
 /// Explains what `force` may cost. Errc::refused: it is not needed.
 Result<std::string> meaning_of_force(const MysqlView& view, bool restored = false);
 int mysql_status_code(const MysqlView& view);

@@ -458,7 +458,7 @@ int wait_for_sync(const Joining& it, Log& log) {
   if (::unlink(mark.c_str()) != 0 && errno != ENOENT)
     complain(fmt::format("systole mysql join: cannot remove '{}', which is no longer needed\n", mark));
   say(fmt::format("\n{} is a replica in sync now ({:.1f} s after the copy).\n\n{}", it.cluster.self,
-                  static_cast<double>(to_ms(boot_time() - begin)) / 1000, mysql_status_text(check_again())));
+                  static_cast<double>(to_ms(boot_time() - begin)) / 1000, status_or_error(check_again())));
   return exit_code::ok;
 }
 

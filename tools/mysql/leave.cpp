@@ -33,6 +33,17 @@ std::vector<std::string> other_copies(const ClusterSeen& cluster) {
   return nodes;
 }
 
+/// The primary's notice outlives its machine by the deadtime, so its server is asked.
+Result<void> check_primary_serves(const Leaving& it) {
+  auto login = login_at(it.cluster.view.record.primary, it.names, it.server);
+  if (!login) return login.error();
+  login->user = it.server.settings.replication.user;
+  login->password = it.server.settings.replication.password;
+  const auto read_only = MysqlClient(*login).value("SELECT @@global.read_only + 0", tool_timeout);
+  if (!read_only) return read_only.error();
+  return *read_only == "0" ? Result<void>() : Error{Errc::refused, "it is read-only"};
+}
+
 /// Another node must have the data before this copy leaves.
 void check_others(Leaving& it) {
   const MysqlView& view = it.cluster.view;
@@ -43,6 +54,9 @@ void check_others(Leaving& it) {
     it.faults.push_back(
         fmt::format("there is no primary now, and this node's copy may be needed: see 'systole mysql status {}'",
                     it.names.resource));
+  else if (const auto serves = view.record.in_sync == view.self ? check_primary_serves(it) : Result<void>(); !serves)
+    it.faults.push_back(fmt::format("this node's copy may be needed, because the primary {} does not serve: {}",
+                                    view.record.primary, serves.error().what));
   if (it.faults.empty()) return;
   for (const std::string& node : other_copies(it.cluster))
     if (!view.notices.contains(node))

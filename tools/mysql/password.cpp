@@ -10,6 +10,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
@@ -20,7 +21,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration apply_timeout = 5s, resync_timeout = 60s;
+constexpr Duration resync_timeout = 60s;
 
 struct Renewal : SetupState {
   std::string round = {};     // of the new password
@@ -147,52 +148,18 @@ Result<void> let_both_in(const Renewal& it) {
   return client.run(statements, tool_timeout);
 }
 
-/// Stops MariaDB's receiver and waits until everything received is applied. Starting both threads deletes the rest, and
-/// possibly no other node has it.
-Result<void> drain(const MysqlClient& client, const mysql::Dialect& dialect) {
-  const Time deadline = boot_time() + apply_timeout;
-  for (;;) {
-    if (const auto stopped = client.run(dialect[mysql::Phrase::stop_receiver], tool_timeout); !stopped) return stopped;
-    const auto busy = client.value(
-        "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE (COMMAND = 'Slave_SQL' AND STATE NOT LIKE 'Slave "
-        "has "
-        "read all relay log%') OR (COMMAND = 'Slave_worker' AND STATE NOT LIKE 'Waiting for work%')",
-        tool_timeout);
-    if (!busy) return busy.error();
-    if (*busy == "0") return {};
-    if (!pause_for(10ms, deadline)) return Error{Errc::timeout, "the replica has not applied what it received"};
-  }
-}
-
-/// MySQL keeps its relay log as long as the applier runs.
-Result<void> check_applier_runs(const MysqlClient& client) {
-  const auto state = client.value(
-      "SELECT SERVICE_STATE FROM performance_schema.replication_applier_status WHERE CHANNEL_NAME = ''", tool_timeout);
-  if (!state) return state.error();
-  return *state == "ON" ? Result<void>() : Error{Errc::refused, "the replica's applier has stopped"};
-}
-
-/// A replica in sync keeps acknowledging, so that the primary's commits wait only for a moment. A monitor that finds
-/// the receiver stopped starts it, so each step that needs it stopped stops it itself.
+/// Has the agent set replication up again, with the password that is in its file now.
 Result<void> renew_receiver(const Renewal& it) {
-  using enum mysql::Phrase;
-  const mysql::Dialect& dialect = it.server.dialect;
-  const MysqlClient client(control_login(it.server));
-  if (const auto safe = dialect.is_mysql() ? check_applier_runs(client) : drain(client, dialect); !safe) {
-    static_cast<void>(client.run(dialect[start_receiver], tool_timeout));
-    return safe;
+  const mysql::OwnCopy state(agents::paths_from(process_environment()), it.names.resource);
+  const auto asked =
+      state.change_repairs([](mysql::Repairs& all) { all.request.is_due = all.request.wants_reconnect = true; });
+  if (!asked) return asked;
+  for (const Time end = boot_time() + resync_timeout; pause_for(100ms, end);) {
+    const auto now = state.repairs();
+    if (!now) return now.error();
+    if (!now->request.wants_reconnect) return {};
   }
-  std::vector<std::string> statements;
-  statements.emplace_back(dialect[dialect.is_mysql() ? stop_receiver : stop_both]);
-  const std::string tls = it.at_primary.tls.required
-                              ? ", " + mysql::tls_options(it.at_primary.tls, dialect[option_prefix], sql_literal)
-                              : "";
-  statements.push_back(fmt::format("{} {}PASSWORD={}{}", dialect[change_primary], dialect[option_prefix],
-                                   sql_literal(it.password), tls));
-  if (it.cluster.view.record.in_sync == it.cluster.self)
-    statements.push_back(fmt::format("SET GLOBAL {}_enabled=ON", dialect[semi_sync_replica]));
-  statements.emplace_back(dialect[start_both]);
-  return client.run(join(statements, ";\n") + ";\n", tool_timeout);
+  return Error{Errc::timeout, "the replica has not reconnected with the new password: see 'systole mysql status'"};
 }
 
 Result<void> note_round(const Renewal& it) {
@@ -244,7 +211,7 @@ int go_over_to_it(const Renewal& it, Log& log) {
     if (const auto done = step(it); !done) return fail_with(done.error());
   const auto check_again = [&] { return check_database(it.names.resource, process_environment(), log); };
   const auto follows = await_cluster(it.names, resync_timeout, check_again, [&](const MysqlView& view) {
-    return view.notice_of(view.self).streams && !view.record.in_sync.empty() && !is_stalled(view);
+    return view.is_replicating(view.self) && !view.record.in_sync.empty() && !is_stalled(view);
   });
   if (!follows) return fail_with(follows.error());
   if (const auto noted = note_round(it); !noted) return fail_with(noted.error());

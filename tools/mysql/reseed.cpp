@@ -2,7 +2,7 @@
 // `systole mysql reseed`: its checks, and the request to the agent's helper.
 #include <fmt/format.h>
 
-#include "agents/mysql/record/state_file.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -15,36 +15,33 @@ namespace systole::tools {
 namespace {
 
 constexpr std::string_view reseed_tool = "systole mysql reseed";
-constexpr Duration answer_timeout = 3s;
+constexpr Duration answer_timeout = 10s;
 
 /// Whether the agent has found that this database cannot follow the primary.
 bool needs_copy(const MysqlView& view) {
-  const auto fault = view.notice_of(view.self).fault;
-  const bool cannot_apply = fault && fault->kind == mysql::Fault::Kind::applier;
-  return cannot_apply || (view.rejoin && view.rejoin->needs_copy);
+  const bool cannot_apply = view.reports(
+      view.self, [](const mysql::Notice& own) { return own.fault && own.fault->kind == mysql::Fault::Kind::applier; });
+  return cannot_apply || view.repair.needs_copy();
 }
 
-/// The helper withdraws a request that it refuses, and leaves the reason in its state.
-std::optional<Error> why_refused(const mysql::StateFile& state) {
-  const Time end = boot_time() + answer_timeout;
-  for (;;) {
-    const auto now = state.read();
+/// Waits until the repair has begun the copy, or has withdrawn the request.
+Result<void> await_answer(const mysql::OwnCopy& state) {
+  for (const Time end = boot_time() + answer_timeout;;) {
+    const auto now = state.repairs();
     if (!now) return Error{now.error().code, fmt::format("the request may have been taken: {}", now.error().what)};
-    if (!now->reseed.is_open) break;
-    if (state.rejoin() || !pause_for(100ms, end)) return std::nullopt;
+    if (!now->request.refusal.empty()) return Error{Errc::refused, "nothing was changed: " + now->request.refusal};
+    if (!now->request.wants_copy || now->progress.is_under_way()) return {};
+    if (pause_for(100ms, end)) continue;
+    return Error{Errc::timeout, fmt::format("the request is stored, but the copy has not begun{}{}",
+                                            now->progress.text.empty() ? "" : ": ", now->progress.text)};
   }
-  const auto helper = state.helper();
-  const std::string reported = helper ? helper->undone : std::string{};
-  const std::size_t after_time = reported.find(": ");
-  if (after_time == std::string::npos) return Error{Errc::refused, "it was refused; see the log of the database"};
-  return Error{Errc::refused, reported.substr(after_time + 2)};
 }
 
 }  // namespace
 
 Result<std::string> meaning_of_reseed(const MysqlView& view) {
   const std::string& primary = view.record.primary;
-  if (view.cut_off || !view.shared)
+  if (view.cut_off)
     return Error{Errc::not_connected, fmt::format("{} is cut off from the cluster, so it does not know whether another "
                                                   "database has every acknowledged write",
                                                   view.self)};
@@ -67,10 +64,10 @@ Result<std::string> meaning_of_reseed(const MysqlView& view) {
 
 int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env) {
   if (is_primary(view) && view.record.primary != view.self) {
-    const std::string why = why_versions_forbid_reseed(with_versions(view), server_of(view.resource).release);
+    const std::string why = why_versions_forbid_reseed(view, server_of(view.resource).release);
     if (!why.empty()) return fail(here, reseed_tool, {Errc::refused, "nothing was changed: " + why});
   }
-  const bool runs = view.notice_of(view.self).kind != mysql::Notice::Kind::down;
+  const bool runs = view.reports(view.self, has_server);
   if (!runs && is_primary(view) && view.record.primary != view.self) {  // a server that does not start has no monitor
     SetupOptions setup = options.setup;
     setup.resource = view.resource;
@@ -87,10 +84,11 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     }
     reason = fmt::format("a new copy was requested on {}", view.self);
   }
-  const mysql::StateFile file(agents::paths_from(env), view.resource);
-  const auto asked = file.change([&](mysql::State& state) { state.reseed = {.is_open = true, .reason = reason}; });
+  const mysql::OwnCopy state(agents::paths_from(env), view.resource);
+  auto asked = state.change_repairs(
+      [&](mysql::Repairs& all) { all.request = {.is_due = true, .wants_copy = true, .reason = reason}; });
+  if (asked) asked = await_answer(state);
   if (!asked) return fail(here, reseed_tool, asked.error());
-  if (const auto refused = why_refused(file)) return fail(here, reseed_tool, *refused);
   here.out += fmt::format("{} gets a new copy now; 'systole mysql status' shows the progress.\n", view.self);
   return exit_code::ok;
 }

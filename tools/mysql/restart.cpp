@@ -60,15 +60,15 @@ bool is_back(const MysqlView& view, const std::string& node) {
   return view.is_replicating(node) && is_primary(view) && !is_stalled(view) && !view.record.in_sync.empty();
 }
 
-Result<void> restart_replica(const std::string& clone, const std::string& node, const ViewReader& read_view) {
-  const SetupNames names{read_view().resource};
+Result<void> restart_replica(const SetupNames& names, const std::string& clone, const std::string& node,
+                             const ViewReader& read_view) {
   const Time begin = boot_time();
   say(fmt::format("  - restarting the replica on {}\n", node));
   {
     Ban ban(clone, node);
     if (!ban.set()) return ban.set().error();
     const auto stopped = await_cluster(names, stop_timeout, read_view, [&](const MysqlView& view) {
-      return view.notice_of(node).kind == mysql::Notice::Kind::down;
+      return view.reports(node, mysql::Notice::Kind::down);
     });
     if (const auto lifted = ban.lift(); !lifted) return lifted;
     if (!stopped) return stopped;
@@ -92,16 +92,18 @@ std::vector<std::string> replicas_of(const MysqlView& view) {
 }
 
 Result<void> restart_all(ToolContext& here, const MysqlOptions& options, const std::string& clone,
-                         const ViewReader& read_view) {
-  const MysqlView before = read_view();
+                         const MysqlView& before, const ViewReader& read_view) {
+  const SetupNames names{before.resource};
   for (const std::string& node : replicas_of(before))
-    if (const auto done = restart_replica(clone, node, read_view); !done) return done;
-  const int switched = switch_over(here, options, read_view(), read_view);
+    if (const auto done = restart_replica(names, clone, node, read_view); !done) return done;
+  const auto now = read_view();
+  if (!now) return now.error();
+  const int switched = switch_over(here, options, *now, read_view);
   say(here.out);
   here.out.clear();
   if (switched != exit_code::ok)
     return Error{Errc::refused, fmt::format("{} is still the primary and was not restarted", before.self)};
-  return restart_replica(clone, before.self, read_view);
+  return restart_replica(names, clone, before.self, read_view);
 }
 
 }  // namespace
@@ -111,17 +113,18 @@ int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlVie
   if (const auto target = switch_target(view, ""); !target) return refuse_all(target.error().what);
   if (view.self != view.record.primary)
     return refuse_all(fmt::format("run it on {}, where the primary is", view.record.primary));
-  if (const std::string why = why_versions_forbid_restart(with_versions(view)); !why.empty()) return refuse_all(why);
+  if (const std::string why = why_versions_forbid_restart(view); !why.empty()) return refuse_all(why);
   const auto clone = clone_of(view.resource);
   if (!clone) return refuse_all(clone.error().what);
   const InterruptMark mark;
-  if (const auto done = restart_all(here, options, *clone, read_view); !done) {
+  if (const auto done = restart_all(here, options, *clone, view, read_view); !done) {
     here.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",
                             done.error().what);
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
-  here.out += fmt::format("\nAll servers of {} were restarted. {} is the primary now.\n", view.resource,
-                          read_view().record.primary);
+  here.out += fmt::format("\nAll servers of {} were restarted.", view.resource);
+  const auto after = read_view();
+  here.out += after ? fmt::format(" {} is the primary now.\n", after->record.primary) : "\n";
   return exit_code::ok;
 }
 

@@ -52,14 +52,15 @@ std::string plan_in_words(const RestorePlan& plan) {
 
 class RestoreRun {
  public:
-  RestoreRun(const MysqlOptions& options, const ViewReader& read_view, Log& log)
-      : options_(options), read_view_(read_view), view_(read_view()), shared_(env_, log, view_.resource) {}
+  RestoreRun(const MysqlOptions& options, const std::string& resource, const ViewReader& read_view, Log& log)
+      : options_(options), read_view_(read_view), view_{.resource = resource}, shared_(env_, log, view_.resource) {}
 
   int run() {
     if (!server_.faults.empty()) return refuse("restore", server_.faults);
     if (options_.backup.beside) return run_beside();
     const auto alone = lock_setup();
     if (!alone) return refuse("restore", {alone.error().what});
+    if (const auto known = renew_view(); !known) return refuse("restore", {known.error().what});
     if (const auto fit = check_cluster_state(); !fit) return refuse("restore", {fit.error().what});
     const auto continues = find_interrupted();
     if (!continues) return refuse("restore", {continues.error().what});
@@ -85,9 +86,14 @@ class RestoreRun {
  private:
   // --- before anything changes
 
+  Result<void> renew_view() {
+    auto view = read_view_();
+    if (view) view_ = std::move(*view);
+    return view ? Result<void>() : view.error();
+  }
+
   /// Each server that may have acknowledged writes must be known to have stopped.
   Result<void> check_members(const MysqlView& view) const {
-    if (view.unknown) return Error{view.unknown->code, "the state of the database is unknown: " + view.unknown->what};
     if (view.cut_off) return Error{Errc::refused, view.self + " is cut off from the cluster"};
     const auto members = shared_.members(boot_time() + tool_timeout);
     if (!members) return members.error();
@@ -206,7 +212,8 @@ class RestoreRun {
     if (auto built = build(); !built) return with_advice(built.error());
     lock_.reset();
     if (auto allowed = not_interrupted(); !allowed) return allowed;
-    if (auto known = check_members(read_view_()); !known) return known;
+    const auto now = read_view_();
+    if (auto known = now ? check_members(*now) : now.error(); !known) return known;
     if (auto gone = forget_journal(); !gone) return gone;
     say(fmt::format("  - stopping the servers on {}\n", join(nodes_, " and ")));
     has_banned_ = true;
@@ -244,7 +251,8 @@ class RestoreRun {
       return moved.error();
     if (auto kept = keep_settings_of_node(restored.datadir); !kept) return kept;
     if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
-    ::sync();  // before the identity says that the database is complete
+    // Before the identity says that the database is complete.
+    if (auto flushed = mysql::flush_file_system(restored.datadir); !flushed) return flushed;
     const auto identity = mysql::give_identity(restored);
     if (!identity) return identity.error();
     journal_.identity = *identity;
@@ -290,11 +298,11 @@ class RestoreRun {
   Result<void> await_stopped() {
     const auto are_down = [&](const MysqlView& view) {
       const auto is_down = [](const auto& each) { return each.second.kind == mysql::Notice::Kind::down; };
-      return !view.unknown && std::ranges::all_of(view.notices, is_down);
+      return std::ranges::all_of(view.notices, is_down);
     };
     if (auto down = await_cluster(names_, servers_stop_timeout, read_view_, are_down, "stop"); !down) return down;
     if (auto idle = control::wait_until_idle(crmd_answers(), servers_stop_timeout); !idle) return idle;
-    view_ = read_view_();
+    if (auto known = renew_view(); !known) return known;
     if (auto known = check_members(view_); !known) return known;
     const auto process = mysql::ServerProcess::find(server_.settings.place());
     if (is_absent(process) && are_down(view_)) return {};
@@ -338,7 +346,7 @@ class RestoreRun {
         fmt::format("\nThe database is restored.{} The replaced databases are kept on each node, here in: {}\n"
                     "Take a new backup now, unless the daily one is set up.\n\n{}",
                     redundant ? "" : " No replica is in sync yet.", join(old_databases(places_.datadir()), ", "),
-                    mysql_status_text(read_view_())));
+                    status_or_error(read_view_())));
     return {};
   }
 
@@ -463,8 +471,8 @@ class RestoreRun {
 
 }  // namespace
 
-int mysql_restore(const MysqlOptions& options, const ViewReader& read_view, Log& log) {
-  return RestoreRun(options, read_view, log).run();
+int mysql_restore(const MysqlOptions& options, const std::string& resource, const ViewReader& read_view, Log& log) {
+  return RestoreRun(options, resource, read_view, log).run();
 }
 
 }  // namespace systole::tools

@@ -98,10 +98,13 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
     seen.faults.emplace_back(
         "this node is cut off from the cluster, so nothing can be changed here: 'systole status' says what to do");
   seen.cib = read_cib(*cib, names);
-  seen.view = check_database(options.resource, env, log);
-  // Without notices, it would seem that no other node has a copy. A damaged record is replaced together with the copy.
-  if (seen.view.unknown && seen.view.unknown->code != Errc::corrupt)
-    seen.faults.push_back(fmt::format("the state of the database is unknown: {}", seen.view.unknown->what));
+  auto view = check_database(options.resource, env, log, OwnRecord::replaceable);
+  if (!view) {
+    seen.faults.push_back("the state of the database is unknown: " + view.error().what);
+    seen.answers = false;
+    return seen;
+  }
+  seen.view = std::move(*view);
   seen.self = seen.view.self;
   seen.address = address_of_self(options, names, seen, env);
   if (!has(seen.cib.nodes, seen.self))

@@ -11,6 +11,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
+#include "agents/mysql/failover/errors.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/record/state_file.hpp"
@@ -327,14 +328,12 @@ Result<void> await_cluster(const SetupNames& names, Duration limit, const ViewRe
   const Deadline deadline = Deadline::in(limit);
   Failures failures(names, must_succeed);
   failures.forget_old();
-  MysqlView view = read_view();
-  while (!reached(view)) {
+  for (auto view = read_view(); !view || !reached(*view); view = read_view()) {
     if (const auto interrupted = not_interrupted(); !interrupted) return interrupted;
     if (const auto fatal = failures.check()) return *fatal;
     if (!pause_for(check_again, deadline.at()))
       return Error{Errc::timeout, fmt::format("timed out after {} s{}\n{}", to_ms(limit) / 1000, failures.last(),
-                                              mysql_status_text(view))};
-    view = read_view();
+                                              status_or_error(view))};
   }
   return {};
 }
@@ -428,7 +427,7 @@ Result<void> forget_failures(const SetupNames& names, bool crmd, const std::stri
 }
 
 Result<void> not_interrupted() {
-  if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
+  if (InterruptMark::is_set()) return Error{mysql::errc::interrupted, "interrupted"};
   return {};
 }
 

@@ -94,7 +94,7 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
 /// Lets the cluster start the database on the node before its failures expire. "" is all nodes.
 Result<void> forget_failures(const SetupNames& names, bool crmd, const std::string& node = {});
 
-/// Returns Errc::refused after Ctrl-C.
+/// Returns errc::interrupted after Ctrl-C.
 Result<void> not_interrupted();
 
 }  // namespace systole::tools

@@ -86,7 +86,7 @@ bool leads(const MysqlView& view, const std::string& node) {
 
 bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached) {
   while (!InterruptMark::is_set()) {
-    if (reached(read_view())) return true;
+    if (const auto view = read_view(); view && reached(*view)) return true;
     if (!pause_for(switch_poll, deadline)) return false;
   }
   return false;
@@ -159,7 +159,6 @@ std::vector<mysql::Obstacle> obstacles_to_takeover(const MysqlView& view) {
 
 Result<std::string> switch_target(const MysqlView& view, const std::string& wanted) {
   const mysql::Record& record = view.record;
-  if (!view.shared) return Error{Errc::not_connected, "the cluster's record cannot be read"};
   if (view.cut_off)
     return Error{Errc::not_connected,
                  fmt::format("{} is cut off from the cluster: 'systole status' says what to do", view.self)};
@@ -251,7 +250,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
   if (const auto fit = check_moment(view, *target, options.yes); !fit) return refuse(fit.error());
   const auto move = Move::of(view.resource);
   if (!move) return refuse(move.error());
-  const bool will_follow = why_versions_forbid_switch(with_versions(view), *target).empty();
+  const bool will_follow = why_versions_forbid_switch(view, *target).empty();
   const InterruptMark mark;
   const Time begin = boot_time(), deadline = begin + switch_timeout;
   // The manager may learn only a moment later that the replica can be promoted.
@@ -271,19 +270,18 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
     here.err += fmt::format("{}: cannot remove the constraint that moves the primary. Remove it with '{}': {}\n",
                             switch_tool, move->command_to_take_back(), back.error().what);
   if (!moved) {
-    const MysqlView now = read_view();
     if (is_cut_off(here)) {
       here.err += fmt::format(
           "{}: {} is not part of the cluster at the moment ('systole status' says why), so the outcome is not known "
           "here. Run 'systole mysql status' on {}\n",
-          switch_tool, now.self, *target);
+          switch_tool, view.self, *target);
       return exit_code::error;
     }
     const std::string when = !reported                 ? ": " + reported.error().what
                              : InterruptMark::is_set() ? " before you interrupted this command"
                                                        : fmt::format(" within {} s", to_ms(switch_timeout) / 1000);
     here.err += fmt::format("{}: {} was not promoted{}{}.\n{}", switch_tool, *target, when,
-                            back ? "; the move was cancelled" : "", mysql_status_text(now));
+                            back ? "; the move was cancelled" : "", status_or_error(read_view()));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
   here.out += fmt::format("{} is the primary, {} ms after the command.\n", *target, to_ms(arrived - begin));
@@ -295,7 +293,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
 }
 
 int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
-  const std::string why = options.yes ? "" : why_versions_forbid_switch(with_versions(view), options.to);
+  const std::string why = options.yes ? "" : why_versions_forbid_switch(view, options.to);
   if (why.empty()) return switch_over(here, options, view, read_view);
   here.err += fmt::format("{}: not switched, nothing was changed: {} (--yes skips this check)\n", switch_tool, why);
   return exit_code::error;

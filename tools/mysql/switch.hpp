@@ -31,7 +31,7 @@ std::string refusal_of_witness(const ToolContext& here);
 /// Returns the id of the clone that contains the resource.
 Result<std::string> clone_of(const std::string& resource);
 
-/// Polls until `reached` returns true. Returns false after Ctrl-C or at the deadline.
+/// Polls until `reached` returns true for a view that could be read. Returns false after Ctrl-C or at the deadline.
 bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached);
 
 /// Returns exit code 1 if the switchover failed or is not complete; the last line then says where the primary is.

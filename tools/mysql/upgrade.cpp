@@ -54,10 +54,11 @@ class Upgrade {
       : here_(here), options_(options), read_view_(read_view) {}
 
   Result<UpgradeFacts> gather() {
-    UpgradeFacts facts{.view = read_view_(), .begin = options_.begin};
+    auto view = read_view_();
+    if (!view) return view.error();
+    UpgradeFacts facts{.view = std::move(*view), .begin = options_.begin};
     names_ = {facts.view.resource};
     self_ = facts.view.self;
-    if (facts.view.unknown) return *facts.view.unknown;
     std::set<std::string> nodes{self_};
     for (const auto& [node, notice] : facts.view.notices) nodes.insert(node);
     for (const std::string& node : nodes) {
@@ -68,7 +69,6 @@ class Upgrade {
     const auto maintenance = is_in_maintenance(env_, boot_time() + tool_timeout);
     if (!maintenance) return maintenance.error();
     facts.view.maintenance = *maintenance;
-    facts.view = with_versions(std::move(facts.view));
     facts.packages_busy = why_packages_are_busy();
     server_ = server_of(names_.resource);
     if (server_.settings.binary.empty() || (server_.release && !server_.layout_known))
@@ -100,17 +100,16 @@ class Upgrade {
   /// A third database follows without being in sync.
   static bool has_caught_up(const MysqlView& view) {
     if (!is_primary(view) || view.record.primary == view.self) return is_primary(view);
-    const mysql::Notice own = view.notice_of(view.self);
-    return own.streams && own.behind_s == 0 && !is_stalled(view) && !view.record.in_sync.empty();
+    return view.is_replicating(view.self) && view.notice_of(view.self)->behind_s == 0 && !is_stalled(view) &&
+           !view.record.in_sync.empty();
   }
 
   /// A replica that needs a copy gets it by itself, but only from a primary of its own series.
   Result<void> catch_up() const {
     std::string hopeless;
     const auto ended = await_cluster(names_, follow_timeout, read_view_, [&](const MysqlView& view) {
-      if (const std::string lacks = view.notice_of(view.self).why_incomplete; !lacks.empty() && is_primary(view))
-        if (const auto why =
-                mysql::why_no_copy(mysql::releases_of(facts_of(with_versions(view))), self_, view.record.primary);
+      if (const std::string lacks = view.why_incomplete(view.self); !lacks.empty() && is_primary(view))
+        if (const auto why = mysql::why_no_copy(mysql::releases_of(facts_of(view)), self_, view.record.primary);
             !why.empty())
           hopeless = fmt::format("{} needs a new copy ({}). {}", self_, lacks, why);
       return !hopeless.empty() || has_caught_up(view);
@@ -121,7 +120,9 @@ class Upgrade {
   Result<void> hand_over() {
     MysqlOptions checked = options_;
     checked.yes = false;  // it would skip the checks of the switchover
-    const int code = switch_over(here_, checked, read_view_(), read_view_);
+    const auto view = read_view_();
+    if (!view) return view.error();
+    const int code = switch_over(here_, checked, *view, read_view_);
     say(std::exchange(here_.out, ""));
     complain(std::exchange(here_.err, ""));
     return code == exit_code::ok ? Result<void>() : Error{Errc::refused, "the switchover is not complete"};
@@ -155,8 +156,7 @@ class Upgrade {
   Result<void> enter_standby() const {
     if (auto set = set_standby(true); !set) return set;
     const auto has_stopped = [&](const MysqlView& view) {
-      return view.notice_of(view.self).kind == mysql::Notice::Kind::down &&
-             is_absent(mysql::ServerProcess::find(server_.settings.place()));
+      return !view.reports(view.self, has_server) && is_absent(mysql::ServerProcess::find(server_.settings.place()));
     };
     if (auto stopped = await_cluster(names_, standby_timeout, read_view_, has_stopped); !stopped) return stopped;
     if (auto idle = control::wait_until_idle(crmd_, standby_timeout); !idle) return idle;  // the node's other resources
@@ -167,7 +167,9 @@ class Upgrade {
     if (auto retired = retire_services(); !retired) return retired;
     if (auto forgotten = forget_failures(names_, crmd_, self_); !forgotten) return forgotten;
     if (auto set = set_standby(false); !set) return set;
-    const auto runs = [](const MysqlView& view) { return view.notice_of(view.self).release.running.has_value(); };
+    const auto runs = [](const MysqlView& view) {
+      return view.reports(view.self, [](const mysql::Notice& own) { return own.release.running.has_value(); });
+    };
     const auto started = await_cluster(names_, standby_timeout, read_view_, runs, "start");
     if (started || InterruptMark::is_set()) return started;
     return Error{started.error().code,
@@ -185,7 +187,9 @@ class Upgrade {
     if (!ran) return ran.error();
     if (ran->code != 0) return Error{Errc::io, "the tables were not upgraded: " + io::exit_reason_of(ran->err)};
     // The next node decides by what this one publishes.
-    const auto is_reported = [](const MysqlView& view) { return !view.notice_of(view.self).release.old_tables; };
+    const auto is_reported = [](const MysqlView& view) {
+      return view.reports(view.self, [](const mysql::Notice& own) { return !own.release.old_tables; });
+    };
     return await_cluster(names_, report_timeout, read_view_, is_reported);
   }
 

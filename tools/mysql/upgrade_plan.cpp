@@ -95,7 +95,6 @@ class UpgradePlanner {
 
   Result<void> check_cluster() const {
     if (view_.cut_off) return refusal("{} is cut off from the cluster: 'systole status' says what to do", view_.self);
-    if (view_.unknown) return *view_.unknown;
     if (view_.maintenance) return refusal("the cluster is in maintenance: end it with 'systole maintenance --off'");
     if (!view_.record.exists())
       return refusal("{} has no primary record: see upgrading.md, 'Without a primary record'", view_.resource);
@@ -128,7 +127,7 @@ class UpgradePlanner {
     if (!leads()) {
       if (!is_primary(view_) || is_stalled(view_) || mysql::fault_of_primary(facts_of(view_)))
         return refusal("the primary does not work now, so {} may be needed: see 'systole mysql status'", view_.self);
-      if (facts_.begin && !view_.notice_of(view_.self).why_incomplete.empty() &&
+      if (facts_.begin && !view_.why_incomplete(view_.self).empty() &&
           mysql::why_no_copy(releases_, view_.self, view_.record.primary).empty())
         return refusal("{} needs a new copy, which it cannot get after an upgrade: see 'systole mysql status'",
                        view_.self);

@@ -9,37 +9,12 @@
 #include "tools/mysql/setup.hpp"
 
 namespace systole::tools {
-namespace {
-
-Result<std::string> ask_version(const MysqlView& view, const std::string& node, const OwnServer& server) {
-  auto login = node == view.self ? control_login(server) : login_at(node, {view.resource}, server);
-  if (!login) return login.error();
-  if (node != view.self) {
-    login->user = server.settings.replication.user;
-    login->password = server.settings.replication.password;
-  }
-  return MysqlClient(*login).value("SELECT VERSION()", tool_timeout);
-}
-
-}  // namespace
-
 OwnServer server_of(const std::string& resource) {
   const auto request = request_for_resource("ocf:systole:mysql", resource, "validate-all");
   if (!request) return {.settings = {}, .faults = {request.error().what}};
   Environment parameters;
   for (const auto& [name, value] : request->parameters) parameters["OCF_RESKEY_" + name] = value;
   return check_server(SetupNames{resource}.credentials_file(), parameters);
-}
-
-MysqlView with_versions(MysqlView view) {
-  std::optional<OwnServer> server;
-  for (auto& [node, notice] : view.notices) {
-    if (notice.kind == mysql::Notice::Kind::down || notice.release.running || view.cut_off) continue;
-    if (!server) server = server_of(view.resource);
-    if (server->settings.binary.empty()) break;  // the resource's parameters are unknown
-    if (const auto text = ask_version(view, node, *server)) notice.release.running = mysql::parse_version(*text);
-  }
-  return view;
 }
 
 std::string why_versions_forbid_switch(const MysqlView& view, const std::string& wanted) {

@@ -13,10 +13,6 @@ namespace systole::tools {
 /// Returns this node's server as the agent finds it with the parameters of the resource.
 OwnServer server_of(const std::string& resource);
 
-/// Adds the versions that the nodes do not publish, because they have an earlier version of the agent, by asking their
-/// servers. A version stays unknown if that fails.
-MysqlView with_versions(MysqlView view);
-
 // These pure functions return "" if the versions allow the command.
 /// `wanted` is the new primary; "" is the replica in sync.
 std::string why_versions_forbid_switch(const MysqlView& view, const std::string& wanted);

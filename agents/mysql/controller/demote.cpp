@@ -3,6 +3,7 @@
 // cluster.
 #include <fmt/format.h>
 
+#include "agents/mysql/controller/lock.hpp"
 #include "agents/mysql/controller/operations.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
@@ -51,16 +52,15 @@ Reply close_for_writers(const Instance& it, Time deadline) {
       "acknowledged");
 }
 
-}  // namespace
-
-Reply demote(const Instance& it, const Request& request) {
+Reply demote_server(const Instance& it, const Request& request) {
   const Time deadline = request.deadline;
   const auto soon = [&] { return it.within(it.sql_timeout, deadline); };
   const auto before = it.server.status(soon());
   if (!before) return failure(before.error().what);
   const std::vector<std::string> replicas = replicas_of(it, request);
   it.server.locate(replicas);  // while the server is still writable, so that no client waits for it
-  it.warn_unless(it.host.end_helper(), "the resident helper");
+  const auto lock = seize_lock(it, InstanceState::changing_role, it.within(1s, deadline));
+  if (!lock) it.warn("closing the server without the lock: " + lock.error().what);
   it.server.hand_over_events(soon());
   if (before->writable)
     if (Reply closed = close_for_writers(it, deadline); !closed.is_ok()) return closed;
@@ -74,8 +74,15 @@ Reply demote(const Instance& it, const Request& request) {
   if (!unsure.empty())
     it.warn(fmt::format("demoted{}; some transactions may not have reached a replica: {}",
                         last->empty() ? "" : " at " + to_string(*last), join(unsure, "; ")));
-  it.host.start_helper();
   return {};
+}
+
+}  // namespace
+
+Reply demote(const Instance& it, const Request& request) {
+  const Reply reply = demote_server(it, request);
+  if (reply.is_ok()) it.host.start_helper();
+  return reply;
 }
 
 }  // namespace systole::mysql::operations

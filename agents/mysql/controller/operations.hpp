@@ -21,6 +21,13 @@ struct Request {
   bool continues = false;                  // the last call of start() has returned Reply::continues
 };
 
+/// What makes a server that may have diverged follow its primary.
+enum class Remedy {
+  none,    // the agent has none, and the server may continue as it is
+  rejoin,  // a rollback or a new copy
+  person,  // the server must not run as it is, and the agent is not allowed to change it
+};
+
 namespace operations {
 
 /// Starts the server read-only. Then it follows a primary, or applies what it had received before.
@@ -46,9 +53,13 @@ void announce_history(const Instance& it, const Request& request);
 
 /// Returns the node that the newest known record names as the primary; "" if that is this one, or none, or unknown.
 std::string primary_to_follow(const Instance& it, Time deadline);
-/// Makes the server a replica of the node, and waits up to `timeout` until it has caught up. The errors are those of
-/// Server::follow().
-Result<void> follow(const Instance& it, const std::string& node, Duration timeout, Time deadline);
+/// Makes the server a replica of the node. The result and the errors are those of Server::follow().
+Result<History> follow(const Instance& it, const Lock& lock, const std::string& node, Time deadline);
+/// Waits until the position that follow() has returned is applied, which ends Manifest::must_follow().
+void catch_up(const Instance& it, const History& position, Time deadline);
+/// Compares the server with the node's, unless the manifest or `wants_copy` decides. After Remedy::rejoin, the database
+/// is not promoted before it has followed.
+Result<Remedy> find_remedy(const Instance& it, const std::string& node, bool wants_copy, Time deadline);
 
 /// What a probe does where no server runs: it publishes this node's version of the record, and gives up the place in
 /// sync if commits wait for it.

@@ -7,11 +7,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "agents/mysql/controller/jobs.hpp"
+#include "agents/mysql/failover/errors.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/base/exit_codes.hpp"
@@ -52,7 +55,18 @@ struct PeerStatus {
   History applied;
   bool acknowledges = false;  // its receiver acknowledges
   History logged = {};        // in its binary log, also if their commits still wait
+  bool writable = false;
 };
+
+/// How this server's history relates to the primary's.
+enum class Relation {
+  unrelated,  // nothing in common: another database, which only an administrator may discard
+  subset,     // the primary has all of it
+  ahead,      // it has transactions that the primary does not have
+};
+
+/// Returns whether this replica may acknowledge. It is asked at the last moment, because the answer can change.
+using MayAcknowledge = std::function<bool()>;
 
 /// The database server of this instance.
 class Server {
@@ -64,18 +78,18 @@ class Server {
   /// Watches the server's process, at most until the deadline, and returns whether it uses a processor or a disk.
   virtual bool is_working(Time deadline) = 0;
   /// Provides folders and a database before a launch. `record` is the newest known one.
-  virtual Reply prepare(const Record& record, Time deadline) = 0;
+  virtual Reply prepare(const Lock& lock, const Record& record, Time deadline) = 0;
   /// Marks the database as incomplete if a crash may have changed tables that recovery does not restore. Returns the
   /// reason, or "". The next launch removes the traces of that crash.
   virtual Result<std::string> check_last_exit() = 0;
   /// Starts the server read-only and without replication, and waits until it answers. Errc::io: it has exited by
   /// itself, which it also does if it cannot cut its tail.
-  virtual Result<void> launch(const Launch& launch, Time deadline) = 0;
+  virtual Result<void> launch(const Lock& lock, const Launch& launch, Time deadline) = 0;
   /// Compares the recovered database with its binary log, and marks it if something is missing.
   virtual Result<void> check_recovery(bool is_replica, Time deadline) = 0;
   /// Makes a running server fit for replication, also one that another program has started: read-only, and with an
   /// unused server_id.
-  virtual Reply make_ready(Time deadline) = 0;
+  virtual Reply make_ready(const Lock& lock, Time deadline) = 0;
   /// Ends the server, and kills it if it takes too long. Succeeds if none is running. A clean shutdown would complete
   /// the commits that wait for a replica; `kills` prevents that.
   virtual Result<void> shut_down(bool kills, Time deadline) = 0;
@@ -98,45 +112,51 @@ class Server {
   virtual void locate(const std::vector<std::string>& nodes) = 0;
   /// Errc::too_big: that server has no free connection.
   virtual Result<PeerStatus> ask_peer(const std::string& node, Time deadline) = 0;
+  virtual Result<Relation> relation_to(const std::string& node, Time deadline) = 0;
 
   /// Replicates from the node's server, and returns that one's position. It keeps what was received before.
   /// Before replication starts, that position becomes the one at which Manifest::must_follow() ends.
-  /// Errc::refused: this database cannot follow as it is. Errc::protocol: it must be upgraded first.
-  virtual Result<History> follow(const std::string& node, bool acknowledges, Time deadline) = 0;
+  /// errc::diverged: this database cannot follow as it is. Errc::protocol: it must be upgraded first.
+  virtual Result<History> follow(const Lock& lock, const std::string& node, const MayAcknowledge& acknowledges,
+                                 Time deadline) = 0;
+  /// Each starts one thread while the other one runs, which keeps the relay log.
+  virtual Result<void> start_receiver(const Lock& lock, Time deadline) = 0;
+  virtual Result<void> start_applier(const Lock& lock, Time deadline) = 0;
   /// Waits until replication runs and `position` is applied.
   virtual bool catch_up(const History& position, Time deadline) = 0;
   /// Stops the receiver, applies everything received, and returns the position. Errc::corrupt: that will never be
   /// possible. Nothing is deleted in any case.
-  virtual Result<History> drain(Time deadline) = 0;
+  virtual Result<History> drain(const Lock& lock, Time deadline) = 0;
   struct Abandoned {
     History position;
     Result<void> archived = {};
   };
   /// Stops the applier, and tries to archive what it has not applied.
-  virtual Result<Abandoned> abandon_received(Time deadline) = 0;
+  virtual Result<Abandoned> abandon_received(const Lock& lock, Time deadline) = 0;
   /// Restarts the receiver, so that it acknowledges on the new connection only, or not at all.
-  virtual Result<void> acknowledge(bool on, Time deadline) = 0;
-  virtual Result<void> revoke_acknowledgement_on_reconnect(Time deadline) = 0;
-  virtual Result<void> flush_relay_log(bool on, Time deadline) = 0;
+  virtual Result<void> acknowledge(const Lock& lock, bool on, Time deadline) = 0;
+  virtual Result<void> revoke_acknowledgement_on_reconnect(const Lock& lock, Time deadline) = 0;
+  virtual Result<void> flush_relay_log(const Lock& lock, bool on, Time deadline) = 0;
   /// Deletes the settings of replication and the relay log.
-  virtual Result<void> end_replication(Time deadline) = 0;
+  virtual Result<void> end_replication(const Lock& lock, Time deadline) = 0;
 
   /// Takes a server_id that no transaction has, and continues the numbers after the applied position.
-  virtual Result<void> renew_server_id(Time deadline) = 0;
+  virtual Result<void> renew_server_id(const Lock& lock, Time deadline) = 0;
   /// Logs the removal of tables that crash recovery has removed although the binary log contains them.
-  virtual Result<void> drop_lost_tables(Time deadline) = 0;
+  virtual Result<void> drop_lost_tables(const Lock& lock, Time deadline) = 0;
   /// Commits the record as the first transaction of an epoch.
-  virtual Result<void> begin_epoch(const Record& record, Time deadline) = 0;
+  virtual Result<void> begin_epoch(const Lock& lock, const Record& record, Time deadline) = 0;
   /// Sets whether commits wait for a replica. Turning it off acknowledges those that wait.
-  virtual Result<void> set_semi_sync(bool on, Time deadline) = 0;
+  virtual Result<void> set_semi_sync(const Lock& lock, bool on, Time deadline) = 0;
   /// Commits a transaction, and returns its GTID.
   virtual Result<History> commit_barrier(const Record& record, Time deadline) = 0;
   virtual Result<void> hold_writes(bool on, Time deadline) = 0;
   virtual Result<void> end_streams(Time deadline) = 0;
-  virtual Result<void> repair_history(const RepairHistory& repair, const Record& record, Time deadline) = 0;
+  virtual Result<void> repair_history(const Lock& lock, const RepairHistory& repair, const Record& record,
+                                      Time deadline) = 0;
 
   /// Lets clients write.
-  virtual Result<void> open(Time deadline) = 0;
+  virtual Result<void> open(const Lock& lock, Time deadline) = 0;
   /// Makes the server read-only. Errc::timeout: commits still wait for a replica.
   virtual Result<void> close(Time deadline) = 0;
   /// Closes a writable server that was never promoted. Returns whether it was one.
@@ -216,6 +236,11 @@ class NodeState {
   virtual Result<Sightings> seen_members() const = 0;
   /// If this fails, nodes count as never seen, which proves nothing.
   virtual void keep_members(const Sightings& all) const = 0;
+
+  /// These last until the node is rebooted.
+  virtual Result<Repairs> repairs() const = 0;
+  /// Applies the change to the present value, atomically.
+  virtual Result<void> change_repairs(const std::function<void(Repairs&)>& change) const = 0;
 };
 
 /// What is known about the data. It is stored with them, and so it moves and disappears with them.
@@ -263,17 +288,14 @@ class Host {
   /// Tells the administrator of a loss, in the cluster's events.
   virtual void report_loss(const std::string& text) = 0;
 
-  // The helper runs the Supervisor. It is off while an operation changes the role, because it would act by the old one.
-  /// A failure is only logged, because the monitor tries again.
+  /// errc::locked: another process has it. A process must not call this while it has the lock.
+  virtual Result<Lock> try_lock() = 0;
+  /// Starts the helper, which is off while an operation runs, because it would act by the old role. A failure is only
+  /// logged, because the monitor tries again.
   virtual void start_helper() = 0;
-  virtual Result<void> end_helper() = 0;
-  /// Ends the process that makes this server a replica after a promotion elsewhere.
-  virtual Result<void> end_following() = 0;
-  /// Starts the rejoin of a server that cannot follow the node for this cause, and returns what happens now.
-  /// Errc::refused: a person must act.
-  virtual Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) = 0;
-  /// Ends the processes that roll the database back, or fetch a copy.
-  virtual Result<void> end_rejoin() = 0;
+  virtual Result<JobStatus> job_status(Job job) = 0;
+  /// Sends SIGKILL to the jobs in this order, also after an error, and does not wait. Callers use end_jobs().
+  virtual Result<void> kill_jobs(const std::vector<Job>& jobs) = 0;
 };
 
 /// For one call of the cluster manager.
@@ -288,6 +310,7 @@ struct Instance {
   Host& host;
   SyncRules rules;
   Duration sql_timeout = 5s;
+  bool rejoins = true;  // a database that has diverged may be rolled back or replaced
 
   const std::string& self() const { return rules.self; }
   /// Returns the time `span` from now, or the deadline if that is earlier.

@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "agents/mysql/controller/lock.hpp"
 #include "agents/mysql/controller/operations.hpp"
 #include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
@@ -33,9 +34,7 @@ class Promotion {
     }
     if (!status->gap.empty())
       if (const auto marked = it_.manifest.mark_incomplete(status->gap); !marked) return refusal(marked.error());
-    // A helper that still ran could restart the receiver after the drain.
-    const auto ended = retried([&] { return it_.host.end_helper(); });
-    Reply reply = !ended ? failure("the resident helper: " + ended.error().what) : take_over();
+    const Reply reply = take_over();
     it_.host.start_helper();
     if (reply.is_ok()) it_.server.take_over_events(deadline_);
     return reply;
@@ -48,20 +47,21 @@ class Promotion {
   };
 
   Reply take_over() {
-    if (const auto ended = it_.host.end_following(); !ended) return failure(ended.error().what);
+    const auto lock = seize_lock(it_, InstanceState::changing_role, end_of_waiting());
+    if (!lock) return refusal(lock.error());
     const auto grant = await_permission(may_promote);
     if (!grant) return refusal(grant.error());
     if (Reply compared = compare_histories(*grant); !compared.is_ok()) return compared;
     Record next = grant->permission.next;
-    if (const auto ended = end_rejoin(grant->facts, next); !ended) return refusal(ended.error());
-    const auto position = drain(grant->facts.operator_confirmed);
+    if (const auto whole = check_rejoin(grant->facts, next); !whole) return refusal(whole.error());
+    const auto position = drain(*lock, grant->facts.operator_confirmed);
     if (!position && position.error().code == Errc::timeout)
       return postpone_promotion(it_, position.error().what, deadline_);
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
     it_.state.clear_override();
     if (const auto settled = settle_with_replica(*position, next); !settled) return refusal(settled.error());
-    if (const auto opened = become_writable(next); !opened) return failure(opened.error().what);
+    if (const auto opened = become_writable(*lock, next); !opened) return failure(opened.error().what);
     probe(fmt::format("promotion: {}", to_string(grant->permission.by)));
     it_.note(fmt::format("promoted{} (primary record {}); this is allowed because {}",
                          position->empty() ? "" : " at GTID " + to_string(*position), version_text(next),
@@ -155,14 +155,13 @@ class Promotion {
                     needs_force ? ", by 'systole mysql force' there" : ""));
   }
 
-  /// Nothing may roll back or replace the database of a primary. A rejoin needs a primary to complete. If the operator
-  /// cuts it short, the binary log may have transactions that were rolled back, so no replica may continue from it.
-  Result<void> end_rejoin(const PromotionFacts& facts, Record& next) {
+  /// A rejoin needs a primary to complete. If the operator cuts it short, the binary log may have transactions that
+  /// were rolled back, so no replica may continue from it.
+  Result<void> check_rejoin(const PromotionFacts& facts, Record& next) {
     if (it_.manifest.is_rejoining() && !facts.operator_confirmed)
       return Error{
           Errc::refused,
           "the errant transactions of this database are being rolled back, and it must follow a primary first"};
-    if (const auto ended = retried([&] { return it_.host.end_rejoin(); }); !ended) return ended;
     if (it_.manifest.has_ready_copy()) {
       it_.warn_unless(it_.server.kill(), "the server could not be ended");
       return Error{Errc::refused, "a new copy of the database is ready, and the server is restarted with it first"};
@@ -172,18 +171,18 @@ class Promotion {
   }
 
   /// Errc::timeout: the server is still working. The rest of the promotion needs time, too.
-  Result<History> try_to_drain() {
-    const auto drained = it_.server.drain(within(it_.left_until(deadline_) * 2 / 3));
+  Result<History> try_to_drain(const Lock& lock) {
+    const auto drained = it_.server.drain(lock, within(it_.left_until(deadline_) * 2 / 3));
     if (drained || drained.error().code != Errc::timeout) return drained;
-    if (!it_.server.is_working(within(2s))) return Error{Errc::refused, drained.error().what};
+    if (!it_.server.is_working(within(2s))) return Error{errc::not_applied, drained.error().what};
     return Error{Errc::timeout, "the server is still applying the writes that it has received"};
   }
 
   /// `may_lose`: the operator has given up what cannot be applied. A failure that may pass must happen twice for that.
-  Result<History> drain(bool may_lose) {
-    auto drained = try_to_drain();
+  Result<History> drain(const Lock& lock, bool may_lose) {
+    auto drained = try_to_drain(lock);
     const auto has_failed = [&] { return !drained && drained.error().code != Errc::timeout; };
-    if (may_lose && has_failed() && it_.host.pause(1s, deadline_)) drained = try_to_drain();
+    if (may_lose && has_failed() && it_.host.pause(1s, deadline_)) drained = try_to_drain(lock);
     if (!has_failed() || drained.error().code == Errc::not_connected) return drained;
     const Error& why = drained.error();
     // The restart after a failed promotion would forget what was received, and the next attempt would succeed.
@@ -191,7 +190,7 @@ class Promotion {
         !marked)
       return Error{Errc::io, fmt::format("{}; {}", why.what, marked.error().what)};
     if (!may_lose) return Error{why.code, why.what + ". If the primary is gone for good, run 'systole mysql force'"};
-    const auto rest = it_.server.abandon_received(deadline_);
+    const auto rest = it_.server.abandon_received(lock, deadline_);
     if (!rest) return Error{Errc::io, fmt::format("{}; {}", why.what, rest.error().what)};
     it_.host.report_loss(fmt::format(
         "{} is promoted by force, and gives up writes that it has received: {}; {}", it_.self(), why.what,
@@ -208,7 +207,7 @@ class Promotion {
     auto stored = replace(before);
     for (const Time end = end_of_waiting(); !stored && stored.error().code == Errc::timeout;) {
       stored = replace(next);
-      if (!stored && stored.error().code == Errc::refused) stored = replace(before);  // none has arrived so far
+      if (!stored && stored.error().code == errc::conflict) stored = replace(before);  // none has arrived so far
       if (!stored && !it_.host.pause(retry_pause, end)) break;
     }
     return stored;
@@ -263,17 +262,17 @@ class Promotion {
   }
 
   /// A GTID that was used twice would make two databases differ without any error, hence the new server_id.
-  Result<void> become_writable(const Record& record) {
+  Result<void> become_writable(const Lock& lock, const Record& record) {
     Server& server = it_.server;
     const bool commits_wait = !record.in_sync.empty();
-    if (const auto ended = server.end_replication(deadline_); !ended) return ended;
-    if (const auto renewed = server.renew_server_id(deadline_); !renewed) return renewed;
+    if (const auto ended = server.end_replication(lock, deadline_); !ended) return ended;
+    if (const auto renewed = server.renew_server_id(lock, deadline_); !renewed) return renewed;
     // Before commits wait: no client was told of these tables, and no helper runs that could end a wait.
-    if (const auto dropped = server.drop_lost_tables(deadline_); !dropped) return dropped;
-    if (const auto set = server.set_semi_sync(commits_wait, deadline_); !set) return set;
+    if (const auto dropped = server.drop_lost_tables(lock, deadline_); !dropped) return dropped;
+    if (const auto set = server.set_semi_sync(lock, commits_wait, deadline_); !set) return set;
     if (!commits_wait)
-      if (const auto begun = server.begin_epoch(record, deadline_); !begun) return begun;
-    return server.open(deadline_);
+      if (const auto begun = server.begin_epoch(lock, record, deadline_); !begun) return begun;
+    return server.open(lock, deadline_);
   }
 
   /// This must be done before the manager decides again: it would choose the former primary by its old score.

@@ -135,7 +135,7 @@ Result<void> share_record(const Manager& manager, const Record& from, const Reco
   const Outcome outcome = manager.replace_record(from, wanted, deadline);
   if (outcome == Outcome::done) return {};
   if (outcome == Outcome::unknown) return Error{Errc::timeout, "the cluster did not confirm that it stored the record"};
-  return Error{Errc::refused,
+  return Error{errc::conflict,
                fmt::format("the primary record is no longer '{}': another node has changed it", to_string(from))};
 }
 

@@ -24,7 +24,7 @@ Durability durability_of(const Instance& it, Time deadline);
 /// node's copy of the record is damaged.
 Result<PromotionFacts> promotion_facts_now(const Instance& it, const std::vector<std::string>& promoted, Time deadline);
 
-/// Replaces `from` by `wanted` in the cluster. Errc::refused: another node has changed the record. Errc::timeout: the
+/// Replaces `from` by `wanted` in the cluster. errc::conflict: another node has changed the record. Errc::timeout: the
 /// result is unknown. To resolve it, write `wanted` again; reading is not enough.
 Result<void> share_record(const Manager& manager, const Record& from, const Record& wanted, Time deadline);
 

@@ -2,6 +2,7 @@
 // The operation start, and how a server becomes a replica.
 #include <fmt/format.h>
 
+#include "agents/mysql/controller/lock.hpp"
 #include "agents/mysql/controller/operations.hpp"
 #include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
@@ -60,11 +61,10 @@ void score_damaged_primary(const Instance& it, const Record& record, Time deadli
   if (const auto why = it.manifest.why_incomplete(); why && !why->empty()) set_score(it, score_lagging, deadline);
 }
 
-Reply prepare(const Instance& it, const StartPlan& plan, Time deadline) {
-  if (Reply prepared = it.server.prepare(plan.record, deadline); !prepared.is_ok()) return prepared;
-  if (const auto ended = it.host.end_rejoin(); !ended) return failure(ended.error().what);
-  // If this start is cut off, the helper of an earlier server would report the new one as down.
-  it.warn_unless(it.host.end_helper(), "the resident helper");
+Reply prepare(const Instance& it, const Lock& lock, const StartPlan& plan, Time deadline) {
+  if (it.manifest.has_ready_copy())  // it fulfils any request for one
+    it.warn_unless(it.state.change_repairs([](Repairs& all) { all.request = {}; }), "the state of the repair");
+  if (Reply prepared = it.server.prepare(lock, plan.record, deadline); !prepared.is_ok()) return prepared;
   if (plan.record.exists()) {
     // Valid until the helper publishes a score. Without one, an order to promote this node would demote the primary.
     if (plan.record.primary != it.self()) set_score(it, score_never, deadline);
@@ -101,19 +101,19 @@ Result<void> await_server(const Instance& it, Time deadline) {
 
 /// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
 /// with all of them, and the comparison of histories finds them.
-Reply launch(const Instance& it, const StartPlan& plan, const Request& request) {
+Reply launch(const Instance& it, const Lock& lock, const StartPlan& plan, const Request& request) {
   if (!request.continues)
-    if (Reply prepared = prepare(it, plan, request.deadline); !prepared.is_ok()) return prepared;
+    if (Reply prepared = prepare(it, lock, plan, request.deadline); !prepared.is_ok()) return prepared;
   if (plan.replaced)
     if (const auto marked = it.manifest.require_following(); !marked) return failure(marked.error().what);
   // The rest of the start needs time, too.
   const Time end = it.within(it.left_until(request.deadline) * 2 / 3);
-  auto launched = request.continues ? await_server(it, end) : it.server.launch(plan.launch, end);
+  auto launched = request.continues ? await_server(it, end) : it.server.launch(lock, plan.launch, end);
   if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
     it.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
     Launch whole = plan.launch;
     whole.cuts_tail = false;
-    launched = it.server.launch(whole, end);
+    launched = it.server.launch(lock, whole, end);
   }
   if (!launched && launched.error().code == Errc::timeout) {
     if (it.server.is_working(it.within(2s, request.deadline))) return continue_start(it, request);
@@ -135,36 +135,34 @@ Result<Record> keep_record(const Instance& it, const Record& known, Time deadlin
 }
 
 /// Applies what was received before this start. Until then, a start of replication would delete it.
-void apply_received(const Instance& it, Time deadline) {
+void apply_received(const Instance& it, const Lock& lock, Time deadline) {
   if (it.manifest.is_rejoining()) return;  // the rejoin continues when there is a primary
-  if (const auto drained = it.server.drain(deadline); !drained)
+  if (const auto drained = it.server.drain(lock, deadline); !drained)
     it.warn("the transactions that were received before the start could not be applied: " + drained.error().what);
 }
 
-Reply join_replication(const Instance& it, const Request& request) {
+Reply join_replication(const Instance& it, const Lock& lock, const Request& request) {
   const Time deadline = request.deadline;
   const auto own = it.state.read();
   std::string primary;
   if (own && own->primary != it.self()) primary = request.primary.empty() ? own->primary : request.primary;
   if (primary.empty()) {
-    apply_received(it, deadline);
+    apply_received(it, lock, deadline);
     return {};
   }
   // The primary may be gone, and the replica in sync then has the only copy.
-  if (own->in_sync == it.self()) apply_received(it, it.within(it.left_until(deadline) / 3));
-  const auto followed = follow(it, primary, 2s, deadline);
-  if (followed) return {};
-  if (followed.error().code != Errc::refused) {
-    it.warn(fmt::format("replication is not set up yet: {}; the monitor tries again", followed.error().what));
+  if (own->in_sync == it.self()) apply_received(it, lock, it.within(it.left_until(deadline) / 3));
+  const auto position = follow(it, lock, primary, deadline);
+  if (position) {
+    catch_up(it, *position, it.within(2s, deadline));
     return {};
   }
-  const auto rejoin = it.host.start_rejoin(primary, followed.error(), deadline);
-  if (rejoin)
-    it.note(*rejoin);
-  else if (rejoin.error().code == Errc::refused)
-    return failure(rejoin.error().what);
-  else
-    it.warn(fmt::format("not rejoining yet: {}; the monitor tries again", rejoin.error().what));
+  const Error& cause = position.error();
+  if (cause.code == errc::diverged)
+    if (const auto remedy = find_remedy(it, primary, false, deadline); remedy && *remedy == Remedy::person)
+      return failure(cause.what);
+  it.warn(fmt::format("replication is not set up yet: {}; the helper continues", cause.what));
+  request_repair(it);
   return {};
 }
 
@@ -174,9 +172,7 @@ Result<Record> record_for_following(const Instance& it, Time deadline) {
   const auto own = it.state.read();
   if (!own || own->exists()) return own;
   const auto shared = it.manager.record(deadline);
-  const auto kept = shared ? keep_record(it, *shared, deadline) : shared;
-  // Errc::refused would be taken for errant transactions.
-  return kept ? kept : Error{Errc::not_connected, "the primary record: " + kept.error().what};
+  return shared ? keep_record(it, *shared, deadline) : shared;
 }
 
 /// A database without any GTID would replicate from the beginning of the primary's binary log, and no error would show
@@ -187,20 +183,20 @@ Result<void> check_log_is_whole(const Instance& it, const Record& record, Time d
   if (!position) return position.error();
   if (!position->empty()) return {};
   const auto marked = it.manifest.mark_incomplete(std::string(history_rewound));
-  return marked ? Error{Errc::refused, std::string(history_rewound)} : marked.error();
+  return marked ? Error{errc::diverged, std::string(history_rewound)} : marked.error();
 }
 
-}  // namespace
-
-Reply start(const Instance& it, const Request& request) {
+Reply start_server(const Instance& it, const Request& request) {
   const Time deadline = request.deadline;
+  const auto lock = seize_lock(it, InstanceState::starting, it.within(it.sql_timeout, deadline));
+  if (!lock) return failure(lock.error().what);
   const auto plan = plan_start(it, it.within(10s, deadline));
   if (!plan) return failure(plan.error().what);
   if (!request.continues) announce(it, *plan);
   const auto was_running = request.continues ? Result<bool>(false) : it.server.is_running();
   if (!was_running) return failure(was_running.error().what);
   if (!*was_running)
-    if (Reply launched = launch(it, *plan, request); !launched.is_ok() || launched.continues) return launched;
+    if (Reply launched = launch(it, *lock, *plan, request); !launched.is_ok() || launched.continues) return launched;
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.
   const auto record = keep_record(it, plan->record, deadline);
@@ -210,11 +206,18 @@ Reply start(const Instance& it, const Request& request) {
                    "cannot determine whether crash recovery has undone a transaction");
     score_damaged_primary(it, *record, deadline);
   }
-  if (Reply ready = it.server.make_ready(deadline); !ready.is_ok()) return ready;
-  if (Reply joined = join_replication(it, request); !joined.is_ok()) return joined;
+  if (Reply ready = it.server.make_ready(*lock, deadline); !ready.is_ok()) return ready;
+  if (Reply joined = join_replication(it, *lock, request); !joined.is_ok()) return joined;
   if (request.continues) announce_history(it, request);  // a promotion may be waiting for it
-  it.host.start_helper();
   return {};
+}
+
+}  // namespace
+
+Reply start(const Instance& it, const Request& request) {
+  const Reply reply = start_server(it, request);
+  if (reply.is_ok() && !reply.continues) it.host.start_helper();
+  return reply;
 }
 
 std::string primary_to_follow(const Instance& it, Time deadline) {
@@ -225,22 +228,45 @@ std::string primary_to_follow(const Instance& it, Time deadline) {
   return primary == it.self() ? std::string{} : primary;
 }
 
-Result<void> follow(const Instance& it, const std::string& node, Duration timeout, Time deadline) {
+Result<History> follow(const Instance& it, const Lock& lock, const std::string& node, Time deadline) {
   if (it.manifest.is_rejoining())
-    return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
+    return Error{errc::diverged, "the errant transactions of this database are being rolled back"};
   if (const std::string why = it.manifest.why_copy_is_needed(); !why.empty())
-    return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
+    return Error{errc::diverged, fmt::format("this node needs a copy of the primary's database: {}", why)};
   const auto own = record_for_following(it, deadline);
   if (!own) return own.error();
-  if (const auto whole = check_log_is_whole(it, *own, deadline); !whole) return whole;
+  if (const auto whole = check_log_is_whole(it, *own, deadline); !whole) return whole.error();
   // The applier would wait for acknowledgements. A demotion leaves this on, because clients would wait a second for
   // MySQL to turn it off while a replica is connected.
-  if (const auto set = it.server.set_semi_sync(false, deadline); !set) return set;
+  if (const auto set = it.server.set_semi_sync(lock, false, deadline); !set) return set.error();
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
-  const auto position = it.server.follow(node, is_in_sync(*own, it.self(), it.manifest.identity()), deadline);
-  if (!position) return position.error();
-  if (it.server.catch_up(*position, it.within(timeout, deadline))) it.manifest.note_reached(*position);
-  return {};
+  const auto may_acknowledge = [&] {
+    const auto now = it.state.read();
+    return now && is_in_sync(*now, it.self(), it.manifest.identity());
+  };
+  return it.server.follow(lock, node, may_acknowledge, deadline);
+}
+
+void catch_up(const Instance& it, const History& position, Time deadline) {
+  if (it.server.catch_up(position, deadline)) it.manifest.note_reached(position);
+}
+
+Result<Remedy> find_remedy(const Instance& it, const std::string& node, bool wants_copy, Time deadline) {
+  constexpr Duration answer_timeout = 3s;
+  if (has_authoritative_data(it, it.within(answer_timeout, deadline)))
+    return Error{Errc::not_connected, "this node has the authoritative data and is waiting to be promoted again"};
+  const auto lacks = it.manifest.why_incomplete();
+  if (!lacks) return lacks.error();
+  // An incomplete database can follow as it is, and needs the operator's confirmation for a promotion anyway.
+  if (!lacks->empty()) return it.rejoins ? Remedy::rejoin : Remedy::none;
+  if (!wants_copy && !it.manifest.is_rejoining() && it.manifest.why_copy_is_needed().empty()) {
+    const auto relation = it.server.relation_to(node, it.within(answer_timeout, deadline));
+    if (!relation) return relation.error();
+    if (*relation != Relation::ahead) return *relation == Relation::subset ? Remedy::none : Remedy::person;
+  }
+  if (!it.rejoins) return Remedy::person;
+  if (const auto marked = it.manifest.require_following(); !marked) return marked.error();
+  return Remedy::rejoin;
 }
 
 }  // namespace systole::mysql::operations

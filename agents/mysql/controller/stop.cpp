@@ -2,6 +2,7 @@
 // The operation stop, and what an instance does while its server is not running.
 #include <fmt/format.h>
 
+#include "agents/mysql/controller/lock.hpp"
 #include "agents/mysql/controller/operations.hpp"
 #include "agents/mysql/controller/records.hpp"
 #include "common/base/probe.hpp"
@@ -34,6 +35,24 @@ bool may_acknowledge_alone(const Instance& it, Time deadline) {
   return !closed;
 }
 
+/// The primary's notice outlives its machine by the deadtime. A replica that left the record then could not take over.
+bool may_have_to_take_over(const Instance& it, Time deadline) {
+  const auto own = it.state.read();
+  if (!own || own->in_sync != it.self()) return false;
+  const auto primary = it.server.ask_peer(own->primary, deadline);
+  return !primary || !primary->writable;
+}
+
+/// The helper has ended, and a shutdown can take minutes. Meanwhile the notice must not show a primary.
+void withdraw_role(const Instance& it, Time deadline) {
+  if (const auto own = it.state.read(); own && own->primary != it.self()) return;
+  const auto notices = it.manager.notices(deadline);
+  if (!notices || !notices->contains(it.self()) || notices->at(it.self()).kind != Notice::Kind::primary) return;
+  Notice notice = notices->at(it.self());
+  notice.kind = Notice::Kind::replica;
+  it.warn_unless(it.manager.publish(notice, deadline), "the status may still show this node as the primary");
+}
+
 bool can_take_over(const DatabaseFacts& facts) {
   const auto replica = facts.notices.find(facts.record.in_sync);
   return replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica &&
@@ -44,12 +63,14 @@ bool can_take_over(const DatabaseFacts& facts) {
 
 Reply stop(const Instance& it, const Request& request) {
   const Time deadline = request.deadline;
-  it.warn_unless(it.host.end_rejoin(), "the rejoin");
-  it.warn_unless(it.host.end_helper(), "the resident helper");
+  const auto lock = seize_lock(it, InstanceState::stopping, early(it, 1s, deadline));
+  if (!lock) it.warn("stopping the server without the lock: " + lock.error().what);
   bool kills = false;
   if (const auto runs = it.server.is_running(); !runs || *runs) {
-    give_up_place(it, WhenToLeave::primary_serves, early(it, tool_timeout, deadline));
+    if (!may_have_to_take_over(it, early(it, 2s, deadline)))
+      give_up_place(it, WhenToLeave::primary_serves, early(it, tool_timeout, deadline));
     kills = may_have_waiting_commits(it, deadline) || may_acknowledge_alone(it, deadline);
+    if (!kills) withdraw_role(it, early(it, 1s, deadline));
   }
   if (const auto ended = it.server.shut_down(kills, deadline); !ended) return failure(ended.error().what);
   withdraw_score(it, deadline);

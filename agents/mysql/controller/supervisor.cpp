@@ -40,6 +40,8 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
     next_work_check_ = it_.within(work_check_every);
     seen.applies = it_.server.is_working(it_.within(work_check_lasts));
   }
+  if (seen.receiver_has_quit)
+    with_lock("the receiver", [&](const Lock& lock) { return it_.server.start_receiver(lock, quickly()); });
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
   give_up_takeover(seen);
@@ -100,7 +102,7 @@ Supervisor::Answer Supervisor::act(const SetSource& set) {
   if (set.first)
     if (const auto reported = it_.manager.publish(*set.first, soon()); !reported)
       return done(reported, "notice");  // leave the source as it is; the next step tries again
-  return done(it_.server.set_semi_sync(set.on, quickly()), "semi-sync");
+  return with_lock("semi-sync", [&](const Lock& lock) { return it_.server.set_semi_sync(lock, set.on, quickly()); });
 }
 
 Supervisor::Answer Supervisor::act(const CommitBarrier&) {
@@ -157,9 +159,11 @@ Supervisor::Answer Supervisor::act(const KeepOwn& keep) {
 
 Supervisor::Answer Supervisor::act(const Acknowledge& set) {
   if (it_.host.time() > set.until) return std::nullopt;  // too late: the machine was stalled
-  it_.note(set.on ? "this replica now acknowledges the transactions that it receives"
-                  : "this replica no longer acknowledges transactions, because it is not the one in sync");
-  return done(it_.server.acknowledge(set.on, soon()), "semi-sync");
+  return with_lock("semi-sync", [&](const Lock& lock) {
+    it_.note(set.on ? "this replica now acknowledges the transactions that it receives"
+                    : "this replica no longer acknowledges transactions, because it is not the one in sync");
+    return it_.server.acknowledge(lock, set.on, soon());
+  });
 }
 
 Supervisor::Answer Supervisor::act(const EndStreams&) {
@@ -167,7 +171,8 @@ Supervisor::Answer Supervisor::act(const EndStreams&) {
 }
 
 Supervisor::Answer Supervisor::act(const Flush& flush) {
-  return done(it_.server.flush_relay_log(flush.on, soon()), "the relay log");
+  return with_lock("the relay log",
+                   [&](const Lock& lock) { return it_.server.flush_relay_log(lock, flush.on, soon()); });
 }
 
 Supervisor::Answer Supervisor::act(const HoldWrites& hold) {
@@ -176,7 +181,8 @@ Supervisor::Answer Supervisor::act(const HoldWrites& hold) {
 
 Supervisor::Answer Supervisor::act(const RepairHistory& repair) {
   outcomes_.undone = repair.words();
-  return done(it_.server.repair_history(repair, sync_.record(), soon()), "the history");
+  return with_lock("the history",
+                   [&](const Lock& lock) { return it_.server.repair_history(lock, repair, sync_.record(), soon()); });
 }
 
 Supervisor::Answer Supervisor::act(const AskStopped& ask) {
@@ -186,7 +192,8 @@ Supervisor::Answer Supervisor::act(const AskStopped& ask) {
 }
 
 Supervisor::Answer Supervisor::act(const RevokeAckOnReconnect&) {
-  return done(it_.server.revoke_acknowledgement_on_reconnect(soon()), "semi-sync");
+  return with_lock("semi-sync",
+                   [&](const Lock& lock) { return it_.server.revoke_acknowledgement_on_reconnect(lock, soon()); });
 }
 
 Supervisor::Answer Supervisor::act(const KillServer& kill) {
@@ -205,6 +212,13 @@ Supervisor::Answer Supervisor::act(const Say& line) {
   it_.host.say(line.level, line.text);
   if (line.level == Say::Level::error) outcomes_.complaint = line.text;
   return std::nullopt;
+}
+
+Supervisor::Answer Supervisor::with_lock(const std::string& what,
+                                         const std::function<Result<void>(const Lock&)>& change) {
+  const auto lock = it_.host.try_lock();
+  if (!lock && lock.error().code == errc::locked) return std::nullopt;
+  return done(lock ? change(*lock) : lock.error(), what);
 }
 
 Supervisor::Answer Supervisor::done(const Result<void>& result, const std::string& what) {

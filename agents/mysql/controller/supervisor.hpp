@@ -56,6 +56,8 @@ class Supervisor {
   Answer act(const KillServer& kill);
   Answer act(const Publish& publish);
   Answer act(const Say& line);
+  /// Calls `change` with the lock. While a repair has it, nothing is done, and a later sample decides again.
+  Answer with_lock(const std::string& what, const std::function<Result<void>(const Lock&)>& change);
   Answer done(const Result<void>& result, const std::string& what);
   void give_up_takeover(const SeenServer& seen);
   void let_former_primaries_return(const SeenCluster& cluster);

@@ -108,11 +108,20 @@ std::vector<std::string> CopyPlaces::hidden_folders() const {
   return names;
 }
 
-Result<void> CopyPlaces::begin_incoming() const {
+Result<void> flush_file_system(const std::string& folder) {
+  const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return opened && ::syncfs(opened.get()) == 0 ? Result<void>() : errno_error(fmt::format("flushing '{}'", folder));
+}
+
+Result<void> CopyPlaces::remove_incoming() const {
   // Root owns the folder if the preparation of the last copy was interrupted.
   if (exists(incoming()))
     if (auto own = Owner(settings_).provide_folder(incoming(), 0700); !own) return own;
-  if (auto gone = remove_folder(incoming()); !gone) return gone;
+  return remove_folder(incoming());
+}
+
+Result<void> CopyPlaces::begin_incoming() const {
+  if (auto gone = remove_incoming(); !gone) return gone;
   return Owner(settings_).provide_folder(incoming(), 0700);
 }
 

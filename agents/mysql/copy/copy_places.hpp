@@ -18,6 +18,9 @@
 
 namespace systole::mysql {
 
+/// Returns when all files of the folder's file system are on the disk. That is one call for thousands of files.
+Result<void> flush_file_system(const std::string& folder);
+
 class CopyPlaces {
  public:
   explicit CopyPlaces(const Settings& settings);
@@ -50,6 +53,8 @@ class CopyPlaces {
   /// Notes that all errant transactions of the running server's database are archived in `receipts`.
   Result<void> mark_as_kept(const std::string& receipts) const;
   Result<void> unmark_as_kept() const;
+  /// Deletes an incomplete copy, if there is one.
+  Result<void> remove_incoming() const;
   /// Whether there is a replaced database whose errant transactions are archived, or one that is partly deleted.
   bool can_remove_replaced() const;
   /// Deletes these databases. Call this only when the server follows its primary. It may take long and can be

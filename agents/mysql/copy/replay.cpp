@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 
+#include "agents/mysql/failover/errors.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/text.hpp"
@@ -21,7 +22,7 @@ constexpr Duration replay_timeout = 24h;
 
 Result<void> await_program(Child& child, const std::string& name, const Fd& messages, Deadline deadline) {
   while (!child.ended_by(deadline.within(200ms).at())) {
-    if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
+    if (InterruptMark::is_set()) return Error{errc::interrupted, "interrupted"};
     if (deadline.over()) return Error{Errc::timeout, fmt::format("'{}' did not finish in time", name)};
   }
   const int code = child.reap();

@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration donor_timeout = 30s;
+constexpr Duration donor_timeout = 30s, lock_timeout = 60s;
 /// How long a session of the primary may hold up a copy. Writers wait behind the copy meanwhile.
 constexpr Duration copy_grace = 5s;
 
@@ -36,10 +36,29 @@ bool is_within(const std::string& folder, const std::string& datadir) {
 
 }  // namespace
 
-/// Saves what this database has and the primary does not have in receipts, then sets the mark that says so.
-Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) const {
+/// read_only does not stop accounts with all privileges, but a global read lock does.
+Result<void> Reseed::shut_writers_out(Deadline deadline) {
   auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
+  {
+    SessionGuard guard(settings_, log_, "the change to the new copy");
+    const Precedence precedence(*server, settings_, guard, rejoin_grace);
+    // What arrives after the primary was asked would count as errant.
+    if (auto stopped = server->stop_receiver(deadline); !stopped) return stopped;
+    if (auto stopped = flavor_of(*server).stop_replication(*server, deadline); !stopped) return stopped;
+    if (auto locked = server->run("FLUSH TABLES WITH READ LOCK", deadline); !locked) return locked;
+  }
+  locker_.emplace(std::move(*server));
+  return {};
+}
+
+/// Saves what this database has and the primary does not have in receipts, then sets the mark that says so.
+Result<void> Reseed::keep_surplus(Deadline deadline) {
+  if (auto shut = shut_writers_out(deadline.within(lock_timeout)); !shut) return shut;
+  std::optional<LocalServer>& server = locker_;
+  const auto asked = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
+  if (!asked) return asked.error();
+  const PeerHistory& peer = *asked;
   const auto logs = map_binary_logs(*server, settings_, deadline);
   if (!logs) return logs.error();
   const auto errant = flavor_of(*server).errant_in(logs->files, peer.state, false);
@@ -65,21 +84,17 @@ Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) co
   if (*received) kept += **received + "\n";
   if (!kept.empty())
     log_.notice("archived the transactions that the primary {} does not have: {}", from_.primary.host, trim(kept));
+  // The lock has lasted only if its session has.
+  if (const auto alive = server->ask("SELECT 1", deadline.within(settings_.sql_timeout)); !alive) return alive.error();
   return places_.mark_as_kept(kept);
 }
 
-/// Sets marks and the datadir's mode, then the final name.
-Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadline deadline) const {
-  const std::string folder = places_.incoming();
-  struct stat present {};
-  if (::stat(places_.datadir().c_str(), &present) != 0) return errno_error("looking at the datadir");
-  const auto peer = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
+Result<void> Reseed::make_ready(bool disposable, Deadline deadline) {
   // If two databases differ without a trace in the logs, only a person can say which one is right.
   const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
   const Result<void> kept = !differs            ? differs.error()
                             : !differs->empty() ? Result<void>(Error{Errc::refused, *differs})
-                            : peer              ? keep_surplus(*peer, deadline)
-                                                : peer.error();
+                                                : keep_surplus(deadline);
   if (!kept)
     log_.warning(
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "
@@ -87,11 +102,21 @@ Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadl
         kept.error().what);
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");
+  const auto named = places_.make_ready();
+  if (!named) locker_.reset();
+  return named;
+}
+
+/// Sets the marks and the mode that the copy needs as a datadir.
+Result<void> Reseed::prepare(const GtidList& position, Deadline deadline) const {
+  const std::string folder = places_.incoming();
+  struct stat present {};
+  if (::stat(places_.datadir().c_str(), &present) != 0) return errno_error("looking at the datadir");
+  const auto peer = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
   const std::optional<GtidList> known = peer ? std::optional(peer->state.list) : std::nullopt;
   if (auto marked = mark_copy(settings_, folder, position, known); !marked) return marked;
   if (auto given = Owner(settings_).provide_folder(folder, present.st_mode & 07777U); !given) return given;
-  ::sync();  // one call for thousands of files, which must be on the disk before the name says so
-  return places_.make_ready();
+  return flush_file_system(folder);
 }
 
 /// Reads the server's series, and checks that all of its data is in the datadir, because a copy replaces only that.
@@ -117,19 +142,17 @@ Result<void> Reseed::check_server(Deadline deadline) {
   return {};
 }
 
-Result<void> Reseed::run(Deadline deadline, bool disposable) {
+Result<void> Reseed::fetch(Deadline deadline) {
   if (auto good = check_server(deadline); !good) return good;
   const Time begin = boot_time();
   if (auto begun = places_.begin_incoming(); !begun) return begun;
   if (auto unmarked = places_.unmark_as_kept(); !unmarked) return unmarked;  // left by an attempt that did not finish
   const auto copied = CopyTaker(settings_, from_, series_, log_).take_into(places_.incoming(), deadline);
   if (!copied) {
-    std::error_code failed;
-    fs::remove_all(places_.incoming(), failed);
-    if (failed) log_.warning("removing '{}': {}", places_.incoming(), failed.message());
+    if (const auto gone = places_.remove_incoming(); !gone) log_.warning("{}", gone.error().what);
     return copied.error();
   }
-  if (auto ready = make_ready(copied->position, disposable, deadline); !ready) return ready;
+  if (auto ready = prepare(copied->position, deadline); !ready) return ready;
   log_.notice("a copy of {} is ready after {:.1f} s", size_in_words(copied->bytes),
               std::chrono::duration<double>(boot_time() - begin).count());
   return {};

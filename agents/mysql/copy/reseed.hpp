@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "agents/mysql/copy/copy_places.hpp"
@@ -22,14 +23,19 @@ class Reseed {
   Reseed(const Settings& settings, CopySource source, ReceiptPlace receipts, Log& log)
       : settings_(settings), places_(settings), from_(std::move(source)), receipts_(std::move(receipts)), log_(log) {}
 
-  /// Returns when the copy is ready. Error refused: impossible as things are (too little space, another server series).
-  /// After any other error, try again. `disposable`: see is_disposable().
-  Result<void> run(Deadline deadline, bool disposable = false);
+  /// Returns when the copy is complete and on the disk. Errc::refused: impossible as things are (too little space,
+  /// another server series). After any other error, try again.
+  Result<void> fetch(Deadline deadline);
+  /// Gives the fetched copy the name under which the next start uses it. Before, it archives what only the running
+  /// database has. No session can write there from then on, as long as this object exists, so the caller must kill the
+  /// server first. `disposable`: see is_disposable().
+  Result<void> make_ready(bool disposable, Deadline deadline);
 
  private:
   Result<void> check_server(Deadline deadline);
-  Result<void> make_ready(const GtidList& position, bool disposable, Deadline deadline) const;
-  Result<void> keep_surplus(const PeerHistory& peer, Deadline deadline) const;
+  Result<void> prepare(const GtidList& position, Deadline deadline) const;
+  Result<void> shut_writers_out(Deadline deadline);
+  Result<void> keep_surplus(Deadline deadline);
 
   const Settings& settings_;
   CopyPlaces places_;
@@ -37,6 +43,7 @@ class Reseed {
   ReceiptPlace receipts_;
   Log& log_;
   std::string series_;
+  std::optional<LocalServer> locker_;  // the session that shuts the writers out
 };
 
 /// Sends a copy to the node that made the request. `publish` must publish the answer for it (answer_text()).

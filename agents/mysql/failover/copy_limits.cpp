@@ -24,6 +24,15 @@ bool is_disposable(const CopyFacts& facts) {
   return !facts.asked && facts.epoch != 0 && facts.series.epoch == facts.epoch && facts.set_aside > 0;
 }
 
+std::string why_copy_needs_person(const CopyFacts& facts) {
+  if (facts.policy == CopyPolicy::never) return "reseed=never";
+  if (facts.asked) return {};
+  if (facts.policy == CopyPolicy::asked_for) return "reseed=ask: run 'systole mysql reseed' here to start it";
+  if (facts.is_undecided)
+    return "waiting for your decision: save what the primary lacks, then run 'systole mysql reseed' here";
+  return {};
+}
+
 std::string why_copy_waits(const CopyFacts& facts) {
   if (facts.asked) return {};
   if (facts.set_aside >= set_aside_max && !is_disposable(facts))

@@ -17,13 +17,21 @@ struct CopySeries {
 };
 CopySeries after_copy(const CopySeries& before, std::int64_t now_s, std::uint64_t epoch);
 
+/// When a copy replaces a database that cannot follow (the parameter `reseed`).
+enum class CopyPolicy { automatic, asked_for, never };
+
 struct CopyFacts {
   CopySeries series = {};
   std::int64_t now_s = 0;
   std::uint64_t epoch = 0;
   std::size_t set_aside = 0;  // replaced databases that only a person may delete
   bool asked = false;         // a person wants this copy
+  CopyPolicy policy = CopyPolicy::automatic;
+  bool is_undecided = false;  // the database may have rows that the primary lacks
 };
+
+/// Returns why the agent must not make this copy by itself; "": it may.
+std::string why_copy_needs_person(const CopyFacts& facts);
 
 /// Returns why the next copy must wait; "": it can begin.
 std::string why_copy_waits(const CopyFacts& facts);

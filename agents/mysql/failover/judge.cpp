@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+
 namespace systole::mysql {
 
 namespace {
@@ -16,6 +19,12 @@ constexpr unsigned er_master_fatal = 1236, er_server_source_fatal = 13114;
 bool wrong_primary(const Facts& facts, const Replication& replication) {
   if (facts.primary_host.empty()) return false;
   return replication.host != facts.primary_host || replication.port != facts.primary_port;
+}
+
+/// What another primary has said about this history no longer counts, and neither does an error from before both
+/// threads were stopped.
+bool must_be_set_up(const Facts& facts, const Replication& replication) {
+  return wrong_primary(facts, replication) || (!facts.primary_host.empty() && !replication.sql_running);
 }
 
 Repair repair_of(const Facts& facts, const Replication& replication) {
@@ -53,10 +62,12 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
             .reason = fmt::format("this database has transactions that the primary {} does not have ({}): save what "
                                   "you need, then give this node a new copy of the primary",
                                   replication.host, replication.io_error),
+            .repair = must_be_set_up(facts, replication) ? Repair::follow : Repair::none,
             .may_have_diverged = true};
   if (!facts.why_incomplete.empty())
     return {.code = success,
             .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.why_incomplete),
+            .repair = wrong_primary(facts, replication) ? Repair::follow : Repair::none,
             .may_have_diverged = true};
   if (std::string why = limits.evict_outdated ? reason_to_evict(replication, limits) : ""; !why.empty())
     return {.code = installed, .reason = std::move(why)};
@@ -66,6 +77,7 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
     // There may be errant transactions, so the primary must be asked. Each worker of a parallel applier reports a GTID
     // that is used twice (error 1950) in other words, and errant rows make later changes fail, too.
     verdict.may_have_diverged = true;
+    if (wrong_primary(facts, replication)) verdict.repair = Repair::follow;
     return verdict;  // starting it again would fail at the same transaction
   }
   verdict.repair = repair_of(facts, replication);
@@ -97,6 +109,15 @@ bool says_diverged(const Replication& replication) {
   const auto says = [&](std::string_view words) { return replication.io_error.find(words) != std::string::npos; };
   return (replication.io_errno == er_master_fatal || replication.io_errno == er_server_source_fatal) &&
          (says("diverged") || says("not in the master") || says("more GTIDs than the"));
+}
+
+bool says_other_data(unsigned sql_errno) {
+  // Database or table exists or is missing, column or key, row not found, duplicate key, foreign keys, other columns;
+  // account or grant exists or is missing; GTID out of order; a client has begun an XA transaction here with the same
+  // name, or a prepared one is missing.
+  constexpr std::array<unsigned, 24> all{1007, 1008, 1032, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1451,
+                                         1452, 1535, 1586, 1677, 1761, 1762, 1133, 1141, 1396, 1950, 1440, 1397};
+  return std::ranges::find(all, sql_errno) != all.end();
 }
 
 Verdict judge(const Facts& facts, const Limits& limits) {

@@ -50,6 +50,7 @@ struct SeenServer {
   bool log_closed = false;           // after an error, it commits without its binary log until it is restarted
   History received = {};             // as a replica: what it has applied or can apply from its relay log
   bool delays = false;               // as a replica: MASTER_DELAY is set
+  bool receiver_has_quit = false;    // MySQL's does at a reconnect, for lack of permission to acknowledge
   // These are only passed on in the notice.
   std::string uncovered = {};
   CheckReport checks = {};

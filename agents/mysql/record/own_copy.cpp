@@ -82,4 +82,18 @@ void OwnCopy::keep_members(const Sightings& all) const {
   [[maybe_unused]] const auto kept = state_.change([&](State& state) { state.members = all; });
 }
 
+Result<Repairs> OwnCopy::repairs() const {
+  const auto state = state_.read();
+  return state ? Result<Repairs>(state->repairs) : state.error();
+}
+
+Result<void> OwnCopy::change_repairs(const std::function<void(Repairs&)>& change) const {
+  return state_.change([&](State& state) {
+    RepairProgress& progress = state.repairs.progress;
+    const RepairProgress before = progress;
+    change(state.repairs);
+    if (progress != before) progress.since = progress.kind == RepairProgress::Kind::none ? "" : local_timestamp();
+  });
+}
+
 }  // namespace systole::mysql

@@ -23,6 +23,8 @@ class OwnCopy : public NodeState {
   void clear_override() const override;
   Result<Sightings> seen_members() const override;
   void keep_members(const Sightings& all) const override;
+  Result<Repairs> repairs() const override;
+  Result<void> change_repairs(const std::function<void(Repairs&)>& change) const override;
 
   /// Returns whether the node was the primary without a replica in sync when it last served. All of its transactions
   /// were acknowledged then, so those that a successor lacks are lost writes. True if the copy cannot be read.

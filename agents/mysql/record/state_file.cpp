@@ -7,8 +7,8 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 
-#include "agents/kit/resident.hpp"
 #include "agents/kit/shared_file.hpp"
+#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/local_time.hpp"
@@ -34,15 +34,23 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Record, epoch, sequence, primary
                                                 rewinds)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(HelperState, state, record, durability, since, complaint, undone,
                                                 replaced, disk_hangs, version)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RejoinState, needs_copy, wants_copy, text, since, obstacle)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ReseedRequest, is_open, reason)
+NLOHMANN_JSON_SERIALIZE_ENUM(RepairProgress::Kind, {{RepairProgress::Kind::none, "none"},
+                                                    {RepairProgress::Kind::rejoining, "rejoining"},
+                                                    {RepairProgress::Kind::copying, "copying"},
+                                                    {RepairProgress::Kind::awaits_donor, "awaits donor"},
+                                                    {RepairProgress::Kind::awaits_decision, "awaits decision"},
+                                                    {RepairProgress::Kind::blocked, "blocked"},
+                                                    {RepairProgress::Kind::failed, "failed"}})
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairProgress, kind, text, since, obstacle)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Repairs, request, progress)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(CopySeries, count, last_s, epoch)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Memo, readable, published, sent_s, primary, primary_host, writable,
                                                 events, copies)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Layout, source, options)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeState::Sighting, member_s, fenced)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, rejoin, reseed, memo, layout, members, comparison,
-                                                failure, port_is_closed)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, repairs, memo, layout, members, comparison, failure,
+                                                port_is_closed)
 
 std::string to_text(const State& state) {
   nlohmann::json all = state;
@@ -84,23 +92,15 @@ Result<void> StateFile::change(const std::function<void(State&)>& change) const 
 }
 
 Result<void> StateFile::remove() const {
-  if (::unlink(beside("state").c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("cannot remove '{}'", beside("state")));
+  for (const std::string& path : {beside("state"), beside("lock")})
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
+  return {};
 }
 
 std::optional<HelperState> StateFile::helper() const {
   const auto process = find_background(beside("helper.pid"));
   if (!process || is_suspended(*process)) return std::nullopt;
   return read_or_empty().helper;
-}
-
-std::optional<RejoinState> StateFile::rejoin() const {
-  const bool running = agents::may_be_running(beside("rejoin.pid"));
-  RejoinState state = read_or_empty().rejoin;
-  if (state.text.empty() && !running) return std::nullopt;
-  if (state.text.empty()) state = {.text = "begins", .since = local_timestamp()};
-  state.running = running;
-  return state;
 }
 
 std::string local_timestamp() {

@@ -17,7 +17,7 @@ namespace systole::mysql {
 
 /// Increase this when helpers must be new enough to work together, for example after a change of the record's format.
 /// The monitor then replaces those that were launched before an upgrade.
-inline constexpr int helper_version = 4;
+inline constexpr int helper_version = 5;
 
 struct HelperState {
   SyncState state = SyncState::replica;
@@ -30,21 +30,6 @@ struct HelperState {
   bool disk_hangs = false;
   int version = 0;  // its helper_version; 0: unknown
   bool operator==(const HelperState&) const = default;
-};
-
-struct RejoinState {
-  bool running = false;       // its process; this is not stored
-  bool needs_copy = false;    // undoing is not possible
-  bool wants_copy = false;    // waiting for that copy
-  std::string text = {};      // the present step, or why it is not possible; "": there is no rejoin
-  std::string since = {};     // local time of day
-  std::string obstacle = {};  // why the last attempts failed; "" as soon as a copy arrives
-};
-
-/// A person has asked for a new copy (`systole mysql reseed`).
-struct ReseedRequest {
-  bool is_open = false;
-  std::string reason = {};  // why the database is to be replaced although it seems complete; "": it is not
 };
 
 /// The values that were sent to the cluster last, and the address of the primary.
@@ -66,8 +51,7 @@ struct Layout {
 
 struct State {
   HelperState helper = {};
-  RejoinState rejoin = {};
-  ReseedRequest reseed = {};
+  Repairs repairs = {};
   Memo memo = {};
   Layout layout = {};
   NodeState::Sightings members = {};
@@ -94,8 +78,6 @@ class StateFile {
 
   /// nullopt: no helper runs.
   std::optional<HelperState> helper() const;
-  /// nullopt: nothing had to be done since the server was started.
-  std::optional<RejoinState> rejoin() const;
 
   /// Returns the name of a file beside this one, such as "helper.pid".
   std::string beside(std::string_view kind) const { return base_ + std::string(kind); }

@@ -46,8 +46,8 @@ class Flavor {
   virtual Result<void> stop_replication(LocalServer& server, Deadline deadline) const = 0;
   /// See mysql::follow().
   virtual Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                                 const Route& route, const ReceiptPlace& receipts, bool acknowledges, Deadline deadline,
-                                 Log& log) const = 0;
+                                 const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
+                                 Deadline deadline, Log& log) const = 0;
 
   /// Finds the transactions in binary logs or relay logs that a primary with this state does not have.
   virtual Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary,

@@ -45,8 +45,8 @@ class MariadbFlavor final : public Flavor {
   }
 
   Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                         const Route& route, const ReceiptPlace& receipts, bool acknowledges, Deadline deadline,
-                         Log& log) const override {
+                         const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
+                         Deadline deadline, Log& log) const override {
     return as_history(mysql::follow(server, settings, primary, receipts, acknowledges, deadline, log, route));
   }
 

@@ -137,7 +137,7 @@ bool is_idle(LocalServer& server, const Own& own, Deadline deadline) {
 
 Error applier_failure(const Own& own) {
   const unsigned number = own.status->sql_errno;
-  return {number == er_unreadable_event || number == er_corrupt_event ? Errc::corrupt : Errc::refused,
+  return {number == er_unreadable_event || number == er_corrupt_event ? Errc::corrupt : errc::not_applied,
           fmt::format(
               "{} received transactions cannot be applied: {}", own.unapplied().count(),
               number == 0 ? "the applier has stopped" : fmt::format("error {}: {}", number, own.status->sql_error))};
@@ -218,7 +218,8 @@ class MysqlFlavor final : public Flavor {
     Deadline idle_until = Deadline::in(idle_timeout);
     // A session may stop the applier again, by a lock or by a statement.
     for (int starts = 0; own && !own->unapplied().empty(); own = read_own(server, deadline)) {
-      if (own->status->io != IoThread::stopped) return Error{Errc::refused, "replication was started during the drain"};
+      if (own->status->io != IoThread::stopped)
+        return Error{errc::not_applied, "replication was started during the drain"};
       if (!own->status->sql_running) {
         if (++starts > 2) return applier_failure(*own);
         if (const auto started = server.run(Phrase::start_applier, deadline); !started) return started.error();
@@ -246,8 +247,8 @@ class MysqlFlavor final : public Flavor {
   }
 
   Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                         const Route& route, const ReceiptPlace& receipts, bool acknowledges, Deadline deadline,
-                         Log& log) const override {
+                         const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
+                         Deadline deadline, Log& log) const override {
     auto peer = compare_with(server, settings, primary, deadline);
     if (!peer) return peer.error();
     if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
@@ -263,7 +264,7 @@ class MysqlFlavor final : public Flavor {
           change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) + ", SOURCE_DELAY=0"})
       if (const auto done = server.run(statement, deadline); !done) return done.error();
     if (const auto set = MustFollow(settings).set_target(peer->logged); !set) return set.error();
-    if (const auto set = server.set_may_acknowledge(acknowledges, deadline); !set) return set.error();
+    if (const auto set = server.set_may_acknowledge(acknowledges(), deadline); !set) return set.error();
     if (const auto started = server.run(Phrase::start_both, deadline); !started) return started.error();
     log.info("replicating from {}:{}", primary.host, primary.port);
     return peer->logged;

@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/record/receipts.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/sessions.hpp"

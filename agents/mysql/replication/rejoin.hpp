@@ -23,12 +23,6 @@
 
 namespace systole::mysql {
 
-/// How this server's history relates to the primary's.
-enum class Relation {
-  unrelated,  // nothing in common: another database, which only an administrator may discard
-  subset,     // the primary has all of it
-  ahead,      // it has transactions that the primary does not have
-};
 Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline);
 

@@ -82,13 +82,13 @@ Result<GtidList> wait_applied(LocalServer& server, const GtidList& wanted, Deadl
     const std::uint64_t left = missing(applied_of(*variables, wanted), wanted);
     if (left == 0) return variables->applied();
     if (!*status || !(*status)->sql_running)
-      return Error{Errc::refused,
+      return Error{errc::not_applied,
                    fmt::format("{} received transactions cannot be applied: {}", left,
                                *status && (*status)->sql_errno != 0
                                    ? fmt::format("error {}: {}", (*status)->sql_errno, (*status)->sql_error)
                                    : "the applier has stopped")};
     if ((*status)->io != IoThread::stopped)
-      return Error{Errc::refused, fmt::format("replication was started before {} transactions were applied", left)};
+      return Error{errc::not_applied, fmt::format("replication was started before {} transactions were applied", left)};
     if (!pause_for(poll_pause, deadline.at()))
       return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left)};
   }
@@ -147,9 +147,10 @@ Result<GtidList> apply_after_local_writes(LocalServer& server, const Settings& s
   const auto harmless = logged_only_maintenance(server, settings, common, deadline);
   if (!harmless) return harmless.error();
   if (!*harmless || scan.gap)
-    return Error{Errc::refused, fmt::format("{} received transactions cannot be applied, because a client has written "
-                                            "to this replica (up to {})",
-                                            scan.unapplied, to_string(variables.binlog_position))};
+    return Error{errc::not_applied,
+                 fmt::format("{} received transactions cannot be applied, because a client has written "
+                             "to this replica (up to {})",
+                             scan.unapplied, to_string(variables.binlog_position))};
   if (const auto lax = server.run("SET GLOBAL gtid_strict_mode=OFF", deadline); !lax) return lax.error();
   const auto applied = apply_scanned(server, scan, known, deadline);
   const auto strict = server.run("SET GLOBAL gtid_strict_mode=ON", deadline);
@@ -231,6 +232,7 @@ Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& se
   std::string index_path = variables.relay_log_index;
   if (index_path.empty()) {  // the server does not report a name that it chose itself
     const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+    if (!info && info.error().code != Errc::not_found) return info.error();
     if (!info) return Error{Errc::not_found, "this server has no relay log"};
     index_path = relay_log_name(*info) + ".index";
   }
@@ -238,9 +240,9 @@ Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& se
 }
 
 Error divergence(std::string_view errant, const PrimaryAddress& primary) {
-  return {Errc::refused, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
-                                     "follow it. Save what you need, then give this node a new copy of the primary",
-                                     errant, primary.host)};
+  return {errc::diverged, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
+                                      "follow it. Save what you need, then give this node a new copy of the primary",
+                                      errant, primary.host)};
 }
 
 Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
@@ -263,7 +265,7 @@ Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& 
 
 Error needs_copy(const Settings& settings, const std::string& why) {
   const auto marked = IncompleteMark(settings).set_once(why);
-  return marked ? Error{Errc::refused, why} : marked.error();
+  return marked ? Error{errc::diverged, why} : marked.error();
 }
 
 Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline) {
@@ -417,7 +419,7 @@ Result<GtidList> drain_once(LocalServer& server, const Settings& settings, Deadl
       (*status)->drain_interrupted() ? received_here(server, settings, deadline) : (*status)->received;
   if (!received) return received.error();
   const auto applied = wait_applied(server, *received, deadline);
-  if (applied || applied.error().code != Errc::refused) return applied;
+  if (applied || applied.error().code != errc::not_applied) return applied;
   // A session may have stopped the applier, by a lock or by a statement that was logged here. Or it has started both
   // threads again, which deletes the relay log.
   if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
@@ -431,7 +433,7 @@ Result<GtidList> drain_once(LocalServer& server, const Settings& settings, Deadl
 // that wait for a worker. A single applier has applied them by then.
 Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto drained = drain_once(server, settings, deadline);
-  if (drained || drained.error().code != Errc::refused) return drained;
+  if (drained || drained.error().code != errc::not_applied) return drained;
   const auto status = server.replication(deadline);
   if (!status || !*status || (*status)->sql_errno != er_relay_log_read_failure) return drained;
   const auto workers = server.ask("SELECT @@global.slave_parallel_threads", deadline);
@@ -524,6 +526,8 @@ Result<Compared> compare_histories(LocalServer& server, const Settings& settings
 /// it again, this may be the last copy. What the new primary does not have is saved in a receipt.
 Result<void> settle_received(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                              const ReceiptPlace& receipts, Deadline deadline, Log& log) {
+  // First, because what arrives after this comparison would be acknowledged, and then deleted.
+  if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
   const auto received = received_here(server, settings, deadline);
   if (!received) return received.error();
   const auto applied = server.applied(deadline);
@@ -532,7 +536,6 @@ Result<void> settle_received(LocalServer& server, const Settings& settings, cons
   const auto peer = ask_primary(settings, primary, deadline);  // last, see compare_histories()
   if (!peer) return peer.error();
   if (const auto foreign = diverged(*received, peer->state.list)) {
-    if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
     const auto kept = keep_received(server, settings, *peer, primary.host, receipts, deadline);
     // A copy keeps the old database, and with it the relay log that cannot be read.
     if (!kept && (kept.error().code == Errc::invalid || kept.error().code == Errc::corrupt))
@@ -553,7 +556,7 @@ Result<void> settle_received(LocalServer& server, const Settings& settings, cons
 }  // namespace
 
 Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, bool acknowledges, Deadline deadline, Log& log,
+                        const ReceiptPlace& receipts, const MayAcknowledge& acknowledges, Deadline deadline, Log& log,
                         const Route& route) {
   if (const auto converted = convert_position(server, settings, primary, deadline, log); !converted)
     return converted.error();
@@ -563,7 +566,6 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   if (const auto fit = check_versioned_tables(server, settings, deadline); !fit) return fit.error();
 
   if (const auto done = settle_received(server, settings, primary, receipts, deadline, log); !done) return done.error();
-  if (const auto gone = server.stop_receiver(deadline); !gone) return gone.error();
   if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped.error();
   const auto last = compare_histories(server, settings, primary, deadline);  // the applier may have continued until now
   if (!last) return last.error();
@@ -593,7 +595,7 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
   // never acknowledges what it has received without the right, and after two such commits the primary's writers would
   // wait forever.
-  if (const auto set = server.set_may_acknowledge(acknowledges, deadline); !set) return set.error();
+  if (const auto set = server.set_may_acknowledge(acknowledges(), deadline); !set) return set.error();
   if (const auto started = server.run("START SLAVE", deadline); !started) return started.error();
   const std::string position = to_string(settled.applied());
   log.info("replicating from {}:{}, starting {}", primary.host, primary.port,

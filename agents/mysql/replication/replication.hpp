@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "agents/mysql/controller/ports.hpp"
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "common/os/clock.hpp"
@@ -43,9 +44,9 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
 /// The same, but Errc::not_connected if that server is read-only.
 Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline);
 
-/// Marks the database as incomplete, and returns Errc::refused.
+/// Marks the database as incomplete, and returns errc::diverged.
 Error needs_copy(const Settings& settings, const std::string& why);
-/// Returns Errc::refused for a database that has these transactions.
+/// Returns errc::diverged for a database that has these transactions.
 Error divergence(std::string_view errant, const PrimaryAddress& primary);
 /// Errc::protocol: the primary is of a newer series.
 Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
@@ -90,13 +91,13 @@ Result<std::string> find_outdated_table(LocalServer& server, std::string_view ty
 /// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
 /// replica may acknowledge. The server loses its MASTER_DELAY, and is converted if it follows the primary by file and
 /// position. Received transactions that the primary does not have are saved in a receipt.
-/// Errc::refused: this server's history is not a part of the primary's; the replication settings are unchanged.
+/// errc::diverged: this server's history is not a part of the primary's; the replication settings are unchanged.
 /// Errc::protocol: this node must be upgraded first, because the primary is of a newer series, or a system-versioned
 /// table of an older one; MariaDB 11.5 has changed how such a table marks its current rows.
 /// Any other error: the primary cannot be asked now, or is read-only because an address in the CIB is older than the
 /// last failover; try again later.
 Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, bool acknowledges, Deadline deadline, Log& log,
+                        const ReceiptPlace& receipts, const MayAcknowledge& acknowledges, Deadline deadline, Log& log,
                         const Route& route);
 
 /// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt

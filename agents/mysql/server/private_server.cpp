@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
+#include "agents/mysql/failover/errors.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
@@ -102,7 +103,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
     const auto answer = wanted.answers(made.socket_);
     if (answer) return made;
     if (answer.error().code == Errc::permission) return answer.error();
-    if (wanted.interrupted()) return Error{Errc::refused, "interrupted"};
+    if (wanted.interrupted()) return Error{errc::interrupted, "interrupted"};
     if (made.process_.ended_by(deadline.within(try_again).at()))
       return Error{Errc::io, fmt::format("the server exited while starting: {}", made.logged_reason())};
     if (deadline.over())

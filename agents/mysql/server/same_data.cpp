@@ -190,13 +190,4 @@ std::string gap_in(const Cells& row) {
   return {};
 }
 
-bool says_other_data(unsigned sql_errno) {
-  // Database or table exists or is missing, column or key, row not found, duplicate key, foreign keys, other columns;
-  // account or grant exists or is missing; GTID out of order; a client has begun an XA transaction here with the same
-  // name, or a prepared one is missing.
-  constexpr std::array<unsigned, 24> all{1007, 1008, 1032, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1451,
-                                         1452, 1535, 1586, 1677, 1761, 1762, 1133, 1141, 1396, 1950, 1440, 1397};
-  return std::ranges::find(all, sql_errno) != all.end();
-}
-
 }  // namespace systole::mysql

@@ -56,7 +56,4 @@ std::string undoing(const Change& change);
 /// if neither. `row` is from SHOW ALL SLAVES STATUS or SHOW REPLICA STATUS, or has the kept_columns().
 std::string gap_in(const Cells& row);
 
-/// Returns whether this error of an applier means that the rows or tables here differ from the primary's.
-bool says_other_data(unsigned sql_errno);
-
 }  // namespace systole::mysql

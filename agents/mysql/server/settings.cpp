@@ -412,9 +412,9 @@ Settings settings_from(const agents::Values& values) {
   settings.ack_timeout = std::max<Duration>(values.time("ack_timeout"), 100ms);
   settings.rejoin = values.text("rejoin") != "never";
   const std::string& reseed = values.text("reseed");
-  settings.reseed = reseed == "auto"  ? Settings::Copies::automatic
-                    : reseed == "ask" ? Settings::Copies::asked_for
-                                      : Settings::Copies::never;
+  settings.reseed = reseed == "auto"  ? CopyPolicy::automatic
+                    : reseed == "ask" ? CopyPolicy::asked_for
+                                      : CopyPolicy::never;
   settings.copy_port = static_cast<unsigned>(values.number("copy_port"));
   settings.report_faults = values.text("watch_report") != "none";
   settings.canary = values.flag("canary");

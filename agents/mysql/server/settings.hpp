@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/failover/copy_limits.hpp"
 #include "agents/mysql/failover/promotion.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
@@ -37,11 +38,10 @@ struct Settings {
   bool report_faults = true;  // to Pacemaker (parameter watch_report)
   bool canary = true;         // see canary.hpp
   bool rejoin = true;         // undo transactions that the primary does not have
-  enum class Copies { automatic, asked_for, never };
-  Copies reseed = Copies::automatic;  // when a copy replaces a database that cannot follow
-  unsigned copy_port = 0;             // where this node waits for a copy; 0: any port
-  Duration apply_lag_max = 10s;       // zero: no limit
-  Duration failover_time_max = 30s;   // zero: no limit
+  CopyPolicy reseed = CopyPolicy::automatic;
+  unsigned copy_port = 0;            // where this node waits for a copy; 0: any port
+  Duration apply_lag_max = 10s;      // zero: no limit
+  Duration failover_time_max = 30s;  // zero: no limit
   bool promotable = false;
   Duration sql_timeout = 5s;
   bool enable_creation = false;                 // start creates a database if there is none

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The actions start, stop, promote, demote and notify. For a promotable database they run the controller's operations
 // (agents/mysql/controller). A single server has no role, and is only started and ended.
-#include <fcntl.h>
-#include <unistd.h>
 
-#include "agents/kit/resident.hpp"
+#include "agents/mysql/controller/lock.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/same_data.hpp"
-#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/instance.hpp"
 #include "agents/ocf/mysql/long_start.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/rejoin_process.hpp"
+#include "agents/ocf/mysql/upgrade.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -22,7 +20,7 @@ using agents::Call;
 
 namespace {
 
-constexpr Duration promotion_grace = 200ms, follow_timeout = 60s;
+constexpr Duration promotion_grace = 200ms;
 
 OcfCode answer(Call& call, const Reply& reply) {
   return reply.is_ok() ? reply.code : call.explain(reply.code, reply.reason);
@@ -31,13 +29,16 @@ OcfCode answer(Call& call, const Reply& reply) {
 /// Without the agent's login, such a server can still serve its clients.
 Reply start_single(LocalInstance& here) {
   const Time deadline = here.call.deadline();
+  const auto lock =
+      seize_lock(here.ports(), InstanceState::starting, here.ports().within(here.settings.sql_timeout, deadline));
+  if (!lock) return failure(lock.error().what);
   const auto runs = here.server.is_running();
   if (!runs) return failure(runs.error().what);
   Result<void> started;
   if (!*runs) {
-    if (Reply prepared = here.server.prepare({}, deadline); !prepared.is_ok()) return prepared;
+    if (Reply prepared = here.server.prepare(*lock, {}, deadline); !prepared.is_ok()) return prepared;
     const Launch launch{.acknowledges = true, .flushes = here.settings.sync_relay_log.value_or(false)};
-    started = here.server.launch(launch, deadline);
+    started = here.server.launch(*lock, launch, deadline);
   }
   const auto server = started ? here.server.connection(deadline) : started.error();
   if (server) {
@@ -58,10 +59,6 @@ void after_start(LocalInstance& here, Deadline deadline) {
   if (server) warn_of_dangers(*server, here.settings, here.call, deadline);
 }
 
-void end_long_start(Call& call) {
-  if (const auto ended = LongStart(call).end(); !ended) call.log().warning("{}", ended.error().what);
-}
-
 Reply attempt_start(LocalInstance& here, const Request& request) {
   const Reply reply = operations::start(here.ports(), request);
   if (reply.is_ok() && !reply.continues) after_start(here, Deadline(request.deadline));
@@ -71,37 +68,13 @@ Reply attempt_start(LocalInstance& here, const Request& request) {
 /// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
 void flush_unrecovered_tables(Call& call, const Settings& settings) {
   if (const auto tables = unrecovered_tables(settings); !tables || tables->empty()) return;
-  const Fd folder(::open(settings.datadir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder || ::syncfs(folder.get()) != 0) call.log().warning("{}", errno_error("flushing the database").what);
-}
-
-void follow_promoted(LocalInstance& here, const std::string& node) {
-  const Instance& it = here.ports();
-  Log& log = here.call.log();
-  const Time deadline = it.within(follow_timeout);
-  const auto status = it.server.status(it.within(it.sql_timeout));
-  if (!status) return log.warning("cannot follow the new primary {} yet: {}", node, status.error().what);
-  if (status->writable)
-    return log.error("{} was promoted, but this server is writable, too, so it is not made a replica", node);
-  const auto followed = operations::follow(it, node, Duration::zero(), deadline);
-  if (followed) return;
-  const auto instead = it.host.start_rejoin(node, followed.error(), deadline);
-  if (instead) return log.notice("{}", *instead);
-  log.error("cannot follow the new primary {}: {}", node, instead.error().what);
-}
-
-/// The new primary needs no replica at first. The cluster starts the clients' address only after this notification, so
-/// a process of its own does the work.
-void follow_beside(Call& call, const Settings& settings, const std::string& node) {
-  const auto child = agents::launch_resident(call, "follow", follow_pid_file(call), [&](Call& own) {
-    LocalInstance here(own, settings);
-    follow_promoted(here, node);
-    return 0;
-  });
-  if (!child) call.log().warning("{}; the monitor makes this server a replica", child.error().what);
+  if (const auto flushed = flush_file_system(settings.datadir); !flushed)
+    call.log().warning("{}", flushed.error().what);
 }
 
 }  // namespace
+
+MysqlAgent::MysqlAgent() : program_{.routine_monitor = routine_monitor} {}
 
 OcfCode MysqlAgent::start(Call& call) {
   const Settings settings = settings_of(call);
@@ -110,19 +83,17 @@ OcfCode MysqlAgent::start(Call& call) {
         "the parameter binary names mysqld_safe, which would restart a failed server without the cluster: starting {} "
         "instead",
         settings.binary);
-  if (const auto ended = end_background(pid_file_of(call, "helper.repair")); !ended)
-    call.log().warning("{}", ended.error().what);
   LocalInstance here(call, settings, program_);
   if (!settings.promotable) return answer(call, start_single(here));
   for (const std::string& overruled : overruled_options(program_.options, settings.product))
     call.log().warning("{}", overruled);
   const LongStart start(call);
   if (start.runs()) return OcfCode::ok;
-  end_long_start(call);
+  if (const auto ended = start.end(); !ended) call.log().warning("{}", ended.error().what);
   const Reply reply = attempt_start(here, here.request());
   disk_hung_ = here.server.has_disk_hung();
   if (!reply.continues) return answer(call, reply);
-  return answer(call, start.launch(here, program_, [&](LocalInstance& later, const Request& request) {
+  return answer(call, start.launch(here, [&](LocalInstance& later, const Request& request) {
     later.server.old_tables() = here.server.old_tables();
     return attempt_start(later, request);
   }));
@@ -131,11 +102,10 @@ OcfCode MysqlAgent::start(Call& call) {
 OcfCode MysqlAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
   LocalInstance here(call, settings, program_);
-  end_long_start(call);
   // When a deleted resource is stopped, the manager may not say that it was promotable.
   if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
-    for (const auto& helpers : {end_rejoin(call), end_helper(call)})
-      if (!helpers) call.log().warning("{}", helpers.error().what);
+    const auto lock = seize_lock(here.ports(), InstanceState::stopping, here.ports().within(1s, call.deadline()));
+    if (!lock) call.log().warning("stopping the server without the lock: {}", lock.error().what);
     const auto ended = here.server.shut_down(false, call.deadline());
     return ended ? OcfCode::ok : call.explain(OcfCode::error, ended.error().what);
   }
@@ -186,7 +156,7 @@ OcfCode MysqlAgent::demote(Call& call) {
   return answer(call, operations::demote(here.ports(), here.request()));
 }
 
-/// The cluster ignores a failure of this action, so it is logged, and the monitor does the same work later.
+/// The cluster ignores a failure of this action, so it is logged, and the next monitor makes the same request.
 OcfCode MysqlAgent::notify(Call& call) {
   const Settings settings = settings_of(call);
   if (call.meta().notify_operation() != "promote" || is_absent(find_server(settings, program_))) return OcfCode::ok;
@@ -198,9 +168,16 @@ OcfCode MysqlAgent::notify(Call& call) {
     operations::prepare_promotion(here.ports(), request);
   } else if (const auto promoted = call.meta().notify_nodes("promote");
              !promoted.empty() && !has(promoted, here.cluster.self())) {
-    follow_beside(call, settings, promoted.front());
+    request_repair(here.ports());  // the cluster starts the clients' address only after this action
   }
   return OcfCode::ok;
+}
+
+OcfCode MysqlAgent::upgrade(Call& call) {
+  const Settings settings = settings_of(call);
+  if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
+  const auto upgraded = upgrade_all_tables(call, settings, Deadline(call.deadline()));
+  return upgraded ? OcfCode::ok : call.explain(OcfCode::error, upgraded.error().what);
 }
 
 }  // namespace systole::mysql

@@ -5,7 +5,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -8,7 +8,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"

@@ -11,12 +11,11 @@
 #include <algorithm>
 #include <ctime>
 
-#include "agents/kit/resident.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -35,7 +34,7 @@ class Comparer {
 
   int run() {
     ::setpriority(PRIO_PROCESS, 0, 19);
-    while (agents::may_be_running(pid_file_of(call_, "helper"))) {  // while the helper runs
+    for (;;) {
       const auto done = take_step();
       if (!done) {
         here_.reset();
@@ -48,7 +47,6 @@ class Comparer {
       if (!comparison_.difference().empty()) return report_difference();
       rest();
     }
-    return 0;
   }
 
  private:
@@ -68,7 +66,6 @@ class Comparer {
         if (const auto set = IncompleteMark(settings_).set_once(difference); !set) marked = set.error();
       if (marked) return 0;
       if (!reported) call_.log().error("{}; retrying", marked.error().what);
-      if (!agents::may_be_running(pid_file_of(call_, "helper"))) return 1;
       pause_for(nap, never);
     }
   }
@@ -79,8 +76,7 @@ class Comparer {
       here_.reset();
       there_.reset();
     }
-    const Time end = boot_time() + (idle ? nap * 10 : comparison_.pause());
-    while (agents::may_be_running(pid_file_of(call_, "helper")) && pause_for(nap, end)) continue;
+    pause_for(idle ? nap * 10 : comparison_.pause(), never);
   }
 
   void keep() {
@@ -343,10 +339,10 @@ ComparisonState ComparedMark::state() const {
 }
 
 Result<void> handle_comparison(agents::Call& call, const Settings& settings) {
-  const std::string pid_file = pid_file_of(call, "helper.compare");
-  if (agents::may_be_running(pid_file)) return {};
-  const auto child = agents::launch_resident(call, "compare", pid_file,
-                                             [&](agents::Call& own) { return Comparer(own, settings).run(); });
+  const JobRunner jobs(call);
+  if (jobs.may_be_alive(Job::comparison)) return {};
+  const auto child =
+      jobs.start(Job::comparison, settings, [&](agents::Call& own) { return Comparer(own, settings).run(); });
   return child ? Result<void>{} : child.error();
 }
 

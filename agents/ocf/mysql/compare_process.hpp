@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The process that compares a replica with its primary (see comparison.hpp). The replica's resident helper starts it,
-// and it ends with the helper. It only reads, takes no lock that a writer waits for, and can be killed at any time.
+// The process that compares a replica with its primary (see comparison.hpp). It only reads, and takes no lock that a
+// writer waits for.
 #pragma once
 
 #include "agents/kit/agent.hpp"

@@ -5,12 +5,12 @@
 #include <signal.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
 #include <array>
 #include <cstring>
 #include <filesystem>
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/launch.hpp"
@@ -20,7 +20,7 @@ namespace {
 
 constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 7s;
 constexpr std::size_t test_bytes = 64 << 10, full_below = 16 << 20;
-// The child's exit code: errno with a flag, or `scarce`, which is not an errno of a disk.
+// The child's answer: errno with a flag, or `scarce`, which is not an errno of a disk.
 constexpr int second_folder = 0x80, scarce = 0x7f;
 constexpr std::uint64_t enough_bytes = std::uint64_t{10} << 30;
 constexpr std::uint64_t enough_percent = 5;
@@ -73,15 +73,10 @@ bool is_full(const std::string& folder) {
   return ::statvfs(folder.c_str(), &about) == 0 && about.f_blocks > 0 && about.f_bavail == 0;
 }
 
-DiskCheck::~DiskCheck() {
-  if (child_ > 0) ::kill(child_, SIGKILL);
-}
-
 void DiskCheck::step(Time now) {
-  if (child_ > 0) {
-    int status = 0;
-    const pid_t done = ::waitpid(child_, &status, WNOHANG);
-    if (done == 0) {
+  if (worker_.is_launched()) {
+    const auto answer = worker_.channel().poll();
+    if (!answer) {
       if (now - begun_ < answer_within) return;
       has_answer_ = hangs_ = true;
       if (!failing_since_) failing_since_ = now;
@@ -89,21 +84,16 @@ void DiskCheck::step(Time now) {
                      .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
       return;
     }
-    child_ = 0;
-    ended(now, done > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : 0);
+    worker_.end();
+    ended(now, parse_int<int>(*answer).value_or(0));
     return;
   }
   if (now < next_) return;
   begun_ = now;
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
-  const pid_t child = ::fork();
-  if (child == 0) {
-    ::close_range(0, ~0U, 0);  // nothing ends it while it hangs, so it must hold no lock and no pipe
-    ::_exit(as_ && !become_user(*as_) ? 0 : check(folders_, writes));
-  }
-  child_ = child;
-  if (child < 0) next_ = now + check_every;
+  worker_.launch([&](const Worker::Channel& channel) { channel.send(std::to_string(check(folders_, writes))); }, as_);
+  if (!worker_.is_launched()) next_ = now + check_every;
 }
 
 Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 #include "agents/mysql/failover/takeover.hpp"
+#include "agents/ocf/mysql/worker.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/os/launch.hpp"
@@ -25,9 +26,6 @@ class DiskCheck {
  public:
   /// A child process writes to `folder`, because a disk that hangs blocks any process that uses it.
   DiskCheck(const std::string& folder, std::optional<ProcessUser> as) : folders_{folder}, as_(std::move(as)) {}
-  DiskCheck(const DiskCheck&) = delete;
-  DiskCheck& operator=(const DiskCheck&) = delete;
-  ~DiskCheck();
 
   /// Adds a second folder. An empty name is ignored.
   void add(const std::string& folder) {
@@ -53,7 +51,7 @@ class DiskCheck {
 
   std::vector<std::string> folders_;
   std::optional<ProcessUser> as_;
-  pid_t child_ = 0;
+  Worker worker_;
   Time begun_{}, next_{}, next_write_{};
   bool has_answer_ = false, scarce_ = false, hangs_ = false;
   std::optional<Fault> fault_;

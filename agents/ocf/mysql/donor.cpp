@@ -2,10 +2,9 @@
 #include "agents/ocf/mysql/donor.hpp"
 
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/reseed.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -35,7 +34,7 @@ int send_copy(agents::Call& own, const Settings& settings, const std::string& no
 }  // namespace
 
 bool Donor::is_sending() const {
-  return agents::may_be_running(pid_file_of(call_, "helper.donor"));
+  return JobRunner(call_).may_be_alive(Job::donor);
 }
 
 void Donor::see(const std::string& node) {
@@ -49,9 +48,8 @@ void Donor::consider(const std::string& node, std::string_view text) {
   const auto request = parse_copy_request(text);
   if (!request || request->donor != self_ || request->half == answered_) return;
   answered_ = request->half;
-  const auto child = agents::launch_resident(call_, "copy", pid_file_of(call_, "helper.donor"), [&](agents::Call& own) {
-    return send_copy(own, settings_, node, *request);
-  });
+  const auto child = JobRunner(call_).start(
+      Job::donor, settings_, [&](agents::Call& own) { return send_copy(own, settings_, node, *request); });
   if (!child) call_.log().warning("{} requests a copy, but: {}", node, child.error().what);
 }
 

@@ -7,6 +7,7 @@
 
 #include <cstdio>
 
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_taker.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/copy_request.hpp"
@@ -14,8 +15,8 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
-#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -109,7 +110,8 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
   source.notify("starting a server with the copy, to test it");
   if (auto good = try_copy(settings, state_file(call).beside("rejoin.server")); !good) return good;
   if (auto marked = mark_copy(settings, settings.datadir, copied->position, peer->state.list); !marked) return marked;
-  ::sync();  // before the mark says that the copy is complete
+  if (auto flushed = flush_file_system(settings.datadir); !flushed)
+    return flushed;  // before the mark says it is complete
   const std::string note = fmt::format("{} from {}{}\n", size_in_words(copied->bytes), node,
                                        copied->position.empty() ? "" : ", as of GTID " + to_string(copied->position));
   if (auto marked = DatadirMark(settings, "seeded").set(note); !marked) return marked;

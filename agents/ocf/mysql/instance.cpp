@@ -10,7 +10,6 @@
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/helper.hpp"
-#include "agents/ocf/mysql/rejoin_process.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -84,6 +83,7 @@ LocalInstance::LocalInstance(agents::Call& own_call, const Settings& own_setting
       cluster(call, settings),
       manager(call.environment(), call.log(), call.meta().resource()),
       server(call, settings, cluster, std::move(program)),
+      jobs(call),
       state_(call.paths(), call.meta().resource()),
       manifest_(settings) {}
 
@@ -97,7 +97,8 @@ const Instance& LocalInstance::ports() {
                         .failover_time_max = settings.failover_time_max,
                         .instances = static_cast<unsigned>(call.meta().clone_max()),
                         .flushes = settings.sync_relay_log};
-  return ports_.emplace(Instance{server, manager, state_, manifest_, *this, rules, settings.sql_timeout});
+  return ports_.emplace(
+      Instance{server, manager, state_, manifest_, *this, rules, settings.sql_timeout, settings.rejoin});
 }
 
 Request LocalInstance::request() {
@@ -140,25 +141,15 @@ void LocalInstance::report_loss(const std::string& text) {
 }
 
 void LocalInstance::start_helper() {
-  bring_helper_back(call, settings);
+  if (const auto launched = launch_helper(*this); !launched)
+    call.log().error("the resident helper: {}; the monitor will restart it", launched.error().what);
 }
 
-Result<void> LocalInstance::end_helper() {
-  return mysql::end_helper(call);
-}
-
-Result<void> LocalInstance::end_following() {
-  return end_background(follow_pid_file(call));
-}
-
-Result<std::string> LocalInstance::start_rejoin(const std::string& node, const Error& cause, Time deadline) {
-  const auto connection = server.connection(deadline);
-  if (!connection) return connection.error();
-  return rejoin_instead(*this, **connection, address_of(node), cause, Deadline(deadline));
-}
-
-Result<void> LocalInstance::end_rejoin() {
-  return mysql::end_rejoin(call);
+Result<void> LocalInstance::kill_jobs(const std::vector<Job>& all) {
+  Result<void> first;
+  for (const Job job : all)
+    if (const auto killed = jobs.kill(job); first) first = killed;
+  return first;
 }
 
 }  // namespace systole::mysql

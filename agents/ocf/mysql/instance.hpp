@@ -10,6 +10,7 @@
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "agents/ocf/mysql/sql_server.hpp"
 
 namespace systole::mysql {
@@ -54,17 +55,17 @@ class LocalInstance : private Host {
   Cluster cluster;
   const ClusterManager manager;
   SqlServer server;
+  const JobRunner jobs;
 
  private:
   Time time() const override;
   bool pause(Duration span, Time deadline) override;
   void say(Say::Level level, const std::string& text) override;
   void report_loss(const std::string& text) override;
+  Result<Lock> try_lock() override { return jobs.try_lock(); }
   void start_helper() override;
-  Result<void> end_helper() override;
-  Result<void> end_following() override;
-  Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) override;
-  Result<void> end_rejoin() override;
+  Result<JobStatus> job_status(Job job) override { return jobs.status(job); }
+  Result<void> kill_jobs(const std::vector<Job>& all) override;
 
   const OwnCopy state_;
   const DatadirManifest manifest_;

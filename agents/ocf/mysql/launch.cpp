@@ -13,7 +13,6 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
-#include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/proxy.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/sql_server.hpp"
@@ -164,6 +163,17 @@ Result<void> end_process(Call& call, const Settings& settings, const ServerProce
 
 }  // namespace
 
+Result<ServerProcess> find_server(const Settings& settings, const Program& program) {
+  ServerPlace place = settings.place();
+  auto found = ServerProcess::find(place);
+  if (program.knows_datadir || program.configuration_fault.empty() || !is_absent(found)) return found;
+  place.datadir.clear();
+  if (is_absent(ServerProcess::find(place))) return found;
+  return Error{Errc::io, fmt::format("a database server is running, and it may be this resource's, whose datadir is "
+                                     "unknown: {}",
+                                     program.configuration_fault)};
+}
+
 Result<bool> SqlServer::is_running() {
   const auto found = find_server(settings_, program_);
   if (found || is_absent(found)) return found.has_value();
@@ -175,7 +185,7 @@ bool SqlServer::is_working(Time deadline) {
   return process && process->works_before(Deadline(deadline));
 }
 
-Reply SqlServer::prepare(const Record& record, Time deadline) {
+Reply SqlServer::prepare(const Lock&, const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
   const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
@@ -207,7 +217,7 @@ Result<std::string> SqlServer::check_last_exit() {
   return mark_unrecovered_tables(settings_);
 }
 
-Result<void> SqlServer::launch(const Launch& launch, Time deadline) {
+Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline) {
   const std::vector<std::string>& configured = program_.options;
   ServerOptions options{
       .binary = settings_.binary,
@@ -246,7 +256,7 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   });
 }
 
-Reply SqlServer::make_ready(Time until) {
+Reply SqlServer::make_ready(const Lock&, Time until) {
   const Deadline deadline(until);
   if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
   const auto connected = connection(until);

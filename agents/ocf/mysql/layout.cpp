@@ -14,8 +14,8 @@
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
-#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -76,17 +76,6 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
   }
   program_.wants_events = is_switched_on(layout, "event-scheduler");
   return fallbacks_from(layout, call.params());
-}
-
-Result<ServerProcess> find_server(const Settings& settings, const Program& program) {
-  ServerPlace place = settings.place();
-  auto found = ServerProcess::find(place);
-  if (program.knows_datadir || program.configuration_fault.empty() || !is_absent(found)) return found;
-  place.datadir.clear();
-  if (is_absent(ServerProcess::find(place))) return found;
-  return Error{Errc::io, fmt::format("a database server is running, and it may be this resource's, whose datadir is "
-                                     "unknown: {}",
-                                     program.configuration_fault)};
 }
 
 OcfCode without_server(Call& call, const Result<ServerProcess>& found) {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The pid file is the state: its process removes it only after a success.
+// The job's status is the state: it becomes `none` only after a success, and a frozen job counts as failed.
 #include "agents/ocf/mysql/long_start.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "agents/kit/resident.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -40,25 +39,25 @@ Reply repeat_start(agents::Call& call, const Settings& settings, const Program& 
 
 }  // namespace
 
-LongStart::LongStart(agents::Call& call) : call_(call), pid_file_(pid_file_of(call, "start")) {}
-
 bool LongStart::is_unfinished() const {
-  return ::access(pid_file_.c_str(), F_OK) == 0 || errno != ENOENT;
+  const auto status = jobs_.status(Job::start);
+  return !status || status->kind != JobStatus::Kind::none;
 }
 
 bool LongStart::runs() const {
-  return agents::may_be_running(pid_file_);
+  const auto status = jobs_.status(Job::start);
+  return !status || status->kind == JobStatus::Kind::runs;
 }
 
 Result<void> LongStart::end() const {
-  return end_background(pid_file_);
+  return jobs_.kill(Job::start);
 }
 
-Reply LongStart::launch(LocalInstance& here, const Program& program, const Attempt& attempt) const {
+Reply LongStart::launch(LocalInstance& here, const Attempt& attempt) const {
   const Request request = here.request();
-  const auto child = agents::launch_resident(call_, "start", pid_file_, [&](agents::Call& own) {
-    const Reply reply = repeat_start(own, here.settings, program, request, attempt);
-    if (reply.is_ok()) return ::unlink(pid_file_.c_str());
+  const auto child = jobs_.start(Job::start, here.settings, [&](agents::Call& own) {
+    const Reply reply = repeat_start(own, here.settings, here.server.program(), request, attempt);
+    if (reply.is_ok()) return jobs_.forget(Job::start) ? 0 : 1;
     own.log().error("the start has failed: {}", reply.reason);
     change_state(own, [&](State& state) { state.failure = reply.reason; });
     return 1;

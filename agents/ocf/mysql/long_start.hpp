@@ -16,13 +16,13 @@ class LongStart {
   using Attempt = std::function<Reply(LocalInstance&, const Request&)>;
 
   /// `call` must outlive this object.
-  explicit LongStart(agents::Call& call);
+  explicit LongStart(agents::Call& call) : call_(call), jobs_(call) {}
 
   /// Returns whether it has begun and has not succeeded.
   bool is_unfinished() const;
   bool runs() const;
   /// Launches the process, and returns the result of the action.
-  Reply launch(LocalInstance& here, const Program& program, const Attempt& attempt) const;
+  Reply launch(LocalInstance& here, const Attempt& attempt) const;
   Result<void> end() const;
 
   /// Returns the result of a monitor, if the start is unfinished.
@@ -30,7 +30,7 @@ class LongStart {
 
  private:
   agents::Call& call_;
-  std::string pid_file_;
+  JobRunner jobs_;
 };
 
 }  // namespace systole::mysql

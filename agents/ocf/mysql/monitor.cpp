@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The monitor action makes one connection, runs two statements, lets judge() decide, and makes at most one simple
-// repair. It runs a program only if there is something new to tell the cluster.
+// The monitor action makes one connection, runs two statements, and lets monitor_instance() decide. It runs a
+// program only if there is something new to tell the cluster.
+#include "agents/mysql/controller/monitor.hpp"
 #include <fmt/format.h>
 #include "agents/kit/manager.hpp"
-#include "agents/kit/resident.hpp"
+#include "agents/mysql/controller/lock.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/record/state_file.hpp"
@@ -15,7 +16,6 @@
 #include "agents/ocf/mysql/instance.hpp"
 #include "agents/ocf/mysql/long_start.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "common/os/cgroup.hpp"
 #include "common/os/child.hpp"
@@ -56,26 +56,6 @@ void find_primary(Facts& facts, LocalInstance& here) {
   cluster.note_primary(facts.primary, facts.primary_host);
 }
 
-Result<void> repair_replication(LocalInstance& here, LocalServer& server, const Verdict& verdict, const Facts& facts,
-                                Deadline deadline) {
-  Log& log = here.call.log();
-  switch (verdict.repair) {
-    case Repair::none:
-      return {};
-    case Repair::start_io:
-      log.notice("the receiver was stopped: started it");
-      return server.run(Phrase::start_receiver, deadline);
-    case Repair::start_sql:
-      log.notice("the applier was stopped: started it");
-      return server.run(Phrase::start_applier, deadline);
-    case Repair::follow:
-      if (facts.replication && facts.replication->delay_s > 0)
-        log.warning("MASTER_DELAY is set, and would delay a failover: removing it");
-      return operations::follow(here.ports(), facts.primary, 500ms, deadline.at());
-  }
-  return {};
-}
-
 /// crmd's guardian can only end a server that is in the cgroup of its resource. One that another cluster manager has
 /// started is not.
 void take_from_other_manager(Call& call, const ServerProcess& process) {
@@ -86,89 +66,29 @@ void take_from_other_manager(Call& call, const ServerProcess& process) {
 
 /// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because operators rarely
 /// read old log lines.
-void handle_helper(Call& call, const Settings& settings) {
-  const std::string pid_file = pid_file_of(call, "helper");
-  const bool moved = find_background(pid_file) && agents::has_other_manager(call, pid_file);
+void handle_helper(LocalInstance& here) {
+  Call& call = here.call;
+  const bool is_alive = here.jobs.may_be_alive(Job::helper);
+  const bool moved = is_alive && here.jobs.has_other_manager(Job::helper);
   if (call.is_probe() && !moved) return;
-  if (const auto read = state_file(call).read(); !read && find_background(pid_file))
+  if (const auto read = state_file(call).read(); !read && is_alive)
     return call.log().warning("the state of the resident helper is unknown: {}", read.error().what);
   const auto state = state_file(call).helper();
   if (state && (state->version != helper_version || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
                       moved ? "another cluster manager" : "another version");
-    // A rejoin of that version may keep its state elsewhere. It is begun again.
-    if (const auto ended = moved ? Result<void>() : end_rejoin(call); !ended)
-      call.log().warning("{}", ended.error().what);
-    return bring_helper_back(call, settings);
+    here.ports().warn_unless(end_jobs(here.ports(), {Job::helper, Job::repair, Job::comparison}), "its jobs");
+    return here.ports().host.start_helper();
   }
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);
   if (state) return;
   call.log().warning("the resident helper was not running: restarted it");
-  const auto launched = launch_helper(call, settings);
+  const auto launched = launch_helper(here);
   if (!launched) call.log().error("the resident helper: {}", launched.error().what);
   agents::report_event(call,
                        "its helper process had stopped, and " +
                            (launched ? "was restarted" : "cannot be restarted: " + launched.error().what),
                        true);
-}
-
-/// Starts the rejoin of a server with errant transactions. Meanwhile the instance is degraded, not failed: a restart
-/// would not help.
-void handle_rejoin(LocalInstance& here, LocalServer& server, const Facts& facts, const Error& cause, Verdict& verdict,
-                   Deadline deadline) {
-  PrimaryAddress primary{.host = facts.primary_host, .port = facts.primary_port};
-  if (primary.host.empty() && facts.replication)
-    primary = {.host = facts.replication->host, .port = facts.replication->port};
-  const auto said = rejoin_instead(here, server, primary, cause, deadline.within(here.settings.sql_timeout));
-  if (said) {
-    verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = *said};
-    return;
-  }
-  // The applier may have stopped for another reason. Until the cause is known, the verdict stays as it is.
-  const bool final = said.error().code == Errc::refused;
-  const bool perhaps = verdict.may_have_diverged && verdict.code == static_cast<int>(OcfCode::ok);
-  if ((perhaps && !final) || said.error().code == Errc::not_found) return;
-  verdict = {.code = static_cast<int>(final ? OcfCode::error : OcfCode::degraded), .reason = said.error().what};
-}
-
-/// Returns nullopt if no rejoin is under way. Deletes the state of a finished rejoin once replication works.
-std::optional<Verdict> while_rejoining(Call& call, const Verdict& verdict) {
-  const auto state = state_file(call).rejoin();
-  if (!state) return std::nullopt;
-  if (!state->running && verdict.readable && end_rejoin(call)) return std::nullopt;
-  const bool asked = state_file(call).read_or_empty().reseed.is_open;
-  if (!state->running && (!state->needs_copy || asked)) return std::nullopt;  // the caller starts it again
-  return Verdict{.code = static_cast<int>(OcfCode::degraded),
-                 .reason = fmt::format("{}: {} (since {})",
-                                       state->needs_copy ? "this node needs a new copy of the primary" : "rejoining",
-                                       state->text, state->since)};
-}
-
-/// Makes at most one repair and updates the verdict to its result.
-void repair(LocalInstance& here, LocalServer& server, const Facts& facts, Verdict& verdict, Deadline deadline) {
-  Call& call = here.call;
-  if (facts.variables && !facts.variables->read_only && verdict.repair == Repair::none) return;
-  if (agents::may_be_running(follow_pid_file(call))) return;  // it becomes a replica of a new primary right now
-  if (auto busy = while_rejoining(call, verdict)) {
-    verdict = std::move(*busy);
-    return;
-  }
-  if (verdict.may_have_diverged) {
-    const Error cause{Errc::refused, verdict.reason};
-    handle_rejoin(here, server, facts, cause, verdict, deadline);
-    return;
-  }
-  if (verdict.repair == Repair::none) return;
-  const auto repaired = repair_replication(here, server, verdict, facts, deadline.within(here.settings.sql_timeout));
-  if (repaired) return;
-  if (repaired.error().code == Errc::refused) {
-    handle_rejoin(here, server, facts, repaired.error(), verdict, deadline);
-  } else if (const Errc code = repaired.error().code;
-             code == Errc::protocol || code == Errc::corrupt) {  // neither waiting nor a restart helps
-    verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = repaired.error().what};
-  } else {
-    call.log().warning("replication has not been repaired yet: {}", repaired.error().what);
-  }
 }
 
 OcfCode deep_check(LocalServer& server, const Settings& settings, Call& call, Deadline deadline, OcfCode otherwise) {
@@ -215,17 +135,17 @@ OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, c
                    why);
 }
 
-/// Closes a replica that was opened for writers, and reads the facts again. If it cannot be closed, it is
-/// reported as promoted, and the cluster manager demotes it.
-void handle_opened(Call& call, const Settings& settings, const Cluster& cluster, const ServerProcess& process,
-                   std::optional<LocalServer>& server, Facts& facts, Deadline deadline) {
-  if (!server || !facts.variables || facts.variables->read_only || cluster.was_promoted(process)) return;
-  const auto closed = close_opened_replica(*server, settings, deadline.within(settings.sql_timeout));
-  if (!closed) call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
+/// Closes a replica that was opened for writers, and reads the facts again. This is the only change of the server's
+/// role that a monitor makes, because there may be no helper yet. If the replica cannot be closed, it is reported as
+/// promoted, and the cluster manager demotes it.
+void handle_opened(LocalInstance& here, const ServerProcess& process, std::optional<LocalServer>& server, Facts& facts,
+                   Deadline deadline) {
+  if (!server || !facts.variables || facts.variables->read_only || here.cluster.was_promoted(process)) return;
+  const auto closed = close_opened_replica(*server, here.settings, deadline.within(here.settings.sql_timeout));
+  if (!closed) here.call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
-  call.log().warning("{}", opened_replica_closed);
-  check_for_divergence(call, settings, true);
-  facts = gather(settings, deadline, true, &server);
+  here.call.log().warning("{}", opened_replica_closed);
+  facts = gather(here.settings, deadline, true, &server);
 }
 
 void end_events(LocalServer& server, Deadline deadline, Log& log) {
@@ -308,10 +228,10 @@ std::optional<OcfCode> routine_result(LocalInstance& here, const ServerProcess& 
 
   const auto helper = state_file(call).helper();
   if (!helper || helper->version != helper_version || !helper->complaint.empty() ||
-      agents::has_other_manager(call, pid_file_of(call, "helper")))
+      here.jobs.has_other_manager(Job::helper))
     return std::nullopt;
-  if (MustFollow(settings).may_be_set() || IncompleteMark(settings).may_be_set() || state_file(call).rejoin() ||
-      CopyPlaces(settings).can_remove_replaced())
+  const auto state = state_file(call).read();
+  if (!state || state->repairs.is_open() || MustFollow(settings).may_be_set() || IncompleteMark(settings).may_be_set())
     return std::nullopt;
   return static_cast<OcfCode>(verdict.code);
 }
@@ -363,15 +283,9 @@ OcfCode MysqlAgent::monitor(Call& call) {
                         deep ? deep_check(*server, settings, call, deadline, OcfCode::ok) : OcfCode::ok);
   }
   if (const auto code = server ? routine_result(here, *process, *server, facts) : std::nullopt) return *code;
-  handle_opened(call, settings, cluster, *process, server, facts, deadline);
-  const MustFollow mark(settings);
-  if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->position());
-  facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
+  handle_opened(here, *process, server, facts, deadline);
   find_primary(facts, here);
-  Verdict verdict = judge(facts, limits_of(call, settings));
-  if (server) repair(here, *server, facts, verdict, deadline);
-  if (facts.variables && facts.variables->read_only && !IncompleteMark(settings).reason()) verdict.readable = false;
-  if (verdict.readable && !mark.may_be_set() && !call.is_probe()) handle_replaced(call, settings);
+  const Verdict verdict = monitor_instance(here.ports(), facts, limits_of(call, settings));
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);
   if (facts.variables && facts.variables->read_only && facts.variables->events)
@@ -382,7 +296,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
     if (const auto reported = announce_tls(settings, *server, cluster, deadline); !reported)
       call.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
   if (code == OcfCode::promoted) cluster.publish_primary();
-  handle_helper(call, settings);
+  handle_helper(here);
   if (code == OcfCode::error || code == OcfCode::not_installed || code == OcfCode::degraded)
     return call.explain(code, verdict.reason);
   if (!verdict.reason.empty()) call.log().warning("{}", verdict.reason);

@@ -11,13 +11,13 @@
 #include "agents/mysql/server/process.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/sql_server.hpp"
-#include "common/base/handles.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
 
 class MysqlAgent : public agents::Agent {
  public:
+  MysqlAgent();
   const agents::About& about() const override { return about_mysql(); }
   /// Returns the locations of files from the server's own configuration.
   agents::Fallbacks fallbacks(agents::Call& call) override;
@@ -54,15 +54,5 @@ OcfCode without_server(agents::Call& call, const Result<ServerProcess>& found);
 
 /// Returns whether the action needs all that a start needs. The server's configuration is then read again and checked.
 bool prepares_server(std::string_view action);
-
-/// Provides what a server needs before it can start: folders that its user can write to, and a database.
-/// Returns `permission` if a folder cannot be created or the server's user cannot write to it, and `generic` if no
-/// database could be created. `record` is the newest known record.
-Reply prepare_machine(const Settings& settings, agents::Call& call, Cluster& cluster, const Record& record,
-                      Deadline deadline);
-
-/// Opens the error log for the server's first messages. In a folder of root's, root creates the file and gives it to
-/// the server's user; any other file is opened with that user's rights.
-Result<Fd> open_error_log(const Settings& settings);
 
 }  // namespace systole::mysql

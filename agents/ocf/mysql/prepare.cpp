@@ -2,7 +2,6 @@
 // Checks and creates what a server needs. If the agent is killed while it creates a database, a mark tells the next
 // start, which then changes nothing: an incomplete database would start as an empty one or not at all. If the creation
 // fails, only the new files are removed, and the next start tries again.
-#include "agents/ocf/mysql/mysql_agent.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -22,6 +21,7 @@
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
+#include "agents/ocf/mysql/sql_server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

@@ -17,9 +17,8 @@
 #include <filesystem>
 #include <thread>
 
-#include "agents/kit/resident.hpp"
-#include "agents/ocf/mysql/helper.hpp"
-#include "agents/ocf/mysql/publisher.hpp"
+#include "agents/ocf/mysql/runner.hpp"
+#include "agents/ocf/mysql/worker.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
 #include "common/os/files.hpp"
@@ -227,14 +226,15 @@ Result<unsigned> launch(agents::Call& call, const Settings& settings, const Prox
   if (const auto pem = read_file(tls.ca); tls.verifies_host && (!pem || !certifies(*pem, proxy_host)))
     return Error{Errc::refused, fmt::format("the primary's certificate is not valid for {}", proxy_host)};
   if (!relay_log.starts_with('/')) return Error{Errc::refused, "the server does not say where its relay log is"};
-  const auto child = agents::launch_resident(call, "proxy", pid_file_of(call, "proxy"),
-                                             [&](agents::Call& own) -> int { serve(own, settings, route, relay_log); });
+  const auto child = JobRunner(call).start(Job::proxy, settings,
+                                           [&](agents::Call& own) -> int { serve(own, settings, route, relay_log); });
   if (!child) return child.error();
   do {
     const auto added = ProxyRoutes(settings.state_folder).of(route.resource);
     if (added && added->process == *child) return added->own_port;
   } while (is_alive(*child) && pause_for(1ms, deadline.at()));
-  return Error{Errc::io, "it has not started"};
+  const auto ended = end_proxy(call);
+  return ended ? Error{Errc::io, "it has not started"} : ended.error();
 }
 
 }  // namespace
@@ -267,7 +267,7 @@ Result<PrimaryAddress> route_to(const PrimaryAddress& primary, LocalServer& serv
 }
 
 Result<void> end_proxy(const agents::Call& call) {
-  if (const auto ended = end_background(pid_file_of(call, "proxy")); !ended) return ended;
+  if (const auto ended = JobRunner(call).kill(Job::proxy); !ended) return ended;
   const ProxyRoutes routes(call.paths().state);
   const auto route = routes.of(call.meta().resource());
   return route ? routes.remove(route->own_port) : Result<void>();

@@ -3,7 +3,6 @@
 #include <ctime>
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/controller/records.hpp"
-#include "agents/ocf/mysql/helper.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
 
@@ -16,12 +15,6 @@ constexpr Duration lasts = 500ms, pause_between = 1s;
 constexpr Duration full_for = 5s;
 
 }  // namespace
-
-std::optional<ProcessUser> unprivileged_user(const Settings& settings) {
-  if (::geteuid() != 0) return std::nullopt;
-  const auto user = user_by_name(settings.user);
-  return user ? std::optional(*user) : std::nullopt;
-}
 
 void Publisher::step(const SeenServer& seen, const Record& record, std::optional<Fault> fault) {
   constexpr Duration metrics_interval = 5s, certificate_every = 30s, timeout = 1s;

@@ -16,9 +16,6 @@
 
 namespace systole::mysql {
 
-/// Returns the server's user, for child processes; nullopt if this process cannot change its user.
-std::optional<ProcessUser> unprivileged_user(const Settings& settings);
-
 class Publisher {
  public:
   /// Both must outlive this object.

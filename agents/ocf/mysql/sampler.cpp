@@ -254,11 +254,8 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
   seen.received = merged(merged(seen.received, status.all_received()), History(status.replicated));
   // MariaDB's receiver reconnects without its revoked permission to acknowledge. MySQL's fails at the first packet.
   constexpr unsigned mysql_receiver_failed = 13117;
-  if (status.io == IoThread::stopped && status.io_errno == mysql_receiver_failed && status.sql_running &&
-      std::exchange(may_restart_, false)) {
-    if (const auto started = server.run(Phrase::start_receiver, deadline); !started) return started;
-    return replica_facts(server, seen, deadline);
-  }
+  seen.receiver_has_quit = status.io == IoThread::stopped && status.io_errno == mysql_receiver_failed &&
+                           status.sql_running && std::exchange(may_restart_, false);
   proxy_ = status.proxy_port == 0 ? std::nullopt : ProxyRoutes(settings_.state_folder).at(status.proxy_port);
   if (proxy_) seen.flushes = proxy_->flushes;
   seen.delays = status.delay_s > 0;
@@ -275,7 +272,7 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
   if (status.by_gtid && seen.why_incomplete.empty() && lacks_the_first(seen.logged.set, status.primary_uuid))
     seen.why_incomplete = "it has forgotten which transactions it has applied, as after RESET BINARY LOGS AND GTIDS";
-  if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; the next monitor removes it"};
+  if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; it is removed after the next monitor"};
   if (!status.by_gtid) applier_.is_traceable = false;
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();

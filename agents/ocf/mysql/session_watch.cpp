@@ -47,13 +47,13 @@ void note_extra_port(SeenSessions& seen, unsigned port) {
 
 }  // namespace
 
-void SessionWatch::step(SeenServer& seen, bool urgent) {
+void SessionWatch::step(const SeenServer& seen, bool urgent) {
   const Time now = boot_time();
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
   const Deadline deadline = Deadline::in(sessions_timeout);
-  if (LocalServer* const server = seen.answers && (sessions_due || events_due) ? sampler_.server(deadline) : nullptr) {
+  if (LocalServer* const server = sessions_due || events_due ? sampler_.server(deadline) : nullptr) {
     const auto done =
         sessions_due ? watch_sessions(*server, seen.writable, urgent, deadline) : watch_event_states(*server, deadline);
     // Thousands of sessions or events must not take all of the helper's time.
@@ -65,6 +65,9 @@ void SessionWatch::step(SeenServer& seen, bool urgent) {
         log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
     }
   }
+}
+
+void SessionWatch::add_findings(SeenServer& seen) const {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
 }
 

@@ -17,9 +17,11 @@ class SessionWatch {
   SessionWatch(const Settings& settings, Sampler& sampler, Log& log)
       : settings_(settings), sampler_(sampler), log_(log) {}
 
-  /// Call this after each sample. It adds what the other nodes should know to `seen`.
+  /// Call this after each sample that the server has answered.
   /// `urgent`: a second copy, or a promotion, waits for this server.
-  void step(SeenServer& seen, bool urgent);
+  void step(const SeenServer& seen, bool urgent);
+  /// Adds what the other nodes should know.
+  void add_findings(SeenServer& seen) const;
   /// Ends the connection whose commit blocks all others, when the disk has space again.
   void handle_full_disk(const ServerProcess& process);
 

@@ -81,10 +81,23 @@ Result<PeerStatus> SqlServer::ask_peer(const std::string& node, Time deadline) {
       host ? mysql::ask_peer(settings_, {*host, settings_.peer_port()}, Deadline(deadline)) : host.error();
   was_refused_ = was_refused_ || !peer;
   if (!peer) return peer.error();
-  return PeerStatus{.applied = peer->position, .acknowledges = peer->acknowledges, .logged = peer->written};
+  return PeerStatus{.applied = peer->position,
+                    .acknowledges = peer->acknowledges,
+                    .logged = peer->written,
+                    .writable = peer->writable};
 }
 
-Result<History> SqlServer::follow(const std::string& node, bool acknowledges, Time deadline) {
+Result<Relation> SqlServer::relation_to(const std::string& node, Time deadline) {
+  locate({node});
+  const Result<std::string>& host = hosts_.at(node);
+  if (!host) return host.error();
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    return flavor_.relation_to(server, settings_, {*host, settings_.peer_port()}, end);
+  });
+}
+
+Result<History> SqlServer::follow(const Lock&, const std::string& node, const MayAcknowledge& acknowledges,
+                                  Time deadline) {
   const PrimaryAddress primary{.host = cluster_.address_of(node), .port = settings_.peer_port()};
   if (const auto known = cluster_.learn_tls(primary.host); !known) return known.error();
   cluster_.note_primary(node, primary.host);
@@ -96,12 +109,22 @@ Result<History> SqlServer::follow(const std::string& node, bool acknowledges, Ti
   });
 }
 
+Result<void> SqlServer::start_receiver(const Lock&, Time deadline) {
+  return with_connection(deadline,
+                         [](LocalServer& server, Deadline end) { return server.run(Phrase::start_receiver, end); });
+}
+
+Result<void> SqlServer::start_applier(const Lock&, Time deadline) {
+  return with_connection(deadline,
+                         [](LocalServer& server, Deadline end) { return server.run(Phrase::start_applier, end); });
+}
+
 bool SqlServer::catch_up(const History& position, Time deadline) {
   const auto server = connection(deadline);
   return server && caught_up(**server, position, Deadline(deadline));
 }
 
-Result<History> SqlServer::drain(Time deadline) {
+Result<History> SqlServer::drain(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the received transactions");
     std::optional<Precedence> precedence;
@@ -110,7 +133,7 @@ Result<History> SqlServer::drain(Time deadline) {
   });
 }
 
-Result<Server::Abandoned> SqlServer::abandon_received(Time deadline) {
+Result<Server::Abandoned> SqlServer::abandon_received(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<Abandoned> {
     if (const auto killed = server.kill_appliers(end); !killed) return killed.error();
     if (const auto stopped = flavor_.stop_replication(server, end); !stopped) return stopped.error();
@@ -122,16 +145,16 @@ Result<Server::Abandoned> SqlServer::abandon_received(Time deadline) {
   });
 }
 
-Result<void> SqlServer::acknowledge(bool on, Time deadline) {
+Result<void> SqlServer::acknowledge(const Lock&, bool on, Time deadline) {
   return sampler_.acknowledge(on, time_until(deadline));
 }
 
-Result<void> SqlServer::revoke_acknowledgement_on_reconnect(Time deadline) {
+Result<void> SqlServer::revoke_acknowledgement_on_reconnect(const Lock&, Time deadline) {
   return with_connection(deadline,
                          [](LocalServer& server, Deadline end) { return server.set_may_acknowledge(false, end); });
 }
 
-Result<void> SqlServer::flush_relay_log(bool on, Time deadline) {
+Result<void> SqlServer::flush_relay_log(const Lock&, bool on, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<void> {
     const auto status = server.replication(end);
     if (!status) return status.error();
@@ -141,7 +164,7 @@ Result<void> SqlServer::flush_relay_log(bool on, Time deadline) {
   });
 }
 
-Result<void> SqlServer::end_replication(Time deadline) {
+Result<void> SqlServer::end_replication(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     Rejoin rejoin(settings_, {cluster_.receipts(), [](const std::string&) {}}, call_.log());
     if (const auto completed = rejoin.complete_alone(end); !completed) return completed;
@@ -153,7 +176,7 @@ Result<void> SqlServer::end_replication(Time deadline) {
   });
 }
 
-Result<void> SqlServer::renew_server_id(Time deadline) {
+Result<void> SqlServer::renew_server_id(const Lock&, Time deadline) {
   return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<void> {
     if (const auto id = server.take_fresh_server_id(end); !id) return id.error();
     const auto variables = server.variables(end);
@@ -164,12 +187,12 @@ Result<void> SqlServer::renew_server_id(Time deadline) {
   });
 }
 
-Result<void> SqlServer::begin_epoch(const Record& record, Time deadline) {
+Result<void> SqlServer::begin_epoch(const Lock&, const Record& record, Time deadline) {
   return with_connection(deadline,
                          [&](LocalServer& server, Deadline end) { return begin_history(server, record, end); });
 }
 
-Result<void> SqlServer::set_semi_sync(bool on, Time deadline) {
+Result<void> SqlServer::set_semi_sync(const Lock&, bool on, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) { return server.set_semi_sync(on, end); });
 }
 
@@ -185,16 +208,16 @@ Result<void> SqlServer::end_streams(Time deadline) {
   return sampler_.end_streams(time_until(deadline));
 }
 
-Result<void> SqlServer::repair_history(const RepairHistory& repair, const Record& record, Time deadline) {
+Result<void> SqlServer::repair_history(const Lock&, const RepairHistory& repair, const Record& record, Time deadline) {
   return sampler_.repair_history(repair, record, time_until(deadline));
 }
 
-Result<void> SqlServer::drop_lost_tables(Time deadline) {
+Result<void> SqlServer::drop_lost_tables(const Lock&, Time deadline) {
   return with_connection(
       deadline, [&](LocalServer& server, Deadline end) { return mysql::drop_lost_tables(server, settings_, end); });
 }
 
-Result<void> SqlServer::open(Time deadline) {
+Result<void> SqlServer::open(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the promotion");
     if (const auto cleared = guard.clear_the_way_for_writers(server, end); !cleared)

@@ -14,6 +14,7 @@
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
+#include "common/base/handles.hpp"
 
 namespace systole::mysql {
 
@@ -26,10 +27,22 @@ struct Program {
   bool knows_datadir = true;             // from a parameter or from that configuration
   /// If set, it replaces Flavor::drain(). A test program applies nothing, and shows that the loss is detected.
   Result<History> (*drain)(LocalServer&, const Settings&, Deadline) = nullptr;
+  /// The agent's own check, with which the helper answers monitors; see routine_monitor().
+  std::optional<OcfCode> (*routine_monitor)(Environment) = nullptr;
 };
 
 /// Like ServerProcess::find(), but if the datadir is unknown, every server on this machine may be the right one.
 Result<ServerProcess> find_server(const Settings& settings, const Program& program);
+
+/// Provides what a server needs before it can start: folders that its user can write to, and a database.
+/// Returns `permission` if a folder cannot be created or the server's user cannot write to it, and `generic` if no
+/// database could be created. `record` is the newest known record.
+Reply prepare_machine(const Settings& settings, agents::Call& call, Cluster& cluster, const Record& record,
+                      Deadline deadline);
+
+/// Opens the error log for the server's first messages. In a folder of root's, root creates the file and gives it to
+/// the server's user; any other file is opened with that user's rights.
+Result<Fd> open_error_log(const Settings& settings);
 
 class SqlServer : public Server {
  public:
@@ -37,6 +50,7 @@ class SqlServer : public Server {
   SqlServer(agents::Call& call, const Settings& settings, Cluster& cluster, Program program)
       : call_(call), settings_(settings), cluster_(cluster), program_(std::move(program)) {}
 
+  const Program& program() const { return program_; }
   Sampler& sampler() { return sampler_; }
   /// Whether prepare() has failed because the disk did not answer.
   bool has_disk_hung() const { return disk_hung_; }
@@ -50,12 +64,12 @@ class SqlServer : public Server {
 
   Result<bool> is_running() override;
   bool is_working(Time deadline) override;
-  Reply prepare(const Record& record, Time deadline) override;
+  Reply prepare(const Lock& lock, const Record& record, Time deadline) override;
   Result<std::string> check_last_exit() override;
   /// Errc::permission: the server runs, but refuses the agent's login.
-  Result<void> launch(const Launch& launch, Time deadline) override;
+  Result<void> launch(const Lock& lock, const Launch& launch, Time deadline) override;
   Result<void> check_recovery(bool is_replica, Time deadline) override;
-  Reply make_ready(Time deadline) override;
+  Reply make_ready(const Lock& lock, Time deadline) override;
   Result<void> shut_down(bool kills, Time deadline) override;
   bool acknowledges_at_shutdown() const override { return flavor_.acknowledges_at_shutdown(); }
   Result<void> kill() override;
@@ -67,26 +81,31 @@ class SqlServer : public Server {
   Result<Record> stored_record(Time deadline) override;
   void locate(const std::vector<std::string>& nodes) override;
   Result<PeerStatus> ask_peer(const std::string& node, Time deadline) override;
+  Result<Relation> relation_to(const std::string& node, Time deadline) override;
 
-  Result<History> follow(const std::string& node, bool acknowledges, Time deadline) override;
+  Result<History> follow(const Lock& lock, const std::string& node, const MayAcknowledge& acknowledges,
+                         Time deadline) override;
+  Result<void> start_receiver(const Lock& lock, Time deadline) override;
+  Result<void> start_applier(const Lock& lock, Time deadline) override;
   bool catch_up(const History& position, Time deadline) override;
-  Result<History> drain(Time deadline) override;
-  Result<Abandoned> abandon_received(Time deadline) override;
-  Result<void> acknowledge(bool on, Time deadline) override;
-  Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
-  Result<void> flush_relay_log(bool on, Time deadline) override;
-  Result<void> end_replication(Time deadline) override;
+  Result<History> drain(const Lock& lock, Time deadline) override;
+  Result<Abandoned> abandon_received(const Lock& lock, Time deadline) override;
+  Result<void> acknowledge(const Lock& lock, bool on, Time deadline) override;
+  Result<void> revoke_acknowledgement_on_reconnect(const Lock& lock, Time deadline) override;
+  Result<void> flush_relay_log(const Lock& lock, bool on, Time deadline) override;
+  Result<void> end_replication(const Lock& lock, Time deadline) override;
 
-  Result<void> renew_server_id(Time deadline) override;
-  Result<void> drop_lost_tables(Time deadline) override;
-  Result<void> begin_epoch(const Record& record, Time deadline) override;
-  Result<void> set_semi_sync(bool on, Time deadline) override;
+  Result<void> renew_server_id(const Lock& lock, Time deadline) override;
+  Result<void> drop_lost_tables(const Lock& lock, Time deadline) override;
+  Result<void> begin_epoch(const Lock& lock, const Record& record, Time deadline) override;
+  Result<void> set_semi_sync(const Lock& lock, bool on, Time deadline) override;
   Result<History> commit_barrier(const Record& record, Time deadline) override;
   Result<void> hold_writes(bool on, Time deadline) override;
   Result<void> end_streams(Time deadline) override;
-  Result<void> repair_history(const RepairHistory& repair, const Record& record, Time deadline) override;
+  Result<void> repair_history(const Lock& lock, const RepairHistory& repair, const Record& record,
+                              Time deadline) override;
 
-  Result<void> open(Time deadline) override;
+  Result<void> open(const Lock& lock, Time deadline) override;
   Result<void> close(Time deadline) override;
   Result<bool> close_if_replica(Time deadline) override;
   void dismiss_clients(bool was_writable, Time deadline) override;

@@ -11,7 +11,6 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
@@ -96,23 +95,20 @@ void upgrade_system_tables(agents::Call& call, const Settings& settings, const V
     call.log().warning("the system tables are still those of MariaDB {}: {}", series_of(from), done.error().what);
 }
 
-OcfCode MysqlAgent::upgrade(agents::Call& call) {
-  const Settings settings = settings_of(call);
-  const Deadline deadline(call.deadline());
-  if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
+Result<void> upgrade_all_tables(agents::Call& call, const Settings& settings, Deadline deadline) {
   auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
-  if (!server) return call.explain(OcfCode::error, server.error().what);
+  if (!server) return server.error();
   const auto data = read_data_version(settings);
-  if (!data) return call.explain(OcfCode::error, data.error().what);
+  if (!data) return data.error();
   const auto running = running_version(server->connection(), deadline.within(settings.sql_timeout));
-  if (!running) return call.explain(OcfCode::error, running.error().what);
-  if (!data->needs_upgrade_for(*running)) return OcfCode::ok;
+  if (!running) return running.error();
+  if (!data->needs_upgrade_for(*running)) return {};
   auto done = run_upgrade(call, settings, *data->checked, UpgradeScope::all_tables, deadline);
   if (done) done = check_upgraded(settings, deadline);
-  if (done) return OcfCode::ok;
+  if (done) return {};
   if (const auto noted = note_checked_version(settings, *data->checked); !noted)  // so that it is still needed
     call.log().warning("{}", noted.error().what);
-  return call.explain(OcfCode::error, done.error().what);
+  return done;
 }
 
 const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServer& seen) {

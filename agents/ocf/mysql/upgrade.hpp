@@ -22,6 +22,9 @@ Result<std::optional<Version>> outdated_system_tables(const Settings& settings, 
 /// the old tables, as far as it does not need their new columns, and the status names them.
 void upgrade_system_tables(agents::Call& call, const Settings& settings, const Version& from, Deadline deadline);
 
+/// Rebuilds the tables that the running server's series cannot use as they are. Does nothing if that was done.
+Result<void> upgrade_all_tables(agents::Call& call, const Settings& settings, Deadline deadline);
+
 /// Finds out for the resident helper what it publishes about the server's release.
 class ReleaseWatch {
  public:

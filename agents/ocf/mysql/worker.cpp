@@ -7,12 +7,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <fcntl.h>
 #include <algorithm>
 #include <array>
 
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
+
+std::optional<ProcessUser> unprivileged_user(const Settings& settings) {
+  if (::geteuid() != 0) return std::nullopt;
+  const auto user = user_by_name(settings.user);
+  return user ? std::optional(*user) : std::nullopt;
+}
 
 bool Worker::Channel::send(std::string_view message) const {
   return ::send(socket_.get(), message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
@@ -43,7 +50,9 @@ void Worker::launch(const std::function<void(const Channel&)>& work, const std::
   if (child_ != 0) return;
   constexpr int own = 3;
   ::dup2(theirs.get(), own);
+  ::close_range(0, own - 1, 0);  // an action's pipes: its manager would wait for a process that hangs in the kernel
   ::close_range(own + 1, ~0U, 0);
+  for (int standard = 0; standard < own; ++standard) ::open("/dev/null", O_RDWR);
   if (as && !become_user(*as)) ::_exit(1);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::signal(SIGPIPE, SIG_IGN);

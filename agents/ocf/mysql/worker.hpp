@@ -7,10 +7,14 @@
 #include <string>
 #include <string_view>
 
+#include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/os/launch.hpp"
 
 namespace systole::mysql {
+
+/// Returns the server's user, for child processes; nullopt if this process cannot change its user.
+std::optional<ProcessUser> unprivileged_user(const Settings& settings);
 
 /// The process never outlives this object or its parent.
 class Worker {

@@ -198,7 +198,7 @@ pid_t intrude(const CopyRequest& request, const std::string& password) {
 /// An intruder connects before n1 does.
 Result<void> reseed(
     Rig& rig, Log& log, std::vector<std::string>& reported, const std::string& series = {},
-    const std::function<void()>& at_step = [] {}, Writer* writer = nullptr) {
+    const std::function<void()>& at_step = [] {}, const std::function<void()>& when_ready = [] {}) {
   pid_t donor = 0, intruder = 0;
   const Settings here = settings_on(rig, "n2"), there = settings_on(rig, "n1");
   const std::string scratch = fresh_folder(rig, "scratch"), answer = scratch + "-answer";
@@ -206,7 +206,6 @@ Result<void> reseed(
     at_step();
     auto request = parse_copy_request(text);
     if (!request) return {};
-    const auto held = writer != nullptr ? writer->hold() : std::unique_lock<std::mutex>{};
     intruder = intrude(*request, there.replication.password);
     donor = ::fork();
     if (donor != 0) return {};
@@ -227,20 +226,22 @@ Result<void> reseed(
   };
   ReceiptPlace receipts = receipts_on(rig);
   receipts.between_steps = at_step;
-  const auto done = Reseed(here,
-                           {.donor = "n1",
-                            .timeout = 10s,
-                            .primary = {.host = rig.address("n1"), .port = rig.port()},
-                            .address = rig.address("n2"),
-                            .notify =
-                                [&](const std::string& text) {
-                                  at_step();
-                                  reported.push_back(text);
-                                },
-                            .publish = publish,
-                            .answers = answers},
-                           receipts, log)
-                        .run(Deadline::in(60s));
+  Reseed copy(here,
+              {.donor = "n1",
+               .timeout = 10s,
+               .primary = {.host = rig.address("n1"), .port = rig.port()},
+               .address = rig.address("n2"),
+               .notify =
+                   [&](const std::string& text) {
+                     at_step();
+                     reported.push_back(text);
+                   },
+               .publish = publish,
+               .answers = answers},
+              receipts, log);
+  auto done = copy.fetch(Deadline::in(60s));
+  if (done) done = copy.make_ready(false, Deadline::in(60s));
+  if (done) when_ready();
   if (donor > 0) ::waitpid(donor, nullptr, 0);
   int intruded = 0;
   if (intruder > 0) ::waitpid(intruder, &intruded, 0);
@@ -280,13 +281,26 @@ TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
   EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN d LIKE 'mine'"), "");
   EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "1");
   EXPECT_TRUE(becomes_equal(rig, "@@gtid_binlog_state")) << "it knows by whom all of it was written";
-  EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-old"});
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }))
       << "the copy follows";
   ASSERT_EQ(receipts(rig, "n2").size(), 1U);
   const std::string receipt = text_of(receipts(rig, "n2").front() / "receipt");
   for (const char* const part : {"lost with the old database", "CREATE TABLE d.mine", "It could not be undone"})
     EXPECT_NE(receipt.find(part), std::string::npos) << part << " in\n" << receipt;
+}
+
+TEST(MysqlReseed, shuts_privileged_writers_out_before_it_archives) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  const std::string insert = "SET STATEMENT lock_wait_timeout=1 FOR INSERT INTO d.t VALUES ";
+  ASSERT_EQ(rig.sql("n2", insert + "(900)"), "") << "read_only does not stop root";
+  Log log;
+  std::vector<std::string> reported;
+  std::string answer;
+  ASSERT_TRUE(reseed(
+      rig, log, reported, {}, [] {}, [&] { answer = rig.sql("n2", insert + "(901)"); }));
+  EXPECT_NE(answer.find("1205"), std::string::npos) << "this row would be deleted, and is in no archive: " << answer;
 }
 
 /// Each promotion sets a new server_id, and the position that MariaDB itself records in a backup omits transactions
@@ -457,7 +471,7 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
                       return {};
                     },
                     .answers = [] { return std::vector<std::string>{}; }};
-  const auto done = Reseed(here, source, receipts_on(rig), log).run(Deadline::in(60s));
+  const auto done = Reseed(here, source, receipts_on(rig), log).fetch(Deadline::in(60s));
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, Errc::timeout);
   EXPECT_NE(done.error().what.find("1 s"), std::string::npos) << done.error().what;
@@ -467,7 +481,7 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
   // While the donor serves another node, `timeout` does not expire.
   source.answers = [] { return std::vector{answer_text("another", "half")}; };
   const Time begin = boot_time();
-  EXPECT_FALSE(Reseed(here, source, receipts_on(rig), log).run(Deadline::in(3s)));
+  EXPECT_FALSE(Reseed(here, source, receipts_on(rig), log).fetch(Deadline::in(3s)));
   EXPECT_GE(boot_time() - begin, 3s);
   EXPECT_NE(reported.find("to another node"), std::string::npos) << reported;
 }

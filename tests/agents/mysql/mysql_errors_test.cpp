@@ -154,7 +154,7 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   EXPECT_TRUE(seen.code == 0 || seen.code == 190) << seen.code << ": " << seen.err;
   // The rejoin begins, waits for the primary, and then finds its own server full.
   ASSERT_TRUE(RejoinMark(settings_on(rig, "n2")).set());
-  ASSERT_EQ(rig.call("n2", "monitor", {{"sql_timeout", "2s"}}).code, 190);
+  ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 190; }));
   const auto helper =
       find_background(StateFile(agents::paths_from(rig.environment("n2", "")), "db").beside("helper.pid"));
   ASSERT_TRUE(helper);

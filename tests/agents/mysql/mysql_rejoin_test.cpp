@@ -124,8 +124,9 @@ TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Slave_SQL_Running") == "No"; }));
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
   const Environment env = rig.environment("n2", "monitor");
-  ASSERT_TRUE(StateFile(agents::paths_from(env), "db").change([](State& state) { state.reseed.is_open = true; }));
-  EXPECT_EQ(rig.call("n2", "monitor").code, 190);
+  ASSERT_TRUE(
+      StateFile(agents::paths_from(env), "db").change([](State& state) { state.repairs.request.wants_copy = true; }));
+  rig.call("n2", "monitor");
   ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 8 && !rig.server("n2"); }));
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
@@ -144,10 +145,11 @@ TEST(MysqlRejoin, by_copy_ends_with_a_forced_promotion) {
   ASSERT_NO_FATAL_FAILURE(part(rig, {"ALTER TABLE d.t ADD COLUMN c INT"}));
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && std::filesystem::exists(held); }));
-  const std::string copying = StateFile(agents::paths_from(rig.environment("n1", "")), "db").beside("rejoin.pid");
+  const std::string copying = StateFile(agents::paths_from(rig.environment("n1", "")), "db").beside("repair.pid");
   ASSERT_TRUE(find_background(copying));
   ASSERT_NO_FATAL_FAILURE(promote_by_force(rig, "n1", "n2"));
   EXPECT_FALSE(find_background(copying)) << "its copy would replace the primary's database";
+  EXPECT_TRUE(eventually([&] { return !std::filesystem::exists(rig.folder("n1") + "/data.systole-incoming"); }));
 }
 
 TEST(MysqlRejoin, by_a_ready_copy_comes_before_a_promotion) {
@@ -218,7 +220,7 @@ TEST(MysqlRejoin, of_a_replica_with_local_writes_needs_no_restart) {
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
   rig.release("n2");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (901)"), "");
-  EXPECT_EQ(rig.call("n2", "monitor").code, 190);
+  rig.call("n2", "monitor");
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
   EXPECT_EQ(rig.server("n2")->pid(), before);

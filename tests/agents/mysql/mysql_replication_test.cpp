@@ -70,11 +70,7 @@ TEST(MysqlReplication, stops_a_receiver_that_connects_to_a_silent_primary) {
 TEST(MysqlReplication, never_shows_the_password) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  const Answer refused = rig.call("n2", "notify", [&] {
-    Extra extra = Rig::after_promotion("n1", "n1 n2");
-    extra["replication_passwd"] = "wr'ong";
-    return extra;
-  }());
+  const Answer refused = rig.call("n2", "start", {{"replication_passwd", "wr'ong"}});
   EXPECT_TRUE(eventually([&] { return rig.log("n2").find("1045") != std::string::npos; })) << "the reason is said";
   for (const std::string& text : {rig.log("n1"), rig.log("n2"), refused.err, refused.out}) {
     EXPECT_EQ(text.find("se'cret"), std::string::npos);
@@ -109,7 +105,7 @@ TEST(MysqlReplication, continues_after_a_power_failure_that_damaged_its_settings
   EXPECT_NE(rig.log("n2").find("damaged"), std::string::npos) << rig.log("n2");
 }
 
-TEST(MysqlReplication, is_repaired_by_the_monitor) {
+TEST(MysqlReplication, is_repaired_after_a_monitor) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   int rows = 0;
@@ -158,8 +154,10 @@ TEST(MysqlReplication, with_a_broken_applier_keeps_running_but_is_not_promotable
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR INSERT INTO d.t VALUES (7)"), "");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (7)"), "");
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Slave_SQL_Running") == "No"; }));
-  const Answer seen = rig.call("n2", "monitor", {{"reseed", "never"}});
-  EXPECT_EQ(seen.code, 190) << "its data are not the primary's: it needs a copy";
+  Answer seen;
+  EXPECT_TRUE(eventually([&] {
+    return (seen = rig.call("n2", "monitor", {{"reseed", "never"}})).code == 190;
+  })) << "its data are not the primary's: it needs a copy";
   EXPECT_NE(seen.err.find("1062"), std::string::npos) << seen.err;
   EXPECT_TRUE(rig.gets_score("n2", ""));
   EXPECT_EQ(rig.attribute("n2", "readable"), "0");
@@ -187,7 +185,7 @@ TEST(MysqlReplication, remembers_a_gap_after_its_filter_is_removed) {
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (7)"), "");
   EXPECT_NE(rig.call("n2", "monitor", {{"reseed", "never"}}).err.find("replicate-do-db=other"), std::string::npos);
   const StateFile state(agents::paths_from(rig.environment("n2", "")), "db");
-  ASSERT_TRUE(eventually([&] { return state.read_or_empty().rejoin.needs_copy; }));
+  ASSERT_TRUE(eventually([&] { return state.read_or_empty().repairs.progress.needs_copy(); }));
   ASSERT_NO_FATAL_FAILURE(set_filter(""));
   const Answer seen = rig.call("n2", "monitor", {{"reseed", "never"}});
   EXPECT_EQ(seen.code, 190);

@@ -115,7 +115,7 @@ TEST(MysqlUpgrade, an_older_series_does_not_follow_a_newer_one) {
   ASSERT_EQ(rig.call("n2", "start").code, 0);
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
-  Answer monitored;  // it repairs nothing while the notification's process still tries to follow
+  Answer monitored;
   EXPECT_TRUE(eventually([&] { return (monitored = rig.call("n2", "monitor")).code == 190; })) << monitored.code;
   EXPECT_NE(monitored.err.find("99.1"), std::string::npos) << monitored.err;
   EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "");
@@ -131,8 +131,8 @@ TEST(MysqlUpgrade, of_versioned_tables_comes_before_replication) {
                 "FLUSH LOCAL TABLES"}));
   fs::resize_file(rig.folder("n2") + "/data/d/old.MYI", 100);  // CHECK TABLE fails, as for a table of an older series
   make_data_of(rig, "n2", 100611);
-  const Answer monitored = rig.call("n2", "monitor");
-  EXPECT_EQ(monitored.code, 190);
+  Answer monitored;
+  EXPECT_TRUE(eventually([&] { return (monitored = rig.call("n2", "monitor")).code == 190; }));
   EXPECT_NE(monitored.err.find("`d`.`old`"), std::string::npos) << monitored.err;
   EXPECT_FALSE(flows(rig, "n2"));
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR DROP TABLE d.old"), "");

@@ -22,8 +22,9 @@ void World::administer() {
     case 9:
       return cluster_.ask(n, wire::ipc::Cleanup{});
     case 4:
+      return request_copy(n);
     case 5:
-      return copy_again(n);
+      return request_reconnect(n);
     default:
       break;
   }
@@ -61,29 +62,18 @@ void World::end_move() {
     cluster_.ask(0, wire::ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = "//rsc_location"}});
 }
 
-/// Gives the node a new copy of the primary's database if it needs one.
-void World::copy_again(int n) {
-  Node& here = node(n);
-  const int source = index_of(cluster_.record(n).primary);
-  if (source < 0 || source == n || !here.server.needs_copy || changes_role(n) || !here.server.alive) return;
-  const Node& from = node(source);
-  const bool usable = from.is_promoted && from.server.alive && !from.server.frozen && cluster_.is_member(n, source);
-  if (!usable || from.own.in_sync == here.name || cluster_.record(source).primary != from.name) return;
-  if (from.server.committed == from.server.log_begin && from.server.log_begin > 0) return;
-  count("new copy");
-  say(fmt::format("{}: gets a new copy from {}", here.name, from.name));
-  kill_server(n);
-  here.server.log.assign(from.server.log.begin(),
-                         from.server.log.begin() + static_cast<std::ptrdiff_t>(from.server.committed));
-  here.server.committed = here.server.log.size();
-  here.server.log_begin = from.server.log_begin;
-  here.server.replicated = position_of(here.server);
-  here.server.loose = 0;
-  here.server.relay.clear();
-  here.server.relay_damaged = here.server.needs_copy = here.server.has_crashed = here.server.has_lost_rows = false;
-  here.server.why_incomplete.clear();
-  here.server.must_follow = true;
-  here.server.target.reset();
+/// `systole mysql reseed --yes`, whatever the command's own checks would say.
+void World::request_copy(int n) {
+  if (!node(n).up) return;
+  note_statement(n, "reseed");
+  node(n).repairs.request = {.is_due = true, .wants_copy = true, .reason = "a new copy was requested"};
+}
+
+/// As `systole mysql password` does.
+void World::request_reconnect(int n) {
+  if (!node(n).up) return;
+  note_statement(n, "password");
+  node(n).repairs.request.is_due = node(n).repairs.request.wants_reconnect = true;
 }
 
 void World::connect_outsider(int n) {

@@ -3,7 +3,8 @@
 // that agents/ocf/mysql has around them.
 #include <fmt/format.h>
 
-#include "agents/mysql/failover/judge.hpp"
+#include "agents/mysql/controller/lock.hpp"
+#include "agents/mysql/controller/monitor.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
@@ -38,12 +39,6 @@ mysql::Request request_of(const executor::RunAgent& run, const std::string& self
   return request;
 }
 
-void follow_or_rejoin(const mysql::Instance& it, const std::string& primary, Duration timeout) {
-  const Time deadline = it.within(it.sql_timeout);
-  if (const auto followed = operations::follow(it, primary, timeout, deadline); !followed) [[maybe_unused]]
-    const auto rejoin = it.host.start_rejoin(primary, followed.error(), deadline);
-}
-
 }  // namespace
 
 mysql::Reply Process::act(const executor::RunAgent& run) {
@@ -66,13 +61,7 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   if (meta_of(run, "notify_type") == "pre") {
     operations::prepare_promotion(ports_, request);
   } else if (!promoted.empty() && !has(promoted, here().name)) {
-    Process& follower = *(here().follower = std::make_shared<Process>(world_, n_, "follow"));
-    follower.begin(
-        [&it = follower.ports_, primary = promoted.front()] {
-          if (const auto status = it.server.status(it.within(it.sql_timeout)); status && !status->writable)
-            follow_or_rejoin(it, primary, {});
-        },
-        [&node = here()] { node.follower.reset(); });
+    request_repair(ports_);
   }
   return {};
 }
@@ -84,37 +73,19 @@ mysql::Reply Process::monitor(Time deadline) {
   }
   if (!await([] { return true; }, ports_.within(3s))) return mysql::failure("the server does not answer");
   if (database().is_opened) close_opened();
-  if (database().read_only) repair_replication();
+  if (!database().why_incomplete.empty() && database().read_only) database().needs_copy = true;
+  const Receiver& receiver = database().receiver;
+  const bool is_current = receiver.conn != 0 && world_.node(receiver.source).name == here().own.primary;
+  const std::string primary = is_current || !database().read_only
+                                  ? here().own.primary
+                                  : operations::primary_to_follow(ports_, ports_.within(5s));
+  if (!database().alive) return mysql::failure("the server does not answer");
+  const mysql::Verdict verdict = monitor_instance(ports_, facts_now(primary), {});
   if (!here().helper && name_ != "probe") {
     world_.count("helper restarted");
     world_.start_helper(n_);
   }
-  return {.code = database().read_only ? OcfCode::ok : OcfCode::promoted};
-}
-
-void Process::repair_replication() {
-  sim_database::Server& server = database();
-  note_reached(position_of(server));
-  if (!server.why_incomplete.empty()) server.needs_copy = true;
-  const Receiver& receiver = server.receiver;
-  const bool is_current = receiver.conn != 0 && world_.node(receiver.source).name == here().own.primary;
-  mysql::Facts facts{.alive = true, .variables = mysql::Variables{}, .replication_known = true};
-  facts.primary_host = is_current ? here().own.primary : operations::primary_to_follow(ports_, ports_.within(5s));
-  if (here().follower || !server.alive || server.frozen) return;
-  facts.why_incomplete = server.why_incomplete;
-  using enum mysql::IoThread;
-  // The rejoin of a diverged server tries to follow, like a server without replication.
-  if (receiver.source >= 0 && !receiver.diverged)
-    facts.replication = {.host = world_.node(receiver.source).name,
-                         .io = receiver.conn != 0 ? running
-                               : receiver.running ? connecting
-                                                  : stopped,
-                         .sql_running = server.applier,
-                         .sql_errno = server.applier_failed ? 1062U : 0U,
-                         .delay_s = server.delays ? 60 : 0};
-  const mysql::Repair repair = judge(facts, {}).repair;
-  if (repair == mysql::Repair::follow) return follow_or_rejoin(ports_, facts.primary_host, 500ms);
-  if (repair != mysql::Repair::none) world_.start_replication(n_, receiver.source);
+  return {.code = static_cast<OcfCode>(verdict.code), .reason = verdict.code == 0 ? "" : verdict.reason};
 }
 
 void World::run_agent(int n, const executor::RunAgent& run) {
@@ -161,6 +132,13 @@ void World::start_helper(int n) {
   process.begin([&process] { process.supervise(); }, [] {});
 }
 
+void World::start_repair(int n, mysql::RepairCause cause) {
+  Node& here = node(n);
+  Process& process = *(here.repair = std::make_shared<Process>(*this, n, "repair"));
+  here.repair_pid += 1;
+  process.begin([&process, cause] { process.repair(cause); }, [&here] { here.repair.reset(); });
+}
+
 void World::kill_helper(int n) {
   Node& here = node(n);
   if (!here.helper) return;
@@ -175,14 +153,14 @@ void World::kill_helper(int n) {
 void World::kill_process(int n, const Process* process) {
   if (process == node(n).helper.get()) return kill_helper(n);
   if (process == node(n).action.get()) return kill_action(n);
-  node(n).follower.reset();
+  node(n).repair.reset();
 }
 
 /// Kills all processes of the resource, as the guardian does when the lease has expired.
 void World::tear_down(int n) {
   kill_server(n);
   kill_helper(n);
-  node(n).follower.reset();
+  node(n).repair.reset();
   node(n).is_promoted = node(n).is_stopped = false;
   kill_action(n);
 }
@@ -194,6 +172,7 @@ void World::lose_power(int n) {
   lost.power += 1;
   lost.operator_confirmed.reset();
   lost.sightings.clear();
+  lost.repairs = {};
 }
 
 void World::boot(int n) {

@@ -2,8 +2,8 @@
 // The ports Manager, NodeState, Manifest and Host of a simulated process. Manager sends the requests that the tools
 // send for agents/mysql/record/cluster_manager.cpp.
 #include <fmt/format.h>
+#include <algorithm>
 
-#include "agents/mysql/controller/records.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
@@ -196,6 +196,14 @@ void Process::keep_members(const Sightings& all) const {
   [[maybe_unused]] const auto kept = perform(Port::disk, "keep_members", never, [&] { here().sightings = all; });
 }
 
+Result<mysql::Repairs> Process::repairs() const {
+  return call(Port::disk, "repairs", never, [&] { return Result<mysql::Repairs>(here().repairs); });
+}
+
+Result<void> Process::change_repairs(const std::function<void(mysql::Repairs&)>& change) const {
+  return perform(Port::disk, "change_repairs", never, [&] { change(here().repairs); });
+}
+
 Result<std::string> Process::give_identity() const {
   return call(Port::disk, "give_identity", never, [&] { return Result<std::string>(identity()); });
 }
@@ -236,23 +244,31 @@ void Process::start_helper() {
   [[maybe_unused]] const auto started = perform(Port::host, "start_helper", never, [&] { world_.start_helper(n_); });
 }
 
-Result<void> Process::end_helper() {
-  return perform(Port::host, "end_helper", never, [&] { world_.kill_helper(n_); });
+Result<mysql::Lock> Process::try_lock() {
+  return call(Port::disk, "try_lock", never, [&]() -> Result<Lock> {
+    if (!here().lock.expired()) {
+      world_.count("the lock is taken");
+      return Error{mysql::errc::locked, "another process is changing this server"};
+    }
+    const auto holder = std::make_shared<int>();
+    here().lock = holder;
+    return Lock(holder);
+  });
 }
 
-Result<void> Process::end_following() {
-  return perform(Port::host, "end_following", never, [&] { here().follower.reset(); });
+Result<mysql::JobStatus> Process::job_status(mysql::Job job) {
+  using enum mysql::JobStatus::Kind;
+  if (job != mysql::Job::repair || !here().repair) return mysql::JobStatus{};
+  return mysql::JobStatus{.kind = here().repair->is_frozen() ? frozen : runs, .pid = here().repair_pid};
 }
 
-/// Errant transactions are never rolled back here: the database waits for a copy.
-Result<std::string> Process::start_rejoin(const std::string&, const Error& cause, Time deadline) {
-  if (cause.code != Errc::refused) return cause;
-  if (has_authoritative_data(ports_, deadline)) return Error{Errc::not_connected, "it has the authoritative data"};
-  if (const auto marked = require_following(); !marked) return marked.error();
-  world_.stop_receiver(n_);
-  database().receiver.diverged = true;
-  if (!std::exchange(database().needs_copy, true)) world_.count("errant tail: needs a new copy");
-  return std::string("it needs a copy");
+Result<void> Process::kill_jobs(const std::vector<mysql::Job>& jobs) {
+  return perform(Port::host, "kill_jobs", never, [&] {
+    if (std::ranges::count(jobs, mysql::Job::helper) > 0) world_.kill_helper(n_);
+    if (std::ranges::count(jobs, mysql::Job::repair) == 0 || !here().repair) return;
+    world_.count("repair ended by " + name_);
+    here().repair.reset();
+  });
 }
 
 }  // namespace systole::sim_database

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "agents/mysql/controller/job_policy.hpp"
 #include "agents/mysql/controller/supervisor.hpp"
 
 namespace systole::sim_database {
@@ -84,7 +85,10 @@ Harm Process::draw_harm(std::string_view effect) const {
     if (!is_new || *call != plan.call) return harm;
     harm = plan.harm;
     world_.storm_end_ = std::min(world_.storm_end_, time() + 10s);
-  } else if (dice.chance(1, effect == "sample" ? 2000 : name_ == "helper" ? 300 : name_ == "monitor" ? 300 : 80)) {
+  } else if (dice.chance(1, effect == "sample" || effect == "repairs" ? 2000
+                            : name_ == "helper"                       ? 300
+                            : name_ == "monitor"                      ? 300
+                                                                      : 80)) {
     harm = {static_cast<Harm::Kind>(dice.between(1, 4)), dice.chance(1, 2)};
   }
   if (harm.kind != Harm::Kind::none) world_.say(fmt::format("{}: {}: {} {}", here().name, name_, effect, harm.text()));
@@ -133,6 +137,7 @@ Result<void> Process::await(const std::function<bool()>& condition, Time deadlin
 void Process::supervise() {
   const std::uint64_t life = database().life;
   mysql::Supervisor supervisor(ports_, database().identity, here().own);
+  mysql::JobPolicy jobs(ports_, *this);
   for (;; sleep(100ms)) {
     const bool alive = database().alive && database().life == life;
     if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
@@ -143,6 +148,7 @@ void Process::supervise() {
     if (!seen.writable) seen.why_incomplete = database().why_incomplete;
     supervisor.step(seen);
     supervisor.publish_score(seen.why_incomplete, false);
+    jobs.step(state_of(seen), supervisor.sync().record());
     if (supervisor.sync().state() == mysql::SyncState::stalled) world_.count("samples: stalled");
   }
 }

@@ -19,12 +19,14 @@ class Process final : public std::enable_shared_from_this<Process>,
                       mysql::Manager,
                       mysql::NodeState,
                       mysql::Manifest,
-                      mysql::Host {
+                      mysql::Host,
+                      mysql::RepairPort {
  public:
   using GtidList = mysql::GtidList;
+  using Lock = mysql::Lock;
   using Reply = mysql::Reply;
 
-  /// `name` is that of the action, or "probe", "follow" or "helper".
+  /// `name` is that of the action, or "probe", "repair" or "helper".
   Process(World& world, int n, std::string name);
 
   /// Runs `work` from the next moment on, and then calls `ended`.
@@ -33,6 +35,8 @@ class Process final : public std::enable_shared_from_this<Process>,
   Reply act(const executor::RunAgent& run);
   /// The loop of the resident helper.
   void supervise();
+  /// The job `repair`.
+  void repair(mysql::RepairCause cause) { mysql::repair(ports_, *this, cause); }
   /// A frozen process does not continue after its present call.
   void set_frozen(bool frozen);
 
@@ -71,7 +75,8 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<std::map<std::string, std::string>> everywhere(std::string_view name, const std::string& attribute,
                                                         Time deadline) const;
   Reply monitor(Time deadline);
-  void repair_replication();
+  mysql::Facts facts_now(const std::string& primary) const;
+  Result<int> connect_to_primary(const std::string& node, Time deadline) const;
   bool close_opened();
   void end_lock();
   Harm draw_harm(std::string_view effect) const;
@@ -83,11 +88,11 @@ class Process final : public std::enable_shared_from_this<Process>,
   // mysql::Server; server_port.cpp
   Result<bool> is_running() override;
   bool is_working(Time deadline) override;
-  Reply prepare(const Record& record, Time deadline) override;
+  Reply prepare(const Lock& lock, const Record& record, Time deadline) override;
   Result<std::string> check_last_exit() override;
-  Result<void> launch(const mysql::Launch& launch, Time deadline) override;
+  Result<void> launch(const Lock& lock, const mysql::Launch& launch, Time deadline) override;
   Result<void> check_recovery(bool is_replica, Time deadline) override;
-  Reply make_ready(Time deadline) override;
+  Reply make_ready(const Lock& lock, Time deadline) override;
   Result<void> shut_down(bool kills, Time deadline) override;
   bool acknowledges_at_shutdown() const override { return world_.plan_.is_mysql; }
   Result<void> kill() override;
@@ -98,23 +103,28 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<Record> stored_record(Time deadline) override;
   void locate(const std::vector<std::string>&) override {}
   Result<mysql::PeerStatus> ask_peer(const std::string& node, Time deadline) override;
-  Result<mysql::History> follow(const std::string& node, bool acknowledges, Time deadline) override;
+  Result<mysql::Relation> relation_to(const std::string& node, Time deadline) override;
+  Result<mysql::History> follow(const Lock& lock, const std::string& node, const mysql::MayAcknowledge& acknowledges,
+                                Time deadline) override;
+  Result<void> start_receiver(const Lock& lock, Time deadline) override;
+  Result<void> start_applier(const Lock& lock, Time deadline) override;
   bool catch_up(const mysql::History& position, Time deadline) override;
-  Result<mysql::History> drain(Time deadline) override;
-  Result<void> acknowledge(bool on, Time deadline) override;
-  Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
-  Result<void> flush_relay_log(bool on, Time deadline) override;
-  Result<Abandoned> abandon_received(Time deadline) override;
-  Result<void> end_replication(Time deadline) override;
-  Result<void> renew_server_id(Time deadline) override;
-  Result<void> drop_lost_tables(Time deadline) override;
-  Result<void> begin_epoch(const Record& record, Time deadline) override;
-  Result<void> set_semi_sync(bool on, Time deadline) override;
+  Result<mysql::History> drain(const Lock& lock, Time deadline) override;
+  Result<void> acknowledge(const Lock& lock, bool on, Time deadline) override;
+  Result<void> revoke_acknowledgement_on_reconnect(const Lock& lock, Time deadline) override;
+  Result<void> flush_relay_log(const Lock& lock, bool on, Time deadline) override;
+  Result<Abandoned> abandon_received(const Lock& lock, Time deadline) override;
+  Result<void> end_replication(const Lock& lock, Time deadline) override;
+  Result<void> renew_server_id(const Lock& lock, Time deadline) override;
+  Result<void> drop_lost_tables(const Lock& lock, Time deadline) override;
+  Result<void> begin_epoch(const Lock& lock, const Record& record, Time deadline) override;
+  Result<void> set_semi_sync(const Lock& lock, bool on, Time deadline) override;
   Result<mysql::History> commit_barrier(const Record& record, Time deadline) override;
   Result<void> hold_writes(bool on, Time deadline) override;
   Result<void> end_streams(Time deadline) override;
-  Result<void> repair_history(const mysql::RepairHistory& repair, const Record& record, Time deadline) override;
-  Result<void> open(Time deadline) override;
+  Result<void> repair_history(const Lock& lock, const mysql::RepairHistory& repair, const Record& record,
+                              Time deadline) override;
+  Result<void> open(const Lock& lock, Time deadline) override;
   Result<void> close(Time deadline) override;
   Result<bool> close_if_replica(Time deadline) override;
   void dismiss_clients(bool, Time) override {}
@@ -145,6 +155,8 @@ class Process final : public std::enable_shared_from_this<Process>,
   void clear_override() const override { here().operator_confirmed.reset(); }
   Result<Sightings> seen_members() const override;
   void keep_members(const Sightings& all) const override;
+  Result<mysql::Repairs> repairs() const override;
+  Result<void> change_repairs(const std::function<void(mysql::Repairs&)>& change) const override;
 
   // mysql::Manifest
   std::string identity() const override { return database().identity; }
@@ -154,7 +166,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> mark_incomplete(const std::string& why) const override;
   Result<void> mark_complete() const override;
   std::string why_copy_is_needed() const override { return {}; }
-  bool has_ready_copy() const override { return false; }
+  bool has_ready_copy() const override { return database().ready_copy.has_value(); }
   bool is_rejoining() const override { return false; }
   bool must_follow() const override { return database().must_follow; }
   Result<void> require_following() const override;
@@ -166,16 +178,26 @@ class Process final : public std::enable_shared_from_this<Process>,
   void say(mysql::Say::Level level, const std::string& text) override;
   void report_loss(const std::string& text) override { say(mysql::Say::Level::error, text); }
   void start_helper() override;
-  Result<void> end_helper() override;
-  Result<void> end_following() override;
-  Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) override;
-  Result<void> end_rejoin() override { return end_following(); }
+  Result<Lock> try_lock() override;
+  Result<mysql::JobStatus> job_status(mysql::Job job) override;
+  Result<void> kill_jobs(const std::vector<mysql::Job>& jobs) override;
+
+  // mysql::RepairPort; repair_port.cpp
+  Result<void> start_job(mysql::RepairCause cause) override;
+  mysql::Facts facts(const std::string& primary, Time deadline) override;
+  Result<std::string> roll_back(const Lock& lock, const std::string& primary, const Progress& progress) override;
+  mysql::CopyFacts copy_facts() override { return {}; }
+  Result<void> check_room() override { return {}; }
+  Result<void> fetch_copy(const std::string& donor, const Progress& progress,
+                          const std::function<void()>& begins) override;
+  Result<void> adopt_copy(const Lock& lock, bool disposable) override;
 
   World& world_;
   int n_;
   std::string name_;
   mysql::Instance ports_;
   std::function<void()> ended_;
+  std::optional<sim_database::Server::Copy> fetched_;
   bool frozen_ = false, due_ = false, blocks_writers_ = false;
   std::uint64_t wakings_ = 0;
   mutable bool in_call_ = false;

@@ -49,8 +49,8 @@ bool Process::is_working(Time deadline) {
   return perform(Port::host, "is_working", deadline, [] {}) && server.alive && !server.frozen && server.applying;
 }
 
-mysql::Reply Process::prepare(const Record&, Time deadline) {
-  const auto done = perform(Port::host, "prepare", deadline, [] {});
+mysql::Reply Process::prepare(const Lock&, const Record&, Time deadline) {
+  const auto done = perform(Port::host, "prepare", deadline, [&] { world_.adopt_copy(n_); });
   return done ? Reply{} : mysql::failure(done.error().what);
 }
 
@@ -64,7 +64,7 @@ Result<std::string> Process::check_last_exit() {
   });
 }
 
-Result<void> Process::launch(const mysql::Launch& launch, Time deadline) {
+Result<void> Process::launch(const Lock&, const mysql::Launch& launch, Time deadline) {
   return call(Port::host, "launch", deadline, [&]() -> Result<void> {
     if (launch.cuts_tail && world_.plan_.is_mysql) {
       const auto primary = connect_to(launch.primary, ports_.within(3s, deadline));
@@ -82,9 +82,9 @@ Result<void> Process::check_recovery(bool, Time deadline) {
   return perform(Port::server, "check_recovery", deadline, [] {});
 }
 
-mysql::Reply Process::make_ready(Time deadline) {
+mysql::Reply Process::make_ready(const Lock& lock, Time deadline) {
   const auto closed = database().read_only ? Result<void>() : close(deadline);
-  const auto done = closed ? renew_server_id(deadline) : closed;
+  const auto done = closed ? renew_server_id(lock, deadline) : closed;
   return done ? Reply{} : mysql::failure(done.error().what);
 }
 
@@ -183,20 +183,43 @@ Result<mysql::PeerStatus> Process::ask_peer(const std::string& node, Time deadli
     const sim_database::Server& peer = world_.node(*other).server;
     return mysql::PeerStatus{.applied = applied_by(peer, world_.plan_.is_mysql),
                              .acknowledges = peer.receiver.acks,
-                             .logged = state_of(peer)};
+                             .logged = state_of(peer),
+                             .writable = !peer.read_only};
   });
 }
 
-Result<mysql::History> Process::follow(const std::string& node, bool acknowledges, Time deadline) {
+Result<mysql::Relation> Process::relation_to(const std::string& node, Time deadline) {
+  return call(Port::server, "relation_to", deadline, [&]() -> Result<mysql::Relation> {
+    const auto other = connect_to(node, deadline);
+    if (!other) return other.error();
+    const std::vector<Trx>& log = database().log;
+    return index_after(world_.node(*other).server, log.empty() ? nullptr : &log.back()) ? mysql::Relation::subset
+                                                                                        : mysql::Relation::ahead;
+  });
+}
+
+Result<void> Process::start_receiver(const Lock&, Time deadline) {
+  return perform(Port::server, "start_thread", deadline, [&] {
+    if (database().receiver.source >= 0) world_.start_replication(n_, database().receiver.source);
+  });
+}
+
+Result<void> Process::start_applier(const Lock& lock, Time deadline) {
+  return start_receiver(lock, deadline);
+}
+
+Result<mysql::History> Process::follow(const Lock&, const std::string& node,
+                                       const mysql::MayAcknowledge& may_acknowledge, Time deadline) {
   return call(Port::server, "follow", deadline, [&]() -> Result<mysql::History> {
     end_lock();
     const auto primary = connect_to(node, ports_.within(3s, deadline));
     if (!primary) return primary.error();
+    const bool acknowledges = may_acknowledge();
     sim_database::Server& server = database();
     if (!server.alive || server.frozen) return Error{Errc::not_connected, "the server does not answer"};
     if (world_.node(*primary).server.read_only) return Error{Errc::not_connected, node + " is read-only"};
     if (!index_after(world_.node(*primary).server, server.log.empty() ? nullptr : &server.log.back()))
-      return Error{Errc::refused, "this database has a transaction that the primary never had"};
+      return Error{mysql::errc::diverged, "this database has a transaction that the primary never had"};
     world_.stop_receiver(n_);
     if (!server.relay.empty() && world_.has_trx(*primary, server.relay.back().id, false)) {
       world_.count(server.relay_damaged || server.applier_failed ? "relay log wiped" : "drain before following");
@@ -219,7 +242,7 @@ bool Process::catch_up(const mysql::History& position, Time deadline) {
   return call(Port::server, "catch_up", deadline, [&] { return await(has_all, deadline); }).has_value();
 }
 
-Result<mysql::History> Process::drain(Time deadline) {
+Result<mysql::History> Process::drain(const Lock&, Time deadline) {
   return call(Port::server, "drain", deadline, [&]() -> Result<mysql::History> {
     sim_database::Server& server = database();
     world_.stop_receiver(n_);
@@ -232,53 +255,53 @@ Result<mysql::History> Process::drain(Time deadline) {
     if (const auto done = await([&] { return server.relay.empty() || !server.applier; }, deadline); !done)
       return done.error();
     if (server.relay.empty()) return position_of(server);
-    if (server.applier_failed) return Error{Errc::refused, "received transactions cannot be applied"};
+    if (server.applier_failed) return Error{mysql::errc::not_applied, "received transactions cannot be applied"};
     world_.count("drain from files");
     world_.apply_all(n_);
     return position_of(server);
   });
 }
 
-Result<mysql::Server::Abandoned> Process::abandon_received(Time deadline) {
+Result<mysql::Server::Abandoned> Process::abandon_received(const Lock&, Time deadline) {
   return call(Port::server, "abandon_received", deadline, [&] {
     database().applier = false;
     return Result<Abandoned>(Abandoned{applied_by(database(), world_.plan_.is_mysql)});
   });
 }
 
-Result<void> Process::acknowledge(bool on, Time deadline) {
+Result<void> Process::acknowledge(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "acknowledge", deadline, [&] { world_.acknowledge_again(n_, on); });
 }
 
-Result<void> Process::revoke_acknowledgement_on_reconnect(Time deadline) {
+Result<void> Process::revoke_acknowledgement_on_reconnect(const Lock&, Time deadline) {
   return perform(Port::server, "revoke_acknowledgement", deadline, [&] { database().slave_enabled = false; });
 }
 
-Result<void> Process::end_replication(Time deadline) {
+Result<void> Process::end_replication(const Lock&, Time deadline) {
   return perform(Port::server, "end_replication", deadline, [&] { world_.forget_replication(n_); });
 }
 
 /// Received transactions survive a power failure in any case.
-Result<void> Process::flush_relay_log(bool on, Time deadline) {
+Result<void> Process::flush_relay_log(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "flush_relay_log", deadline, [&] { database().flushes = on; });
 }
 
-Result<void> Process::drop_lost_tables(Time deadline) {
+Result<void> Process::drop_lost_tables(const Lock&, Time deadline) {
   return perform(Port::server, "drop_lost_tables", deadline, [] {});
 }
 
-Result<void> Process::renew_server_id(Time deadline) {
+Result<void> Process::renew_server_id(const Lock&, Time deadline) {
   return perform(Port::server, "renew_server_id", deadline, [&] { database().id = ++world_.last_server_id_; });
 }
 
-Result<void> Process::begin_epoch(const Record& record, Time deadline) {
+Result<void> Process::begin_epoch(const Lock&, const Record& record, Time deadline) {
   return perform(Port::server, "begin_epoch", deadline, [&] {
     world_.rows_[world_.append(n_, false)] = record;
     database().id = ++world_.last_server_id_;
   });
 }
 
-Result<void> Process::set_semi_sync(bool on, Time deadline) {
+Result<void> Process::set_semi_sync(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "set_semi_sync", deadline, [&] { world_.set_source(n_, on); });
 }
 
@@ -306,13 +329,14 @@ Result<void> Process::end_streams(Time deadline) {
   });
 }
 
-Result<void> Process::repair_history(const mysql::RepairHistory& repair, const Record& record, Time deadline) {
+Result<void> Process::repair_history(const Lock& lock, const mysql::RepairHistory& repair, const Record& record,
+                                     Time deadline) {
   const auto set = perform(Port::server, "repair_history", deadline, [&] {
     database().id = ++world_.last_server_id_;
     database().replicated = repair.replicated;
   });
   if (!set || !repair.rewound) return set;
-  const auto begun = begin_epoch(record, deadline);
+  const auto begun = begin_epoch(lock, record, deadline);
   return begun ? end_streams(deadline) : begun;
 }
 
@@ -333,7 +357,7 @@ Result<bool> Process::close_if_replica(Time deadline) {
   return call(Port::server, "close_if_replica", deadline, [&] { return Result<bool>(close_opened()); });
 }
 
-Result<void> Process::open(Time deadline) {
+Result<void> Process::open(const Lock&, Time deadline) {
   return perform(Port::server, "open", deadline, [&] { world_.become_writable(n_); });
 }
 

@@ -139,7 +139,9 @@ void World::install_empty_database(int n) {
 void World::strike_process() {
   const int n = victim(databases_);
   Node& here = node(n);
-  switch (dice_.below(7)) {
+  switch (dice_.below(8)) {
+    case 7:
+      return strike_repair(n, 3000);
     case 6:
       return cluster_.restart_daemon(n, ms(5, 300));
     case 0:
@@ -155,6 +157,18 @@ void World::strike_process() {
     default:
       kill_action(n);
   }
+}
+
+/// Kills or freezes the next repair that runs within so many milliseconds. Nothing thaws it.
+void World::strike_repair(int n, int timeout) {
+  if (!storming_) return;
+  if (!node(n).repair || !node(n).repair->is_in_a_call()) {
+    if (timeout > 0) after(5ms, [this, n, timeout] { strike_repair(n, timeout - 5); });
+    return;
+  }
+  const bool freezes = dice_.chance(1, 2);
+  say(fmt::format("{}: repair {}", node(n).name, freezes ? "frozen" : "killed"));
+  freezes ? node(n).repair->set_frozen(true) : node(n).repair.reset();
 }
 
 /// Freezes the helper, if possible in the middle of an effect. `timeout` is for how many

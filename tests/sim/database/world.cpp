@@ -375,8 +375,7 @@ const char* World::why_a_person_is_needed() const {
   return nullptr;
 }
 
-/// Ends the faults. The cluster must become redundant and stay so, while administrators only undo their own changes and
-/// provide the copies that it asks for.
+/// Ends the faults. The cluster must become redundant and stay so, while administrators only undo their own changes.
 void World::settle() {
   heal_everything();
   const Time end = now_ + plan_.settle;
@@ -386,7 +385,6 @@ void World::settle() {
     for (int n = 0; n < databases_; ++n) {
       set_standby(n, false);
       unblock(n);
-      copy_again(n);
     }
     const int leader = cluster_.leader();
     run_for(1s);

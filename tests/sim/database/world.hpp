@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agents/mysql/controller/operations.hpp"
+#include "agents/mysql/controller/repair.hpp"
 #include "tests/sim/database/cluster.hpp"
 
 namespace systole::sim_database {
@@ -56,6 +57,11 @@ struct Server {
   std::deque<Trx> relay;  // received but not applied
   bool relay_damaged = false;
   bool needs_copy = false;  // its history is not a prefix of the primary's
+  struct Copy {
+    std::vector<Trx> log;
+    std::size_t log_begin = 0;
+  };
+  std::optional<Copy> ready_copy;  // the next start uses it
   std::string why_incomplete;
   bool must_follow = false;
   std::optional<mysql::GtidList> target;  // at which must_follow ends
@@ -116,7 +122,10 @@ struct Node {
   // Until the power fails:
   bool up = false;
   std::uint64_t power = 0;  // counts boots
-  std::shared_ptr<Process> helper, action, follower;
+  std::shared_ptr<Process> helper, action, repair;
+  std::weak_ptr<void> lock;  // it ends with the stack of the process that has it
+  mysql::Repairs repairs;
+  int repair_pid = 0;
   std::uint64_t call = 0;         // crmd's number for the action
   std::uint64_t helper_life = 0;  // counts its starts and ends
   int checks = 0;                 // samples of this helper since the last change that only it can undo
@@ -223,6 +232,7 @@ class World {
   void kill_action(int n);
   void start_helper(int n);
   void kill_helper(int n);
+  void start_repair(int n, mysql::RepairCause cause);
   void kill_process(int n, const Process* process);
   void tear_down(int n);
   void lose_power(int n);
@@ -240,9 +250,11 @@ class World {
   void freeze_server(int n, Duration span);
   void power_off(int n);
   void replace_disk(int n);
+  void adopt_copy(int n);
   void install_empty_database(int n);
   void strike_process();
   void strike_database();
+  void strike_repair(int n, int timeout);
   void freeze_helper(int n, int timeout);
   void damage_relay(int n);
   void heal_everything();
@@ -266,7 +278,8 @@ class World {
   void unblock(int n);
   void move_to(int n);
   void end_move();
-  void copy_again(int n);
+  void request_copy(int n);
+  void request_reconnect(int n);
   void connect_outsider(int n);
   void connect_outsider(int n, bool acknowledges, Duration span);
   void reset_master(int n);
@@ -302,6 +315,7 @@ class World {
   Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
   Time harm_ends_{};           // of the calls of ports that were harmed so far
   Time untrue_since_ = never;  // the status has promised a takeover since then that would not happen
+  int copies_ = 0;             // how many databases were replaced by a copy
   int disks_ = 0;              // how many disks there have been
   bool lost_something_ = false;
   bool is_aiming_ = false;  // a scenario or a contract test runs: calls and transactions are plain

@@ -40,6 +40,8 @@ void PrintTo(const Kind& kind, std::ostream* out) {  // NOLINT(readability-ident
 
 class ServerContract : public testing::TestWithParam<Kind> {
  protected:
+  const mysql::Lock lock{nullptr};  // no other process changes these servers
+
   mysql::Server& port(int n) { return servers->port(n); }
   Time within(Duration span = 30s) const { return servers->now() + span; }
   SeenServer sample(int n) { return port(n).sample(within()); }
@@ -54,9 +56,9 @@ class ServerContract : public testing::TestWithParam<Kind> {
 
   void start(int n, const mysql::Launch& launch = {}) {
     servers->end_agent(n);
-    ASSERT_EQ(port(n).prepare({}, within()).reason, "");
-    ASSERT_TRUE(succeeds(port(n).launch(launch, within())));
-    ASSERT_EQ(port(n).make_ready(within()).reason, "");
+    ASSERT_EQ(port(n).prepare(lock, {}, within()).reason, "");
+    ASSERT_TRUE(succeeds(port(n).launch(lock, launch, within())));
+    ASSERT_EQ(port(n).make_ready(lock, within()).reason, "");
   }
 
   void crash(int n) {
@@ -65,14 +67,15 @@ class ServerContract : public testing::TestWithParam<Kind> {
   }
 
   void promote(int n) {
-    ASSERT_TRUE(succeeds(port(n).end_replication(within())));
-    ASSERT_TRUE(succeeds(port(n).renew_server_id(within())));
-    ASSERT_TRUE(succeeds(port(n).begin_epoch(first_record, within())));
-    ASSERT_TRUE(succeeds(port(n).open(within())));
+    ASSERT_TRUE(succeeds(port(n).end_replication(lock, within())));
+    ASSERT_TRUE(succeeds(port(n).renew_server_id(lock, within())));
+    ASSERT_TRUE(succeeds(port(n).begin_epoch(lock, first_record, within())));
+    ASSERT_TRUE(succeeds(port(n).open(lock, within())));
   }
 
   void follow(int n, int source, bool acknowledges) {
-    const auto position = port(n).follow(Servers::name(source), acknowledges, within());
+    const auto position = port(n).follow(
+        lock, Servers::name(source), [&] { return acknowledges; }, within());
     ASSERT_TRUE(succeeds(position));
     ASSERT_TRUE(port(n).catch_up(*position, within()));
   }
@@ -87,7 +90,7 @@ class ServerContract : public testing::TestWithParam<Kind> {
     start_primary();
     start(replica);
     follow(replica, primary, acknowledges);
-    ASSERT_TRUE(succeeds(port(primary).set_semi_sync(true, within())));
+    ASSERT_TRUE(succeeds(port(primary).set_semi_sync(lock, true, within())));
     ASSERT_TRUE(eventually([&] { return sample(primary).clients == (acknowledges ? 1U : 0U); }));
   }
 
@@ -104,7 +107,7 @@ class ServerContract : public testing::TestWithParam<Kind> {
 
   /// Returns the key of a transaction that waits for an acknowledgement, and has done so for a while.
   int insert_and_stall() {
-    EXPECT_TRUE(succeeds(port(primary).set_semi_sync(true, within())));
+    EXPECT_TRUE(succeeds(port(primary).set_semi_sync(lock, true, within())));
     const int key = servers->begin_insert(primary);
     EXPECT_TRUE(eventually([&] { return sample(primary).longest_wait >= a_while; }));
     EXPECT_EQ(servers->result(key), Commit::waits);
@@ -128,7 +131,7 @@ class ServerContract : public testing::TestWithParam<Kind> {
 
   /// Starts the former primary after the other server was promoted.
   void restart_after_failover() {
-    ASSERT_TRUE(succeeds(port(replica).drain(within())));
+    ASSERT_TRUE(succeeds(port(replica).drain(lock, within())));
     promote(replica);
     start(primary, {.cuts_tail = true, .primary = Servers::name(replica)});
   }
@@ -163,7 +166,7 @@ TEST_P(ServerContract, an_unacknowledged_commit_is_invisible_until_it_is_release
   const int key = insert_and_stall();
   EXPECT_FALSE(servers->shows(primary, key));
   EXPECT_EQ(mysql::missing(before, applied(primary)), is_mysql() ? 0U : 1U) << "MariaDB counts it once it is logged";
-  ASSERT_TRUE(succeeds(port(primary).set_semi_sync(false, within())));
+  ASSERT_TRUE(succeeds(port(primary).set_semi_sync(lock, false, within())));
   EXPECT_EQ(await(key), Commit::acknowledged);
   EXPECT_TRUE(servers->shows(primary, key));
   EXPECT_FALSE(sample(primary).source_on);
@@ -189,7 +192,7 @@ TEST_P(ServerContract, commits_that_skip_the_wait_are_counted) {
     EXPECT_EQ(await(key), Commit::acknowledged);
     EXPECT_GT(sample(primary).alone, before.alone);
   }
-  for (const bool on : {false, true}) ASSERT_TRUE(succeeds(port(primary).set_semi_sync(on, within())));
+  for (const bool on : {false, true}) ASSERT_TRUE(succeeds(port(primary).set_semi_sync(lock, on, within())));
   EXPECT_GT(sample(primary).lapses, before.lapses);
 }
 
@@ -227,7 +230,7 @@ TEST_P(ServerContract, a_restart_as_replica_removes_what_was_waiting) {
   start_pair();
   const int acknowledged = insert(primary);
   const History before = applied(primary);
-  ASSERT_TRUE(succeeds(port(replica).drain(within())));
+  ASSERT_TRUE(succeeds(port(replica).drain(lock, within())));
   const int waiting = insert_and_stall();
   ASSERT_TRUE(succeeds(port(primary).shut_down(true, within())));
   restart_after_failover();
@@ -268,7 +271,7 @@ TEST_P(ServerContract, a_replica_without_permission_applies_but_does_not_acknowl
   EXPECT_TRUE(eventually([&] { return servers->shows(replica, key); }));
   EXPECT_FALSE(port(primary).ask_peer(Servers::name(replica), within()).value().acknowledges);
   EXPECT_EQ(servers->result(key), Commit::waits);
-  ASSERT_TRUE(succeeds(port(replica).acknowledge(true, within())));
+  ASSERT_TRUE(succeeds(port(replica).acknowledge(lock, true, within())));
   ASSERT_TRUE(eventually([&] { return sample(primary).clients == 1; }));
   servers->pause(a_while);
   EXPECT_EQ(servers->result(key), Commit::waits) << "a new connection acknowledges only what it receives";
@@ -279,7 +282,7 @@ TEST_P(ServerContract, a_replica_without_permission_applies_but_does_not_acknowl
 TEST_P(ServerContract, permission_to_acknowledge_ends_with_the_connection) {
   start_pair();
   EXPECT_TRUE(sample(replica).will_acknowledge);
-  ASSERT_TRUE(succeeds(port(replica).revoke_acknowledgement_on_reconnect(within())));
+  ASSERT_TRUE(succeeds(port(replica).revoke_acknowledgement_on_reconnect(lock, within())));
   insert(primary);
   ASSERT_TRUE(succeeds(port(primary).end_streams(within())));
   ASSERT_TRUE(eventually([&] { return !sample(replica).acknowledges && sample(replica).streams; }));
@@ -295,8 +298,8 @@ TEST_P(ServerContract, a_replica_acknowledges_before_it_applies) {
   EXPECT_EQ(history(replica), applied(primary));
   EXPECT_EQ(mysql::position_of(sample(replica).received), applied(primary));
   EXPECT_FALSE(sample(replica).streams);
-  ASSERT_TRUE(succeeds(port(replica).acknowledge(false, within())));
-  EXPECT_EQ(port(replica).drain(within()).value(), applied(primary)) << "the relay log is kept";
+  ASSERT_TRUE(succeeds(port(replica).acknowledge(lock, false, within())));
+  EXPECT_EQ(port(replica).drain(lock, within()).value(), applied(primary)) << "the relay log is kept";
   EXPECT_TRUE(servers->shows(replica, key));
 }
 
@@ -305,7 +308,7 @@ TEST_P(ServerContract, a_drain_overcomes_locks_and_ends_the_acknowledgements) {
   servers->run(replica, ByHand::lock_tables);
   const int key = insert(primary);
   EXPECT_FALSE(servers->shows(replica, key));
-  EXPECT_EQ(port(replica).drain(within()).value(), applied(primary));
+  EXPECT_EQ(port(replica).drain(lock, within()).value(), applied(primary));
   EXPECT_TRUE(servers->shows(replica, key));
   EXPECT_FALSE(port(replica).status(within()).value().receives);
   EXPECT_FALSE(servers->shows(replica, insert_and_stall()));
@@ -321,7 +324,7 @@ TEST_P(ServerContract, received_transactions_survive_a_crash_of_both_servers) {
   EXPECT_FALSE(port(replica).status(within()).value().receives);
   EXPECT_FALSE(servers->shows(replica, key));
   EXPECT_EQ(history(replica), position);
-  EXPECT_EQ(port(replica).drain(within()).value(), position);
+  EXPECT_EQ(port(replica).drain(lock, within()).value(), position);
   EXPECT_TRUE(servers->shows(replica, key));
 }
 
@@ -331,14 +334,14 @@ TEST_P(ServerContract, a_reset_of_replication_discards_what_was_received) {
   const int key = insert_without_applying();
   servers->run(replica, ByHand::reset_replica);
   EXPECT_EQ(mysql::position_of(sample(replica).received), before);
-  EXPECT_EQ(port(replica).drain(within()).value(), before);
+  EXPECT_EQ(port(replica).drain(lock, within()).value(), before);
   EXPECT_FALSE(servers->shows(replica, key));
 }
 
 TEST_P(ServerContract, a_former_primary_follows_only_without_errant_transactions) {
   start_pair();
   insert(primary);
-  ASSERT_TRUE(succeeds(port(replica).drain(within())));
+  ASSERT_TRUE(succeeds(port(replica).drain(lock, within())));
   const int errant = insert_and_stall();
   crash(primary);
   restart_after_failover();
@@ -347,7 +350,8 @@ TEST_P(ServerContract, a_former_primary_follows_only_without_errant_transactions
   promote(primary);  // a transaction that the other server never has
   ASSERT_TRUE(succeeds(port(primary).close(within())));
   for (int i = 0; i < 3; ++i) insert(replica);  // so that numbers alone do not show it
-  EXPECT_TRUE(fails_with(Errc::refused, port(primary).follow(Servers::name(replica), false, within())));
+  EXPECT_TRUE(fails_with(mysql::errc::diverged, port(primary).follow(
+                                                    lock, Servers::name(replica), [] { return false; }, within())));
 }
 
 /// As after a restart of the primary, to which the receiver has reconnected by itself.
@@ -362,7 +366,8 @@ TEST_P(ServerContract, what_arrives_during_a_comparison_is_not_errant) {
 TEST_P(ServerContract, only_a_writable_server_is_followed_and_replicas_are_closed) {
   start(primary);
   start(replica);
-  EXPECT_TRUE(fails_with(Errc::not_connected, port(replica).follow(Servers::name(primary), false, within())));
+  EXPECT_TRUE(fails_with(Errc::not_connected, port(replica).follow(
+                                                  lock, Servers::name(primary), [] { return false; }, within())));
   promote(primary);
   follow(replica, primary, false);
   servers->run(replica, ByHand::set_writable);
@@ -374,14 +379,16 @@ TEST_P(ServerContract, only_a_writable_server_is_followed_and_replicas_are_close
 
 TEST_P(ServerContract, a_rewind_is_visible_and_its_repair_refuses_replicas) {
   start_pair(false);
-  ASSERT_TRUE(succeeds(port(primary).set_semi_sync(false, within())));
+  ASSERT_TRUE(succeeds(port(primary).set_semi_sync(lock, false, within())));
   insert(primary);
   ASSERT_TRUE(port(replica).catch_up(applied(primary), within()));
   const History before = sample(primary).logged;
   servers->run(primary, ByHand::reset_master);
   EXPECT_TRUE(mysql::first_lost(before, sample(primary).logged));
-  ASSERT_TRUE(succeeds(port(primary).repair_history({.replicated = {}, .rewound = true}, first_record, within())));
-  EXPECT_TRUE(fails_with(Errc::refused, port(replica).follow(Servers::name(primary), false, within())));
+  ASSERT_TRUE(
+      succeeds(port(primary).repair_history(lock, {.replicated = {}, .rewound = true}, first_record, within())));
+  EXPECT_TRUE(fails_with(mysql::errc::diverged, port(replica).follow(
+                                                    lock, Servers::name(primary), [] { return false; }, within())));
 }
 
 /// This is why the primary record counts rewinds.

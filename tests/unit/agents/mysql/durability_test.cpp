@@ -66,8 +66,8 @@ class Action : public InTheCluster {
     struct Recorder : SqlServer {
       using SqlServer::SqlServer;
       Result<bool> is_running() override { return false; }
-      Reply prepare(const Record&, Time) override { return {}; }
-      Result<void> launch(const Launch& launch, Time) override {
+      Reply prepare(const Lock&, const Record&, Time) override { return {}; }
+      Result<void> launch(const Lock&, const Launch& launch, Time) override {
         asked = launch;
         return Error{Errc::timeout, "only recorded"};
       }
@@ -328,7 +328,7 @@ TEST_F(Action, distinguishes_refused_record_changes_from_unknown_outcomes) {
   const Record from = parse_record("e=3 q=7 p=n2 s=n1").value(), to = after_promotion_of("n1", from);
   EXPECT_TRUE(share_record(shared(), from, to, soon()));
   fake("cibadmin", "exit 105");
-  EXPECT_EQ(share_record(shared(), from, to, soon()).error().code, Errc::refused);
+  EXPECT_EQ(share_record(shared(), from, to, soon()).error().code, errc::conflict);
   fake("cibadmin", "exit 102");
   EXPECT_EQ(share_record(shared(), from, to, soon()).error().code, Errc::timeout);
 }

@@ -13,8 +13,8 @@ namespace {
 /// Returns the message on n1. shared: the cluster's record. own: the one on this node's disk.
 std::string reported(const char* shared, const char* own) {
   MysqlView view{
-      .resource = "db", .self = "n1", .shared = mysql::parse_record(shared), .own = *mysql::parse_record(own)};
-  view.record = mysql::newer(*view.shared, view.own);
+      .resource = "db", .self = "n1", .shared = *mysql::parse_record(shared), .own = *mysql::parse_record(own)};
+  view.record = mysql::newer(view.shared, view.own);
   const auto meaning = meaning_of_force(view);
   return meaning ? *meaning : "refused: " + meaning.error().what;
 }
@@ -111,11 +111,10 @@ TEST(MysqlForce, and_status_warn_unless_the_agent_has_proof) {
 }
 
 TEST(MysqlStatus, promises_nothing_if_the_cluster_does_not_answer) {
-  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
-  view.notices = {{"n1", *mysql::parse_notice("primary 3.1")}, {"n2", *mysql::parse_notice("replica 3.1 streams")}};
-  view.unknown = Error{Errc::timeout, "no answer"};
-  EXPECT_EQ(mysql_status_code(view), 2);
-  EXPECT_FALSE(has(mysql_status_text(view), "acknowledged write")) << mysql_status_text(view);
+  Log log;
+  const auto view = check_database("db", {{"PATH", "/nonexistent"}, {"SYSTOLE_RUNDIR", "/nonexistent"}}, log);
+  ASSERT_FALSE(view);
+  EXPECT_TRUE(status_or_error(view).starts_with("UNKNOWN: "));
 }
 
 TEST(MysqlForce, is_refused_while_the_other_database_runs) {

@@ -83,9 +83,6 @@ TEST(MysqlSwitch, is_done_when_the_target_has_any_replica_in_sync) {
 }
 
 TEST(MysqlSwitch, is_refused_without_the_clusters_record) {
-  MysqlView unknown = healthy();
-  unknown.shared.reset();
-  EXPECT_EQ(switch_target(unknown, "").error().code, Errc::not_connected);
   MysqlView none = healthy();
   none.record = {};
   EXPECT_EQ(switch_target(none, "").error().code, Errc::not_found);

@@ -6,10 +6,9 @@
 #include <sys/statvfs.h>
 
 #include "agents/kit/manager.hpp"
-#include "agents/kit/resident.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/publisher.hpp"
+#include "agents/ocf/mysql/runner.hpp"
 #include "common/os/files.hpp"
 #include "common/os/process.hpp"
 
@@ -76,14 +75,8 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
 
 void MysqlAgent::start_failed(agents::Call& call) {
   if (agents::manager_of(call.environment()).empty() || !check_kernel()) return;
-  const std::string pid_file = pid_file_of(call, "helper.repair");
-  auto ready = make_folder(call.paths().state);
-  if (ready) ready = end_background(pid_file);
-  const auto work = [&](agents::Call& own) {
-    drop_capabilities(own, settings_of(own));
-    return await_repair(own, disk_hung_);
-  };
-  const auto child = ready ? agents::launch_resident(call, "repair", pid_file, work) : ready.error();
+  const auto child = JobRunner(call).start(Job::start_watch, settings_of(call),
+                                           [&](agents::Call& own) { return await_repair(own, disk_hung_); });
   if (!child) call.log().warning("a repair will not be noticed: {}", child.error().what);
 }
 
