@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 #include "cib/model/configuration.hpp"
 #include "cib/model/status.hpp"
 #include "common/wire/ipc.hpp"

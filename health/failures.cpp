@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 #include "common/os/local_time.hpp"
 
 namespace systole::health {

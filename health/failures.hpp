@@ -11,7 +11,7 @@
 
 namespace systole::health {
 
-/// The class of an exit reason, as the agent has stated it with a prefix from agents/mysql/failover/exit_reasons.hpp.
+/// The class of an exit reason, as the agent has stated it with a prefix from agents/mysql/protocol/exit_reasons.hpp.
 enum class Cause {
   other,
   planned_restart,  // a database restarts with its new copy

@@ -9,7 +9,7 @@
 #include <set>
 #include <string_view>
 
-#include "agents/mysql/failover/record.hpp"
+#include "agents/mysql/protocol/record.hpp"
 #include "common/base/text.hpp"
 #include "common/os/local_time.hpp"
 #include "health/failures.hpp"

@@ -2,7 +2,7 @@
 #include "health/readiness.hpp"
 #include <fmt/format.h>
 #include <algorithm>
-#include "agents/mysql/failover/judge.hpp"
+#include "agents/mysql/policy/judge.hpp"
 #include "common/base/text.hpp"
 #include "common/client/json.hpp"
 

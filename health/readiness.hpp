@@ -14,8 +14,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include "agents/mysql/failover/facts.hpp"
-#include "agents/mysql/record/state_file.hpp"
+#include "agents/mysql/protocol/facts.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 

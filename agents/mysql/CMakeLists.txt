@@ -1,3 +1,3 @@
-foreach(folder sql binlog failover controller server record replication data_comparison copy)
+foreach(folder binlog protocol policy store server jobs instance helper)
   add_subdirectory(${folder})
 endforeach()

@@ -6,8 +6,8 @@
 #include <cerrno>
 #include <ctime>
 #include <tuple>
-#include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/store/own_copy.hpp"
 #include "cib/xml/reader.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 #include <thread>
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "cib/model/configuration.hpp"
 #include "common/base/result.hpp"

@@ -8,7 +8,7 @@
 #include <ctime>
 #include <thread>
 
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "common/client/json.hpp"
 #include "common/os/clock.hpp"
 #include "services/control/commands.hpp"

@@ -18,11 +18,11 @@ LAYERS = [("cmake", "common", "cib"), ("crmd", "guardian", "agents"), ("health",
 # These folders do no I/O, and include only each other.
 PURE = ("common/base", "common/bzip2", "common/pattern", "common/wire", "cib/model", "cib/xml", "crmd/attributes",
         "crmd/chronicle", "crmd/controller", "crmd/executor", "crmd/fencer", "crmd/membership", "crmd/replica",
-        "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/controller",
-        "agents/mysql/data_comparison", "agents/mysql/failover", "health", "compat/pacemaker/protocol")
+        "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/protocol",
+        "agents/mysql/policy", "health", "compat/pacemaker/protocol")
 # Headers of other folders from which `health` takes only types and formatting.
 VALUE_HEADERS = ("common/client/json.hpp", "common/os/local_time.hpp", "common/config/cluster_conf.hpp",
-                 "agents/mysql/record/state_file.hpp")
+                 "agents/mysql/store/state_file.hpp")
 LIBRARIES = {  # first part of an <include> → the folders that may use it, besides tests
     "boost/asio": ("common/os", "crmd/io", "crmd/main", "services", "compat", "tools"),
     "boost/beast": ("services/web",),

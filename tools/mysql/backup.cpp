@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/exit_codes.hpp"

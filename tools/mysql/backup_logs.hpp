@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/copy/replay.hpp"
+#include "agents/mysql/jobs/replay.hpp"
 #include "tools/mysql/backup_store.hpp"
 #include "tools/mysql/own_server.hpp"
 

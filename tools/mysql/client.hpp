@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/copy/client_program.hpp"
+#include "agents/mysql/jobs/client_program.hpp"
 
 namespace systole::tools {
 

@@ -10,9 +10,9 @@
 #include <string>
 
 #include <functional>
-#include "agents/mysql/data_comparison/comparison.hpp"
-#include "agents/mysql/failover/takeover.hpp"
-#include "agents/mysql/record/state_file.hpp"
+#include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/client/tool.hpp"
 #include "common/log/log.hpp"
 #include "common/os/process.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "agents/mysql/failover/release.hpp"
+#include "agents/mysql/protocol/release.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 #include "tools/mysql/client.hpp"

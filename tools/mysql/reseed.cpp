@@ -2,7 +2,7 @@
 // `systole mysql reseed`: its checks, and the request to the agent's helper.
 #include <fmt/format.h>
 
-#include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/store/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

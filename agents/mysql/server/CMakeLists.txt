@@ -3,4 +3,9 @@ systole_library(mysql_server KIND outer
   SOURCES checks.cpp credentials.cpp data_version.cpp datadir_mark.cpp dialect.cpp
           options.cpp owner.cpp peer_tls.cpp private_server.cpp process.cpp proxy_route.cpp same_data.cpp
           server_config.cpp settings.cpp
-  USES mysql_failover mysql_binlog kit net)
+  USES mysql_policy kit net)
+systole_library(mysql_sql KIND outer SOURCES connection.cpp USES kit base libmariadb openssl Threads::Threads)
+systole_library(mysql_replication KIND outer
+  SOURCES events.cpp lost_tables.cpp receipt_folder.cpp replication.cpp sampler.cpp server.cpp sessions.cpp
+          mariadb/flavor.cpp mariadb/rejoin.cpp mysql/flavor.cpp
+  USES mysql_store mysql_server mysql_sql)

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/failover/findings.hpp"
+#include "agents/mysql/protocol/findings.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/os/clock.hpp"

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The SQL statements, names and options that differ between MariaDB and MySQL, or between their versions. They are all
 // in one table, so that no other code checks a version.
-// What differs in behaviour is in replication/flavor.hpp.
+// What differs in behaviour is in flavor.hpp.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "agents/mysql/failover/release.hpp"
+#include "agents/mysql/protocol/release.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 

@@ -6,8 +6,8 @@
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
-#include "agents/mysql/failover/errors.hpp"
-#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/protocol/errors.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"

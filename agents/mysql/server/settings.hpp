@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/failover/copy_limits.hpp"
-#include "agents/mysql/failover/promotion.hpp"
+#include "agents/mysql/policy/copy_limits.hpp"
+#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "agents/mysql/server/process.hpp"
-#include "agents/mysql/sql/connection.hpp"
 
 namespace systole::mysql {
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "agents/kit/resident.hpp"
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

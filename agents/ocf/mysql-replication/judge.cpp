@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql_replication {

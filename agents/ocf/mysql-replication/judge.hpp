@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include "agents/mysql/failover/facts.hpp"
+#include "agents/mysql/protocol/facts.hpp"
 #include "agents/ocf/mysql-replication/errors.hpp"
 #include "agents/ocf/mysql-replication/memory.hpp"
 #include "agents/ocf/mysql-replication/settings.hpp"

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <time.h>
 
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

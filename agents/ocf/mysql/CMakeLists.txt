@@ -1,9 +1,6 @@
 systole_library(agent_mysql KIND outer
-  SOURCES actions.cpp check_watch.cpp
-          client_view.cpp cluster.cpp compare_process.cpp disk_check.cpp donor.cpp first_copy.cpp helper.cpp instance.cpp
-          launch.cpp layout.cpp long_start.cpp monitor.cpp preflight.cpp prepare.cpp proxy.cpp publisher.cpp repair_job.cpp runner.cpp start_watch.cpp sampler.cpp
-          server_tls.cpp session_watch.cpp sql_server.cpp upgrade.cpp validate.cpp visitor.cpp warm_up.cpp watches.cpp worker.cpp
-  USES mysql_copy mysql_comparison tls)
+  SOURCES actions.cpp first_copy.cpp layout.cpp monitor.cpp preflight.cpp start_watch.cpp validate.cpp
+  USES mysql_helper)
 
 # For firewalls, AppArmor and SELinux: docs/firewalls-and-selinux.md.
 set(system ${PROJECT_SOURCE_DIR}/system)

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The actions start, stop, promote, demote and notify. For a promotable database they run the controller's operations
-// (agents/mysql/controller). A single server has no role, and is only started and ended.
+// (agents/mysql/protocol). A single server has no role, and is only started and ended.
 
-#include "agents/mysql/controller/lock.hpp"
-#include "agents/mysql/copy/copy_places.hpp"
-#include "agents/mysql/record/state_file.hpp"
-#include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/helper/instance.hpp"
+#include "agents/mysql/helper/long_start.hpp"
+#include "agents/mysql/instance/upgrade.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/protocol/lock.hpp"
+#include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/same_data.hpp"
-#include "agents/ocf/mysql/instance.hpp"
-#include "agents/ocf/mysql/long_start.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/upgrade.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

@@ -7,16 +7,16 @@
 
 #include <cstdio>
 
-#include "agents/mysql/copy/copy_places.hpp"
-#include "agents/mysql/copy/copy_taker.hpp"
-#include "agents/mysql/record/cluster_manager.hpp"
-#include "agents/mysql/record/copy_request.hpp"
-#include "agents/mysql/record/state_file.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/copy_taker.hpp"
+#include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/store/copy_request.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

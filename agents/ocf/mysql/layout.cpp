@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include "agents/mysql/replication/events.hpp"
+#include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The agent ocf:systole:mysql. Its actions connect the controller (agents/mysql/controller) to this machine and to the
+// The agent ocf:systole:mysql. Its actions connect the controller (agents/mysql/protocol) to this machine and to the
 // cluster manager, see instance.hpp.
 #pragma once
 
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/replication/replication.hpp"
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/instance/cluster.hpp"
+#include "agents/mysql/instance/sql_server.hpp"
 #include "agents/mysql/server/process.hpp"
-#include "agents/ocf/mysql/cluster.hpp"
-#include "agents/ocf/mysql/sql_server.hpp"
+#include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {

@@ -6,9 +6,9 @@
 #include <sys/statvfs.h>
 
 #include "agents/kit/manager.hpp"
-#include "agents/ocf/mysql/disk_check.hpp"
+#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/jobs/runner.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/runner.hpp"
 #include "common/os/files.hpp"
 #include "common/os/process.hpp"
 

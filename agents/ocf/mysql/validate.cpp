@@ -8,11 +8,11 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/runner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

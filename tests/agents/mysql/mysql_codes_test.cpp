@@ -11,9 +11,9 @@
 #include <fstream>
 
 #include <cstdlib>
-#include "agents/mysql/failover/exit_reasons.hpp"
-#include "agents/mysql/failover/takeover.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "agents/mysql/helper/helper.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

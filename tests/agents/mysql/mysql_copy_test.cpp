@@ -17,10 +17,10 @@
 #include <fstream>
 #include <thread>
 
-#include "agents/mysql/copy/copy_places.hpp"
-#include "agents/mysql/copy/copy_stream.hpp"
-#include "agents/mysql/copy/login_relay.hpp"
-#include "agents/mysql/copy/reseed.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/jobs/reseed.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"

@@ -14,10 +14,10 @@
 #include <filesystem>
 
 #include <cstdlib>
-#include "agents/mysql/record/state_file.hpp"
-#include "agents/mysql/replication/rejoin.hpp"
+#include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/sql/connection.hpp"
+#include "agents/mysql/server/rejoin.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/handles.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include <cstdlib>
-#include "agents/mysql/replication/rejoin.hpp"
+#include "agents/mysql/server/rejoin.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 

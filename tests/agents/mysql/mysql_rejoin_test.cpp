@@ -5,8 +5,8 @@
 
 #include <thread>
 
-#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

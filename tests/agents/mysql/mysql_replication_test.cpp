@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <fstream>
 
-#include "agents/mysql/record/state_file.hpp"
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/server.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"

@@ -7,7 +7,7 @@
 
 #include "agents/kit/requests.hpp"
 #include "agents/kit/shared_file.hpp"
-#include "agents/mysql/record/state_file.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"

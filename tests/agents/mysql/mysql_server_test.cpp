@@ -14,10 +14,10 @@
 #include <fstream>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/failover/exit_reasons.hpp"
-#include "agents/mysql/failover/takeover.hpp"
-#include "agents/ocf/mysql/disk_check.hpp"
-#include "agents/ocf/mysql/sampler.hpp"
+#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/server/sampler.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

@@ -7,9 +7,9 @@
 #include <fstream>
 #include <thread>
 
-#include "agents/mysql/failover/exit_reasons.hpp"
-#include "agents/mysql/failover/notice.hpp"
-#include "agents/mysql/record/receipts.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/store/receipts.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"

@@ -7,11 +7,11 @@
 #include <fstream>
 
 #include <cstdlib>
-#include "agents/mysql/copy/login_relay.hpp"
-#include "agents/mysql/failover/sync_coordinator.hpp"
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/protocol/sync_coordinator.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"

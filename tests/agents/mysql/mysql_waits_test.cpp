@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/failover/notice.hpp"
+#include "agents/mysql/protocol/notice.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {

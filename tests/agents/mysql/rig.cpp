@@ -15,8 +15,8 @@
 #include <sstream>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/record/cluster_manager.hpp"
-#include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/store/own_copy.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"

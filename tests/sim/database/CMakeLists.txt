@@ -1,7 +1,7 @@
 # Like tests/sim: most seeds run without sanitizers.
 file(GLOB database_sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER database_sources EXCLUDE REGEX /main.cpp$)
-systole_library(sim_database_world KIND simulator SOURCES ${database_sources} USES mysql_controller sim_world)
+systole_library(sim_database_world KIND simulator SOURCES ${database_sources} USES mysql_policy sim_world)
 systole_program(sim_database simulator SOURCES main.cpp USES sim_database_world)
 
 set(sim_tests)

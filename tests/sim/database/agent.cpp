@@ -3,8 +3,8 @@
 // that agents/ocf/mysql has around them.
 #include <fmt/format.h>
 
-#include "agents/mysql/controller/lock.hpp"
-#include "agents/mysql/controller/monitor.hpp"
+#include "agents/mysql/policy/monitor.hpp"
+#include "agents/mysql/protocol/lock.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 

@@ -3,7 +3,7 @@
 // tests/sim. This class only connects them to the database's agent. Nodes are numbered from 0.
 #pragma once
 
-#include "agents/mysql/failover/record.hpp"
+#include "agents/mysql/protocol/record.hpp"
 #include "tests/sim/database/plan.hpp"
 #include "tests/sim/world.hpp"
 

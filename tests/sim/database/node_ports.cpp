@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The ports Manager, NodeState, Manifest and Host of a simulated process. Manager sends the requests that the tools
-// send for agents/mysql/record/cluster_manager.cpp.
+// send for agents/mysql/store/cluster_manager.cpp.
 #include <fmt/format.h>
 #include <algorithm>
 

@@ -5,8 +5,8 @@
 
 #include <utility>
 
-#include "agents/mysql/controller/job_policy.hpp"
-#include "agents/mysql/controller/supervisor.hpp"
+#include "agents/mysql/policy/job_policy.hpp"
+#include "agents/mysql/protocol/supervisor.hpp"
 
 namespace systole::sim_database {
 namespace {

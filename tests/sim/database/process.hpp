@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "agents/mysql/controller/operations.hpp"
+#include "agents/mysql/protocol/operations.hpp"
 #include "tests/sim/database/fiber.hpp"
 #include "tests/sim/database/world.hpp"
 

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/controller/operations.hpp"
-#include "agents/mysql/controller/repair.hpp"
+#include "agents/mysql/policy/repair.hpp"
+#include "agents/mysql/protocol/operations.hpp"
 #include "tests/sim/database/cluster.hpp"
 
 namespace systole::sim_database {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/failover/exit_reasons.hpp"
-#include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 #include "tests/unit/health/shop.hpp"
 
 namespace systole::tools::test {

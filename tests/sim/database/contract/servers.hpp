@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "agents/mysql/controller/ports.hpp"
+#include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/server/dialect.hpp"
 
 namespace systole::contract {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/failover/apply_estimate.hpp"
+#include "agents/mysql/policy/apply_estimate.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Which sessions are ended, and when. tests/cluster/sessions does the same with real servers.
-#include "agents/mysql/failover/blockers.hpp"
+#include "agents/mysql/policy/blockers.hpp"
 
 #include <gtest/gtest.h>
 
 #include "agents/mysql/binlog/errant.hpp"
-#include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/failover/canary.hpp"
+#include "agents/mysql/policy/canary.hpp"
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/ocf/mysql/check_watch.hpp"
+#include "agents/mysql/jobs/check_watch.hpp"
 #include "common/base/text.hpp"
 #include "tests/golden/facts.hpp"
 

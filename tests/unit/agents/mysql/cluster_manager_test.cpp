@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the cluster's copy of the record with fake tools in PATH, which give prepared answers and record their
 // arguments.
-#include "agents/mysql/record/cluster_manager.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
 
 #include <pwd.h>
 
-#include "agents/mysql/controller/records.hpp"
-#include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/store/own_copy.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which rows are compared next, and what a difference means.
-#include "agents/mysql/data_comparison/comparison.hpp"
+#include "agents/mysql/policy/comparison.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // How often a replica is copied automatically, and which replaced databases are kept.
-#include "agents/mysql/failover/copy_limits.hpp"
+#include "agents/mysql/policy/copy_limits.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,10 +6,10 @@
 #include <latch>
 #include <thread>
 
-#include "agents/mysql/copy/copy_channel.hpp"
-#include "agents/mysql/copy/copy_stream.hpp"
-#include "agents/mysql/copy/copy_taker.hpp"
-#include "agents/mysql/record/copy_request.hpp"
+#include "agents/mysql/jobs/copy_channel.hpp"
+#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/jobs/copy_taker.hpp"
+#include "agents/mysql/store/copy_request.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <filesystem>
 
-#include "agents/mysql/controller/records.hpp"
+#include "agents/mysql/helper/instance.hpp"
+#include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/ocf/mysql/instance.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Which state a scheduled event gets on a primary.
-#include "agents/mysql/failover/event_states.hpp"
+#include "agents/mysql/policy/event_states.hpp"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/record/cluster_manager.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 

@@ -3,7 +3,7 @@
 // old database does not apply to the new one.
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/sync_coordinator.hpp"
+#include "agents/mysql/protocol/sync_coordinator.hpp"
 
 namespace systole::mysql {
 namespace {

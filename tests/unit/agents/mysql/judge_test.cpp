@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the decisions of the monitor, from facts about the server to a verdict.
-#include "agents/mysql/failover/judge.hpp"
+#include "agents/mysql/policy/judge.hpp"
 
 #include <gtest/gtest.h>
 

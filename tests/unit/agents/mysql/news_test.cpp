@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what a helper tells people about its server.
-#include "agents/mysql/failover/news.hpp"
+#include "agents/mysql/policy/news.hpp"
 
 #include "tests/golden/facts.hpp"
 

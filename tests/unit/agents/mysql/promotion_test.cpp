@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which databases may be promoted, and when a primary may continue without its replica.
-#include "agents/mysql/failover/promotion.hpp"
+#include "agents/mysql/protocol/promotion.hpp"
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/judge.hpp"
+#include "agents/mysql/policy/judge.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::mysql {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the primary record and the helpers' notices: their text, and which of two records is valid.
-#include "agents/mysql/failover/record.hpp"
+#include "agents/mysql/protocol/record.hpp"
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/sync_coordinator.hpp"
+#include "agents/mysql/protocol/sync_coordinator.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -9,8 +9,8 @@
 #include <array>
 #include <map>
 
-#include "agents/mysql/failover/judge.hpp"
-#include "agents/mysql/failover/sync_coordinator.hpp"
+#include "agents/mysql/policy/judge.hpp"
+#include "agents/mysql/protocol/sync_coordinator.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/settings.hpp"
 

@@ -3,7 +3,7 @@
 #include "agents/mysql/server/private_server.hpp"
 
 #include <gtest/gtest.h>
-#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 
 namespace systole::mysql {
 namespace {

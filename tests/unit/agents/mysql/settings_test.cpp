@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/ocf/mysql/cluster.hpp"
+#include "agents/mysql/instance/cluster.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::mysql {

@@ -5,8 +5,8 @@
 
 #include <filesystem>
 
-#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 
 namespace systole::mysql {

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "agents/mysql/failover/sync_coordinator.hpp"
+#include "agents/mysql/protocol/sync_coordinator.hpp"
 
 namespace systole::mysql::test {
 

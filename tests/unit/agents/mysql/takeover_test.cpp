@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what prevents a takeover, according to the helpers. The complete messages are in tests/golden/status.txt.
-#include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 #include "common/base/text.hpp"
 #include "tests/golden/facts.hpp"
 

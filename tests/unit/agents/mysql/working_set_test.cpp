@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/failover/working_set.hpp"
+#include "agents/mysql/policy/working_set.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::mysql_replication {

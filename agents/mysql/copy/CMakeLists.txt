@@ -1,5 +1,0 @@
-# Does not connect to a server, so that programs that use it do not need the client library.
-systole_library(mysql_copy_files KIND outer SOURCES client_program.cpp copy_places.cpp copy_stream.cpp login_relay.cpp replay.cpp
-  USES mysql_server tls_channel Threads::Threads)
-systole_library(mysql_copy KIND outer SOURCES clone.cpp copy_channel.cpp copy_taker.cpp reseed.cpp
-  USES mysql_copy_files mysql_replication mysql_record)

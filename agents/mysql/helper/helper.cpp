@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The loop takes one sample, names one state, and does what that state needs. Each step has a time limit, so that the
+// next sample follows within seconds even if something hangs. Longer work is a job.
+#include "agents/mysql/helper/helper.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "agents/kit/manager.hpp"
+#include "agents/kit/requests.hpp"
+#include "agents/mysql/helper/client_view.hpp"
+#include "agents/mysql/helper/publisher.hpp"
+#include "agents/mysql/helper/repair_job.hpp"
+#include "agents/mysql/helper/session_watch.hpp"
+#include "agents/mysql/helper/watches.hpp"
+#include "agents/mysql/instance/upgrade.hpp"
+#include "agents/mysql/jobs/check_watch.hpp"
+#include "agents/mysql/jobs/compare_process.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/donor.hpp"
+#include "agents/mysql/jobs/warm_up.hpp"
+#include "agents/mysql/policy/job_policy.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/store/receipts.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr Duration sample_interval = 100ms;
+// A helper that hangs in spite of its time limits would keep writers waiting. It exits, and the monitor restarts it.
+constexpr Duration longest_round = 60s;
+constexpr Duration silence_reported_after = 3s;
+// How long the helper stays after its server has ended. Then there is nothing left to report, and a start launches a
+// new helper.
+constexpr Duration dead_server_timeout = 5min;
+
+class Helper {
+ public:
+  Helper(LocalInstance& instance, Settings& settings, ServerProcess process, std::string identity, Record own)
+      : instance_(instance),
+        settings_(settings),
+        process_(std::move(process)),
+        supervisor_(instance.ports(), std::move(identity), std::move(own)) {}
+
+  int run() {
+    if (!monitors_) call_.log().info("the helper answers no monitors: {}", monitors_.error().what);
+    for (;;) {
+      agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
+      const SeenServer seen = sample(wait_for_next_sample());
+      const InstanceState state = state_of(seen);
+      const bool is_new = std::exchange(state_, state) != state;
+      if (is_new) since_ = boot_time();
+
+      keep_record_true(seen);  // first, because writers may be waiting
+      jobs_.step(state, sync_.record());
+      switch (state) {
+        case InstanceState::stopped:
+          if (is_new) report_failure();
+          if (boot_time() - since_ > dead_server_timeout) return 0;
+          break;
+        case InstanceState::unresponsive:
+          report_silence();
+          break;
+        case InstanceState::primary:
+          guard_server(seen);
+          send_copies();
+          remove_unused_databases();
+          break;
+        case InstanceState::replica:
+          guard_server(seen);
+          compare_with_primary();
+          remove_unused_databases();
+          break;
+        case InstanceState::detached:  // JobPolicy has it repaired
+          guard_server(seen);
+          break;
+        case InstanceState::starting:
+        case InstanceState::changing_role:
+        case InstanceState::stopping:
+          return 1;  // no helper runs during an operation
+      }
+      look_around(seen);
+    }
+  }
+
+ private:
+  /// Answers monitors meanwhile. Returns whether the server's process exists, and returns at once when it ends.
+  bool wait_for_next_sample() {
+    const Deadline next = Deadline::in(sample_interval);
+    if (state_ == InstanceState::stopped) pause_for(sample_interval, next.at());
+    const auto check = instance_.server.program().routine_monitor;
+    while (!process_.ended_by(next, monitors_ ? monitors_->fd() : -1)) {
+      if (next.over() || !monitors_) return true;
+      monitors_->answer([&](Environment env) { return may_answer_ && check ? check(std::move(env)) : std::nullopt; });
+    }
+    // The failover begins with a monitor, which must not wait for an answer.
+    if (monitors_) std::move(*monitors_).close();
+    monitors_ = Error{Errc::not_found, "the server has ended"};
+    return false;
+  }
+
+  /// Returns the server's state, with the latest findings of everything else for the notice.
+  SeenServer sample(bool is_alive) {
+    Sampler& sampler = instance_.server.sampler();
+    SeenServer seen = sampler.at(is_alive, settings_.ack_timeout);
+    const bool was_opened = guard_.close_if_opened(seen);
+    if (was_opened) seen = sampler.at(is_alive, settings_.ack_timeout);
+    if (sampler.take_was_written_to() || was_opened) jobs_.note_writes();
+    may_answer_ = seen.answers && seen.longest_wait < sample_interval;
+    if (files_.is_due()) read_files(seen);
+
+    readers_.check(seen.readers, members_, sync_.record().in_sync);
+    seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
+    checks_.step(process_, seen);
+    sessions_.add_findings(seen);
+    seen.release = releases_.sample(process_, seen);
+    seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
+    seen.receipts = receipts_;
+    seen.compared = compared_;
+    seen.omitted = omitted_;
+    seen.disk_nearly_full = faults_.disk_is_scarce();
+    seen.fault = faults_.shown();
+    seen.closed_ports = clients_.closed_ports();
+    seen.canary = clients_.report();
+    seen.metrics = publisher_.metrics();
+    return seen;
+  }
+
+  void read_files(const SeenServer& seen) {
+    refresh_accounts(settings_, call_.params());
+    receipts_ = unread_receipts(instance_.cluster.receipts().folder, call_.meta().resource());
+    if (seen.writable || !results_.is_due()) return;
+    const ComparisonState comparison = ComparedMark(settings_).state();
+    if (comparison.finished != compared_) omitted_ = named(comparison.left_out);  // a round adds to it until its end
+    compared_ = comparison.finished;
+    log_.state.replaced.clear();
+    for (const CopyPlaces::Replaced& each : CopyPlaces(settings_).replaced())
+      if (!each.kept) log_.state.replaced = each.path;  // an administrator should look at it
+  }
+
+  void keep_record_true(const SeenServer& seen) {
+    const Supervisor::Outcomes found = supervisor_.step(seen);
+    if (!found.complaint.empty()) log_.state.complaint = found.complaint;
+    if (!found.undone.empty()) log_.report_undone(found.undone);
+    if (found.cluster) {
+      members_ = found.cluster->members;
+      clients_.hear(found.cluster->notices);
+      joiners_.clear();
+      for (const auto& [node, notice] : found.cluster->notices)
+        if (notice.wants_copy && node != instance_.cluster.self()) joiners_.push_back(node);
+    }
+    if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
+    if (const auto gives_way = faults_.gives_way()) supervisor_.publish_score(seen.why_incomplete, *gives_way);
+    log_.store(sync_);
+  }
+
+  /// Tells Pacemaker that the server has failed. An operation that stops it on purpose ends the helper first.
+  void report_failure() {
+    if (!settings_.report_faults || !agents::pacemaker_called(call_.environment())) return;
+    operations::step_aside(instance_.ports(), never);
+    if (const auto reported = agents::report_failure(call_); !reported)
+      call_.log().warning("{}; the next monitor will report it", reported.error().what);
+  }
+
+  /// The helper cannot release waiting writers while the server is silent.
+  void report_silence() {
+    if (boot_time() - since_ >= silence_reported_after && silence_.is_due())
+      call_.log().warning("the server does not answer its helper: {}", instance_.server.sampler().why_not());
+  }
+
+  void guard_server(const SeenServer& seen) {
+    guard_.restore_server(seen);
+    sessions_.step(seen, sync_.record().in_sync.empty() || (sync_.is_draining() && !seen.streams));
+    sessions_.handle_full_disk(process_);
+    instance_.ports().warn_unless(instance_.server.sampler().slow_writers_down(seen.apply_time),
+                                  "writers cannot be slowed down");
+  }
+
+  void send_copies() {
+    for (const std::string& node : std::exchange(joiners_, {})) donor_.see(node);
+  }
+
+  void compare_with_primary() {
+    if (comparison_.is_due())
+      instance_.ports().warn_unless(handle_comparison(call_, settings_), "the comparison with the primary");
+  }
+
+  /// A replaced database is needed until its copy has caught up. An incomplete copy is of no use to a primary.
+  void remove_unused_databases() {
+    if (!removal_.is_due() || MustFollow(settings_).may_be_set() || instance_.jobs.may_be_alive(Job::removal)) return;
+    const CopyPlaces places(settings_);
+    const bool has_incoming = state_ == InstanceState::primary && is_folder(places.incoming());
+    if (!has_incoming && !places.can_remove_replaced()) return;
+    const auto child = instance_.jobs.start(Job::removal, settings_, [&](agents::Call& own) {
+      own.log().notice("removing {}",
+                       has_incoming ? "an incomplete copy" : "the database that a new copy has replaced");
+      const auto removed = has_incoming ? places.remove_incoming() : places.remove_replaced();
+      if (!removed) own.log().warning("{}", removed.error().what);
+      return removed ? 0 : 1;
+    });
+    if (!child) call_.log().warning("{}", child.error().what);
+  }
+
+  /// Watches what lies outside the server, in every state. The next sample passes the findings on.
+  void look_around(const SeenServer& seen) {
+    address_.step(members_);
+    clients_.step(seen, sync_.record(), faults_.disk_fails_since());
+    warm_up_.step(seen, sync_.record().primary);
+    std::optional<Fault> fault = probe_.step(seen, jobs_.progress());
+    if (!seen.alive) return;
+    guard_.restore_manifest(seen);
+    if (!guard_.manifest_error().empty()) fault = Fault{Fault::Kind::manifest, guard_.manifest_error()};
+    faults_.step({.replication = std::move(fault),
+                  .log_folder = instance_.server.sampler().log_folder(),
+                  .record = sync_.record(),
+                  .leads = sync_.leads()});
+    log_.state.disk_hangs = faults_.disk_hangs();
+    publisher_.step(seen, sync_.record(), faults_.shown());
+  }
+
+  LocalInstance& instance_;
+  agents::Call& call_ = instance_.call;
+  Settings& settings_;  // the accounts can change while the helper runs
+  const ServerProcess process_;
+  InstanceState state_ = InstanceState::starting;  // at the last sample
+  Time since_{};
+  bool may_answer_ = false;  // nothing urgent is to be done
+  Result<agents::MonitorRequests> monitors_ = agents::MonitorRequests::open(call_.agent_name(), call_.environment());
+
+  Supervisor supervisor_;
+  const SyncCoordinator& sync_ = supervisor_.sync();
+  LocalRepairPort repair_port_{instance_, settings_};
+  JobPolicy jobs_{instance_.ports(), repair_port_};
+  Donor donor_{call_, settings_, instance_.cluster.self()};
+
+  HelperLog log_{call_};
+  ServerGuard guard_{instance_, sync_, log_};
+  SessionWatch sessions_{settings_, instance_.server.sampler(), call_.log()};
+  NodeReaders readers_{instance_.cluster};
+  CheckWatch checks_{settings_, instance_.server.sampler()};
+  ReleaseWatch releases_{settings_, instance_.server.sampler()};
+  AddressWatch address_{instance_};
+  ClientView clients_{instance_};
+  WarmUp warm_up_{call_, settings_};
+  ReplicationProbe probe_{instance_, supervisor_};
+  FaultNotice faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
+  Publisher publisher_{call_, instance_.server.sampler()};
+
+  Interval files_{1s}, results_{5s}, comparison_{5s}, removal_{5s}, silence_{1min};
+  std::vector<std::string> members_, joiners_;  // of the cluster; and those that wait for a copy
+  Receipts receipts_ = Receipts::none;
+  std::int64_t compared_ = 0;
+  std::string omitted_;
+};
+
+}  // namespace
+
+Result<void> launch_helper(LocalInstance& instance) {
+  if (auto ended = instance.jobs.kill(Job::helper); !ended) return ended;
+  // The helper keeps both for life, so it does not begin with a guess.
+  const auto identity = give_identity(instance.settings);
+  if (!identity) return identity.error();
+  const auto record = instance.cluster.own_copy();
+  if (!record) return record.error();
+  change_state(instance.call, [](State& state) { state.helper = {.version = helper_version}; });
+  const auto child = instance.jobs.start(Job::helper, instance.settings, [&](agents::Call& own) {
+    Settings settings = instance.settings;
+    auto process = ServerProcess::find(settings.place());
+    if (!process) return 0;
+    LocalInstance own_instance(own, settings, {.routine_monitor = instance.server.program().routine_monitor});
+    return Helper(own_instance, settings, std::move(*process), *identity, *record).run();
+  });
+  return child ? Result<void>() : child.error();
+}
+
+}  // namespace systole::mysql

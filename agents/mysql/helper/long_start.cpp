@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The job's status is the state: it becomes `none` only after a success, and a frozen job counts as failed.
+#include "agents/mysql/helper/long_start.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/server/owner.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration attempt_timeout = 30s;
+constexpr Duration longest = 24h;  // a server can also be busy in an endless loop
+
+/// Only its log tells how far the server's recovery is.
+std::string progress_of_start(const Settings& settings) {
+  const auto log = Owner(settings).read_file(settings.log, 64 << 20);
+  const std::string_view text = log ? trim(*log) : "";
+  const std::string_view line = text.substr(text.rfind('\n') + 1);
+  return fmt::format("is starting its server, which logs: {}", trim(line.substr(line.rfind(']') + 1)));
+}
+
+Reply repeat_start(agents::Call& call, const Settings& settings, const Program& program, Request request,
+                   const LongStart::Attempt& attempt) {
+  change_state(call, [](State& state) { state.failure.clear(); });
+  request.continues = true;
+  for (const Time begin = boot_time(); boot_time() - begin < longest;) {
+    agents::end_process_after(2 * attempt_timeout, "", 1);
+    LocalInstance here(call, settings, program);
+    operations::publish_progress(here.ports(), progress_of_start(settings));
+    request.deadline = boot_time() + attempt_timeout;
+    if (Reply reply = attempt(here, request); !reply.continues) return reply;
+  }
+  return failure("it has not ended within a day");
+}
+
+}  // namespace
+
+bool LongStart::is_unfinished() const {
+  const auto status = jobs_.status(Job::start);
+  return !status || status->kind != JobStatus::Kind::none;
+}
+
+bool LongStart::runs() const {
+  const auto status = jobs_.status(Job::start);
+  return !status || status->kind == JobStatus::Kind::runs;
+}
+
+Result<void> LongStart::end() const {
+  return jobs_.kill(Job::start);
+}
+
+Reply LongStart::launch(LocalInstance& here, const Attempt& attempt) const {
+  const Request request = here.request();
+  const auto child = jobs_.start(Job::start, here.settings, [&](agents::Call& own) {
+    const Reply reply = repeat_start(own, here.settings, here.server.program(), request, attempt);
+    if (reply.is_ok()) return jobs_.forget(Job::start) ? 0 : 1;
+    own.log().error("the start has failed: {}", reply.reason);
+    change_state(own, [&](State& state) { state.failure = reply.reason; });
+    return 1;
+  });
+  if (!child) return failure(child.error().what);
+  call_.log().notice("the server needs more time, so the start continues in the background");
+  return {};
+}
+
+std::optional<OcfCode> LongStart::monitor() const {
+  if (runs()) return call_.is_probe() ? OcfCode::ok : call_.fail(OcfCode::degraded, "the start is not complete yet");
+  if (!is_unfinished()) return std::nullopt;
+  const std::string why = state_file(call_).read_or_empty().failure;
+  return call_.explain(OcfCode::error, why.empty() ? "the start was interrupted" : why);
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/helper/publisher.hpp"
+#include <ctime>
+#include "agents/kit/manager.hpp"
+#include "agents/mysql/protocol/records.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/launch.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration lasts = 500ms, pause_between = 1s;
+/// The file that filled the disk, such as a failed copy or a sorted table, may be deleted again soon. And if the
+/// nodes share their storage, the replica needs this time to report the same fault.
+constexpr Duration full_for = 5s;
+
+}  // namespace
+
+void Publisher::step(const SeenServer& seen, const Record& record, std::optional<Fault> fault) {
+  constexpr Duration metrics_interval = 5s, certificate_every = 30s, timeout = 1s;
+  if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
+  const Time now = boot_time();
+  for (const News::Event& event : news_.step(now, {seen, record.in_sync, std::move(fault)})) {
+    if (event.outage == Duration::zero())
+      agents::report_event(call_, event.text, event.warns);
+    else
+      agents::report_service(call_, {"commits", agents::ServiceChange::Kind::interruption, event.outage, event.text});
+  }
+  if (const std::pair copies(record.primary, record.in_sync); copies != copies_) {
+    copies_ = copies;
+    metrics_.since_s = std::time(nullptr);
+    next_metrics_ = now;
+  }
+  if (now < next_metrics_) return;
+  next_metrics_ = now + metrics_interval;
+  metrics_.lag_s = to_ms(sampler_.lag()) / 1000;
+  if (now >= next_certificate_) {
+    next_certificate_ = now + certificate_every;
+    if (const auto end = sampler_.certificate_end(timeout)) metrics_.expires_s = *end;
+  }
+}
+
+// Each change is a message to all nodes, so a problem that ends within a moment is not published.
+
+FaultNotice::FaultNotice(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource)
+    : shared_(shared),
+      self_(std::move(self)),
+      resource_(std::move(resource)),
+      disk_(settings.datadir, unprivileged_user(settings)) {
+  if (!is_full(settings.datadir)) gives_way_ = false;  // valid until the first check ends, which takes longer
+}
+
+void FaultNotice::step(const Seen& seen) {
+  const Time now = boot_time();
+  disk_.add(seen.log_folder);
+  disk_.step(now);
+  notify(disk_.fault() ? disk_.fault() : seen.replication, now);
+  if (!disk_.has_answer()) return;
+  const auto& since = disk_.failing_since();
+  if (!since) {
+    gives_way_ = false;
+  } else if (seen.leads && now - *since < full_for) {
+    gives_way_ = gives_way_.value_or(false);
+  } else if (now >= next_question_) {
+    next_question_ = now + pause_between;
+    gives_way_ = can_give_way(seen);
+  }
+}
+
+void FaultNotice::notify(const std::optional<Fault>& fault, Time now) {
+  if (std::exchange(present_, fault) != fault) since_ = now;
+  const bool may_pass = fault && !disk_.fault();  // a full disk was confirmed by a test
+  if (shown_ == fault || now < next_change_ || (may_pass && now - since_ < lasts)) return;
+  next_change_ = now + pause_between;
+  shown_ = fault;
+}
+
+/// Only a server that has every acknowledged write may take over, and only if it has no fault itself. If it is
+/// behind, this server may be only busy; otherwise it catches up, because nothing more is written.
+bool FaultNotice::can_give_way(const Seen& seen) const {
+  const Record& record = seen.record;
+  if (record.primary != self_ || record.in_sync.empty()) return false;
+  const Time deadline = boot_time() + tool_timeout;
+  const auto facts = facts_with(shared_, record, deadline);
+  return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync) &&
+         facts->notices.at(record.in_sync).behind_s == 0;
+}
+
+}  // namespace systole::mysql

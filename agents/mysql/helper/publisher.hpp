@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Publishes what the resident helper knows and only people need: events, and metrics for the status. Under
+// other cluster managers than crmd, it does nothing.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include "agents/kit/agent.hpp"
+#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/policy/news.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/server/sampler.hpp"
+#include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
+
+namespace systole::mysql {
+
+class Publisher {
+ public:
+  /// Both must outlive this object.
+  Publisher(agents::Call& call, Sampler& sampler) : call_(call), sampler_(sampler) {}
+
+  /// Call this after each check of the server, when everything urgent is done.
+  void step(const SeenServer& seen, const Record& record, std::optional<Fault> fault);
+  const Metrics& metrics() const { return metrics_; }
+
+ private:
+  agents::Call& call_;
+  Sampler& sampler_;
+  News news_;
+  std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
+  Metrics metrics_;
+  Time next_metrics_{}, next_certificate_{};
+};
+
+// Selects the problem of the resident helper's server, and decides whether a disk that cannot be written requires
+// another primary.
+
+class FaultNotice {
+ public:
+  /// `shared` must outlive this object.
+  FaultNotice(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource);
+
+  struct Seen {
+    std::optional<Fault> replication = {};  // of this server, or of the one that is to be brought in sync
+    std::string log_folder = {};
+    Record record = {};
+    bool leads = false;
+  };
+  /// Call this after each check of the server.
+  void step(const Seen& seen);
+
+  /// Returns whether the replica in sync should be promoted, because this server cannot write and that one can.
+  /// nullopt: not known yet; what was published before stays valid, because a demotion for lack of space restarts the
+  /// helper.
+  std::optional<bool> gives_way() const { return gives_way_; }
+  /// Returns the problem for the notice.
+  const std::optional<Fault>& shown() const { return shown_; }
+  bool disk_hangs() const { return disk_.hangs(); }
+  std::optional<Time> disk_fails_since() const { return disk_.hangs() ? disk_.asked_at() : disk_.failing_since(); }
+  /// Returns whether the server's disk is nearly full.
+  bool disk_is_scarce() const { return disk_.is_scarce(); }
+
+ private:
+  void notify(const std::optional<Fault>& fault, Time now);
+  bool can_give_way(const Seen& seen) const;
+
+  const ClusterManager& shared_;
+  std::string self_, resource_;
+  DiskCheck disk_;
+  std::optional<bool> gives_way_;
+  std::optional<Fault> present_, shown_;
+  Time since_{}, next_change_{}, next_question_{};
+};
+
+}  // namespace systole::mysql

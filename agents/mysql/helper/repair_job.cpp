@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/helper/repair_job.hpp"
+
+#include <algorithm>
+
+#include "agents/kit/attributes.hpp"
+#include "agents/mysql/instance/upgrade.hpp"
+#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/flavor.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr Duration donor_timeout = 30s;  // its helper reads a request within seconds
+constexpr Duration step_timeout = 24h;
+
+}  // namespace
+
+Result<void> LocalRepairPort::start_job(RepairCause cause) {
+  const auto child = instance_.jobs.start(Job::repair, settings_, [&](agents::Call& own) {
+    LocalInstance instance(own, settings_);
+    LocalRepairPort port(instance, settings_);
+    repair(instance.ports(), port, cause);
+    return 0;
+  });
+  return child ? Result<void>() : child.error();
+}
+
+Facts LocalRepairPort::facts(const std::string& primary, Time deadline) {
+  refresh_accounts(settings_, instance_.call.params());  // a new password may be the reason for this repair
+  const PrimaryAddress address = primary.empty() ? PrimaryAddress{} : instance_.address_of(primary);
+  Facts facts = gather(settings_, Deadline(deadline), true);
+  facts.primary = primary;
+  facts.primary_host = address.host;
+  facts.primary_port = address.port;
+  return facts;
+}
+
+PrimaryAddress LocalRepairPort::reach(const std::string& node) {
+  PrimaryAddress primary = instance_.address_of(node);
+  instance_.cluster.learn_missing_tls({primary.host});
+  return primary;
+}
+
+Result<std::string> LocalRepairPort::roll_back(const Lock&, const std::string& primary, const Progress& progress) {
+  const auto outcome =
+      flavor_of(settings_.product)
+          .rejoin(settings_, reach(primary), {.place = instance_.cluster.receipts(), .notify = progress},
+                  Deadline::in(step_timeout), instance_.call.log());
+  return outcome ? Result<std::string>(outcome->needs_copy) : outcome.error();
+}
+
+CopyFacts LocalRepairPort::copy_facts() {
+  const std::vector<CopyPlaces::Replaced> replaced = CopyPlaces(settings_).replaced();
+  return {.series = instance_.cluster.memo().copies,
+          .now_s = boot_seconds(),
+          .set_aside = static_cast<std::size_t>(std::ranges::count(replaced, false, &CopyPlaces::Replaced::kept)),
+          .policy = settings_.reseed,
+          .is_undecided = UndecidedMark(settings_).may_be_set()};
+}
+
+Result<void> LocalRepairPort::check_room() {
+  return mysql::check_room(size_of_database(settings_), settings_.datadir);
+}
+
+Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progress& progress,
+                                         const std::function<void()>& begins) {
+  agents::Call& call = instance_.call;
+  refresh_accounts(settings_, call.params());
+  const std::string self = instance_.cluster.self();
+  const PrimaryAddress primary = reach(donor);
+  if (std::string why =
+          why_versions_forbid_copy(call, settings_, self, donor, settings_.peer(primary.host, primary.port));
+      !why.empty())
+    return Error{Errc::refused, std::move(why)};
+  const agents::Attributes attributes(call.environment());
+  const std::string resource = call.meta().resource();
+  const auto publish = [attributes, resource](const std::string& text) {
+    return attributes.set_private(copy_request_name(resource), text, {}, boot_time() + tool_timeout);
+  };
+  const CopySource source{.donor = donor,
+                          .timeout = donor_timeout,
+                          .primary = primary,
+                          .address = instance_.cluster.address_of(self),
+                          .port = settings_.copy_port,
+                          .notify = progress,
+                          .begins = begins,
+                          .publish = publish,
+                          .answers = [attributes, resource] { return published_answers(attributes, resource); }};
+  return reseed_.emplace(settings_, source, instance_.cluster.receipts(), call.log()).fetch(Deadline::in(step_timeout));
+}
+
+Result<void> LocalRepairPort::adopt_copy(const Lock&, bool disposable) {
+  if (const auto ready = reseed_.value().make_ready(disposable, Deadline::in(step_timeout)); !ready) return ready;
+  instance_.call.log().notice("the copy is ready: stopping the server, which will be restarted with it");
+  // A clean shutdown could end the session that shuts the writers out before it ends theirs.
+  const auto killed = instance_.server.kill();
+  if (!killed) reseed_.reset();
+  return killed;
+}
+
+}  // namespace systole::mysql

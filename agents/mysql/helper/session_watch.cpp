@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// While nothing waits, this takes one or two cheap queries per second.
+#include "agents/mysql/helper/session_watch.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <utility>
+
+#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/events.hpp"
+#include "common/base/text.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr Duration sessions_every = 1s, sessions_timeout = 1s;
+/// How long a session may hold up a replica, or take the cluster's connections, while no replica is in sync.
+constexpr Duration one_copy_grace = 2s;
+
+/// Returns the ports of the clients that are connected to this port. The server does not tell which one they have used.
+std::set<unsigned long> client_ports_of(unsigned port) {
+  std::set<unsigned long> all;
+  const auto port_in = [](const std::string& address) {
+    return std::strtoul(address.c_str() + address.rfind(':') + 1, nullptr, 16);
+  };
+  for (const char* const file : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    const auto text = read_file(file, 64 << 20);
+    for (const std::string& line : split(text ? *text : "", '\n'))  // number, local and remote address, state
+      if (const auto cells = words(line); cells.size() > 3 && cells[3] == "01" && port_in(cells[1]) == port)
+        all.insert(port_in(cells[2]));
+  }
+  return all;
+}
+
+void note_extra_port(SeenSessions& seen, unsigned port) {
+  if (port == 0) return;
+  const std::set<unsigned long> ports = client_ports_of(port);
+  for (Session& session : seen.all)
+    if (const auto own = parse_int<unsigned long>(session.host.substr(session.host.rfind(':') + 1)))
+      session.on_extra_port = ports.contains(*own);
+}
+
+}  // namespace
+
+void SessionWatch::step(const SeenServer& seen, bool urgent) {
+  const Time now = boot_time();
+  const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
+  // While commits wait, the helper must not wait with them.
+  const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
+  const Deadline deadline = Deadline::in(sessions_timeout);
+  if (LocalServer* const server = sessions_due || events_due ? sampler_.server(deadline) : nullptr) {
+    const auto done =
+        sessions_due ? watch_sessions(*server, seen.writable, urgent, deadline) : watch_event_states(*server, deadline);
+    // Thousands of sessions or events must not take all of the helper's time.
+    const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
+    (sessions_due ? next_check_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
+    if (!done) {
+      sampler_.disconnect();
+      if (std::exchange(complaint_, done.error().what) != done.error().what)
+        log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
+    }
+  }
+}
+
+void SessionWatch::add_findings(SeenServer& seen) const {
+  (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
+}
+
+void SessionWatch::handle_full_disk(const ServerProcess& process) {
+  const unsigned long waits = sampler_.waits_for_room();
+  if (waits == 0 || !has_room_again(process.pid(), sampler_.log())) return;
+  log_.warning(
+      "the disk of the binary log was full and has free space again: closing connection {}, whose commit would block "
+      "all others for up to a minute",
+      waits);
+  if (const auto ended = sampler_.end_connection(waits, sessions_timeout); !ended)
+    log_.warning("the connection: {}", ended.error().what);
+}
+
+Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline) {
+  const Dialect& dialect = server.dialect();
+  const auto signs = server.ask(
+      fmt::format(
+          "SELECT COUNT(*) AS threads, @@global.max_connections AS most, {} AS extra, "
+          "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) + (SELECT "
+          "VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') > 0 AS waits FROM {}",
+          dialect[Phrase::extra_connections], dialect[Phrase::global_status], dialect[Phrase::sessions]),
+      deadline);
+  if (!signs) return signs.error();
+  const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };
+  const bool may_be_full = number("threads") > number("most") ||
+                           (urgent && settings_.extra_port != 0 && number("threads") >= number("extra"));
+  auto seen = may_be_full || (!writable && number("waits") > 0) ? applier_.read(server, deadline) : SeenSessions{};
+  if (!seen) return seen.error();
+  if (std::exchange(was_urgent_, urgent) && !urgent) applier_.restart();  // also admits the refused users
+  // A replica that is not needed now can wait for a backup, but not until it is too far behind to take over.
+  applier_.enforce(server, *seen, urgent ? one_copy_grace : std::chrono::seconds(settings_.max_slave_lag_s), deadline);
+  // A transaction that crash recovery is still rolling back has no session either.
+  const auto prepared = applier_.blockers().is_deadlocked() ? server.ask("XA RECOVER", deadline) : sql::Table{};
+  if (!prepared) return prepared.error();
+  constexpr const char* blocked = "a prepared XA transaction blocks its applier; give each table a primary key";
+  const auto marked = prepared->rows.empty() ? Result<void>() : IncompleteMark(settings_).set_once(blocked);
+  if (may_be_full) note_extra_port(*seen, settings_.extra_port);
+  std::vector<Session> crowd = in_the_way_of_logins(*seen);
+  std::erase_if(crowd, [&](const Session& session) { return !urgent && session.on_extra_port; });
+  if (crowd.empty()) {
+    crowded_since_.reset();
+  } else if (!crowded_since_) {
+    crowded_since_ = boot_time();
+  } else if (boot_time() - *crowded_since_ >= one_copy_grace) {
+    logins_.end(server, crowd, deadline);
+  }
+  return marked;
+}
+
+Result<void> SessionWatch::watch_event_states(LocalServer& server, Deadline deadline) {
+  const auto digest = events_digest(server, deadline);
+  if (!digest) return digest.error();
+  if (*digest == kept_digest_) return {};
+  const auto kept = digest->empty() ? KeptEvents{} : keep_event_states(settings_, deadline);
+  if (!kept) return kept.error();
+  events_off_ = kept->left_off;
+  kept_digest_ = kept->complete ? std::optional(*digest) : std::nullopt;
+  return {};
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the resident helper does about the clients of its server. It ends sessions that keep the cluster at one copy
+// (sessions.hpp), and notes the states that clients give to scheduled events (events.hpp).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "agents/mysql/server/sampler.hpp"
+#include "agents/mysql/server/sessions.hpp"
+
+namespace systole::mysql {
+
+class SessionWatch {
+ public:
+  /// All arguments must outlive this object.
+  SessionWatch(const Settings& settings, Sampler& sampler, Log& log)
+      : settings_(settings), sampler_(sampler), log_(log) {}
+
+  /// Call this after each sample that the server has answered.
+  /// `urgent`: a second copy, or a promotion, waits for this server.
+  void step(const SeenServer& seen, bool urgent);
+  /// Adds what the other nodes should know.
+  void add_findings(SeenServer& seen) const;
+  /// Ends the connection whose commit blocks all others, when the disk has space again.
+  void handle_full_disk(const ServerProcess& process);
+
+ private:
+  Result<void> watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline);
+  Result<void> watch_event_states(LocalServer& server, Deadline deadline);
+
+  const Settings& settings_;
+  Sampler& sampler_;
+  Log& log_;
+  SessionGuard applier_{settings_, log_, "replication"};
+  SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
+  Time next_check_{}, next_events_{};
+  bool was_urgent_ = false;
+  std::optional<Time> crowded_since_;
+  std::optional<std::string> kept_digest_;  // of the events whose states are noted
+  std::string events_off_, complaint_;
+};
+
+}  // namespace systole::mysql

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/helper/watches.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "agents/kit/manager.hpp"
+#include "agents/mysql/instance/server_tls.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/same_data.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+void HelperLog::say(Level level, const std::string& text) {
+  call_.log().line(level, text);
+  if (level == Level::error) state.complaint = text;
+}
+
+void HelperLog::report_undone(const std::string& text) {
+  say(Level::warning, text);
+  agents::report_event(call_, text, true);
+  state.undone = fmt::format("{}: {}", local_timestamp(), text);
+}
+
+void HelperLog::store(const SyncCoordinator& sync) {
+  state.durability = sync.promotion_facts().durability;
+  if (state.state != sync.state()) state.complaint.clear();
+  if (state.state != sync.state() || state.record != sync.record() || state.since.empty())
+    state.since = local_timestamp();
+  state.state = sync.state();
+  state.record = sync.record();
+  if (reread_.is_due())  // the file may have been removed or damaged
+    if (const auto found = state_file(call_).read()) stored_ = found->helper;
+  if (stored_ != state && state_file(call_).change([&](State& all) { all.helper = state; })) stored_ = state;
+}
+
+void NodeReaders::check(std::vector<Reader>& readers, const std::vector<std::string>& members,
+                        const std::string& in_sync) {
+  std::vector<std::string> nodes = members;
+  if (!in_sync.empty() && !has(nodes, in_sync)) nodes.push_back(in_sync);
+  std::erase_if(outsiders_, [&](const auto& each) {
+    return each.second < nodes.size() || std::ranges::count(readers, each.first, &Reader::id) == 0;
+  });
+  for (Reader& reader : readers) {
+    if (!reader.from_node || has(hosts_, reader.host)) continue;
+    reader.from_node = !outsiders_.contains(reader.id) && is_node(reader.host, nodes);
+    if (reader.from_node)
+      hosts_.push_back(reader.host);
+    else
+      outsiders_.try_emplace(reader.id, nodes.size());
+  }
+}
+
+/// Both the server and the cluster may know a machine by a name or by an address.
+bool NodeReaders::is_node(const std::string& host, std::vector<std::string> nodes) {
+  constexpr Duration resolver_timeout = 500ms;
+  std::erase(nodes, cluster_.self());
+  const auto addresses = sql::resolve(host, Deadline::in(resolver_timeout));
+  return addresses && std::ranges::any_of(nodes, [&](const std::string& node) {
+           const auto known = sql::resolve(cluster_.address_of(node), Deadline::in(resolver_timeout));
+           return known && std::ranges::find_first_of(*known, *addresses) != known->end();
+         });
+}
+
+bool ServerGuard::close_if_opened(const SeenServer& seen) {
+  const Record& record = sync_.record();
+  const bool suspicious = seen.answers && seen.writable && !seen.source_on;
+  if (!suspicious || !record.exists() || record.primary == instance_.cluster.self()) return false;
+  const auto closed = sampler_.close_opened(instance_.settings.ack_timeout);
+  if (!closed) log_.say(Level::warning, "a writable replica cannot be made read-only: " + closed.error().what);
+  if (!closed || !*closed) return false;
+  log_.report_undone(std::string(opened_replica_closed));
+  return true;
+}
+
+void ServerGuard::restore_server(const SeenServer& seen) {
+  if (sampler_.changes().empty())
+    were_settings_right_ = true;
+  else if (const auto lock = instance_.jobs.try_lock(); lock || lock.error().code != errc::locked)
+    restore_settings();  // but not while a repair runs, which changes some of them on purpose
+  // While commits wait, the helper would wait with them.
+  if (seen.longest_wait < 100ms && logs_.is_due()) forget_deleted_logs();
+}
+
+/// Failures are logged only now and then, because every sample tries again. A setting that was never right was not
+/// changed at run time: another program has started the server.
+void ServerGuard::restore_settings() {
+  std::vector<std::string> adapted;
+  for (const Change& change : sampler_.changes()) {
+    const auto undone = sampler_.run(undoing(change), instance_.settings.ack_timeout);
+    const std::string what = fmt::format("{} {} '{}' while the server runs", change.variable,
+                                         were_settings_right_ ? "was set to" : "is", change.found);
+    if (undone && !were_settings_right_)
+      adapted.push_back(fmt::format("{}={}", change.variable, change.wanted));
+    else if (undone)
+      log_.report_undone(fmt::format("{}, and is '{}' again: {}", what, change.wanted, change.why));
+    else if (complaint_.is_due())
+      log_.say(Level::error, fmt::format("{}: {}. It cannot be set back to '{}': {}", what, change.why, change.wanted,
+                                         undone.error().what));
+  }
+  if (!adapted.empty())
+    log_.say(Level::notice,
+             "the server was started with settings that are not safe for the cluster; changed: " + join(adapted, ", "));
+}
+
+/// A replica that needs a deleted log then gets an error, and so a new copy. A log must be missing twice, because the
+/// server may just have purged it.
+void ServerGuard::forget_deleted_logs() {
+  const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
+  if (!deleted_logs_) is_deletion_reported_ = false;
+  if (!deleted_logs_ || deleted_logs_ != before) return;
+  const auto forgotten = sampler_.forget(*deleted_logs_, instance_.settings.ack_timeout);
+  if (!forgotten) sampler_.disconnect();
+  if (std::exchange(is_deletion_reported_, true)) return;
+  log_.report_undone(
+      fmt::format("the binary log '{}' was deleted while the server runs; use PURGE BINARY LOGS instead. {}",
+                  deleted_logs_->path, forgotten ? "The server continues without it" : forgotten.error().what));
+}
+
+void ServerGuard::restore_manifest(const SeenServer& seen) {
+  if (!manifest_.is_due()) return;
+  const auto checked = check_identity(seen);
+  manifest_error_ = checked ? std::string{} : checked.error().what;
+}
+
+/// The notice must name the identity that a promotion will find. If the manifest has lost it, it has lost its marks,
+/// too. A primary and a replica in sync have none that matters; any other replica needs a new copy.
+Result<void> ServerGuard::check_identity(const SeenServer& seen) {
+  const Settings& settings = instance_.settings;
+  const std::string identity = sync_.promotion_facts().identity;
+  const auto found = identity_mark(settings).text();
+  if (!found && found.error().code != Errc::not_found) return found.error();
+  if (identity == no_database || (found && *found == identity)) return {};
+  if (sync_.state() == SyncState::replica || !seen.why_incomplete.empty())
+    if (const auto marked = IncompleteMark(settings).set_once("its manifest was removed"); !marked) return marked;
+  if (const auto restored = identity_mark(settings).set(identity + "\n"); !restored) return restored;
+  log_.report_undone("the manifest in the data directory was removed or replaced, and is written again");
+  return {};
+}
+
+std::optional<Fault> ReplicationProbe::step(const SeenServer& seen, const RepairProgress& repair) {
+  constexpr Duration reconnect_timeout = 7s;
+  const Settings& settings = instance_.settings;
+  ask_primary(seen, repair.is_under_way());
+  if (supervisor_.sync().state() == SyncState::sync) supervisor_.forget_question();
+  if (supervisor_.sync().leads()) return supervisor_.not_asked();
+
+  std::optional<Fault> fault = instance_.server.sampler().fault();
+  if (!fault) fault = supervisor_.not_asked();
+  if (!fault && settings.credentials_fault)
+    fault = settings.awaits_join ? Fault{.kind = Fault::Kind::awaits_join, .text = std::string(not_joined)}
+                                 : Fault{.kind = Fault::Kind::login, .text = settings.credentials_fault->what};
+  const bool is_specific = fault && fault->kind != Fault::Kind::applier;
+  if (!is_specific && !repair.obstacle.empty()) return Fault{.kind = Fault::Kind::rejoin, .text = repair.obstacle};
+  if (!fault && stalled_since_ && boot_time() - *stalled_since_ >= reconnect_timeout)
+    return Fault{.kind = Fault::Kind::stalled, .text = "the primary answers, but nothing arrives from it"};
+  return fault;
+}
+
+void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
+  // The in-sync replica can take over regardless of the reason, and must not lose time then.
+  constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s, login_again = 5s;
+  const SyncCoordinator& sync = supervisor_.sync();
+  const std::string& primary = sync.record().primary;
+  const bool follows = seen.answers && !seen.writable && !primary.empty() && primary != instance_.cluster.self();
+  if (!follows || seen.streams) unheard_since_ = stalled_since_ = std::nullopt;
+  if (sync.leads()) return;
+  if (!follows) return supervisor_.forget_question();
+  const Time now = boot_time();
+  if (seen.streams) {
+    // Only a primary that was alive a moment ago is asked, so that this does not delay a takeover.
+    if (now >= next_login_ && instance_.server.sampler().has_just_heard()) {
+      [[maybe_unused]] const auto answer = supervisor_.ask(primary);
+      next_login_ = boot_time() + login_again;
+    }
+    const auto& fault = supervisor_.not_asked();
+    if (fault && fault->kind != Fault::Kind::login) supervisor_.forget_question();
+    return;
+  }
+  if (!unheard_since_) unheard_since_ = now;
+  const Duration timeout = sync.state() == SyncState::in_sync ? unheard_in_sync : unheard_before_question;
+  if (now - *unheard_since_ < timeout || now < next_question_) return;
+  const bool answers = supervisor_.ask(primary).has_value();
+  stalled_since_ = answers && !is_rejoining ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
+  next_question_ = boot_time() + question_again;
+}
+
+void AddressWatch::step(const std::vector<std::string>& members) {
+  constexpr Duration address_timeout = 30s;
+  Cluster& cluster = instance_.cluster;
+  if (!check_.is_due()) return;
+  if (!cluster.has_lost_address()) return lost_at_.reset();
+  if (!lost_at_) lost_at_ = boot_time();
+  if (boot_time() - *lost_at_ < address_timeout) return;
+  cluster.renew_address(members);
+  const Deadline deadline = Deadline::in(tool_timeout);
+  auto own = LocalServer::connect(instance_.settings, deadline);
+  instance_.ports().warn_unless(own ? announce_tls(instance_.settings, *own, cluster, deadline) : own.error(),
+                                "the server's certificate");
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The parts of the helper's loop that keep state of their own. Each step has a time limit. All references must outlive
+// these objects.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agents/mysql/helper/instance.hpp"
+#include "agents/mysql/protocol/supervisor.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+/// Is due at the first call, and then once per period.
+class Interval {
+ public:
+  explicit Interval(Duration period) : period_(period) {}
+  bool is_due() {
+    const Time now = boot_time();
+    if (now < next_) return false;
+    next_ = now + period_;
+    return true;
+  }
+
+ private:
+  Duration period_;
+  Time next_{};
+};
+
+/// The helper's part of the state file, which the status shows.
+class HelperLog {
+ public:
+  explicit HelperLog(agents::Call& call) : call_(call) {}
+  /// The monitor repeats an error until the state changes.
+  void say(Level level, const std::string& text);
+  /// Logs that a change by hand was undone, and shows it in the status.
+  void report_undone(const std::string& text);
+  /// Writes the state file if it differs.
+  void store(const SyncCoordinator& sync);
+
+  HelperState state{.version = helper_version};
+
+ private:
+  agents::Call& call_;
+  HelperState stored_;
+  Interval reread_{1s};
+};
+
+/// Distinguishes the cluster's own replicas from other readers of the primary's binary log, by their addresses. If it
+/// takes a replica for an outsider, that one only has to be brought in sync again after each reconnect.
+class NodeReaders {
+ public:
+  explicit NodeReaders(Cluster& cluster) : cluster_(cluster) {}
+  /// Clears `from_node` of the readers that come from none of the nodes. It looks addresses up only for a new host, or
+  /// for a new connection of an unknown one.
+  void check(std::vector<Reader>& readers, const std::vector<std::string>& members, const std::string& in_sync);
+
+ private:
+  bool is_node(const std::string& host, std::vector<std::string> nodes);
+
+  Cluster& cluster_;
+  std::vector<std::string> hosts_;                  // known to be nodes
+  std::map<std::uint64_t, std::size_t> outsiders_;  // by connection: with how many nodes it was compared
+};
+
+/// Undoes what people and programs have changed behind the cluster's back.
+class ServerGuard {
+ public:
+  ServerGuard(LocalInstance& instance, const SyncCoordinator& sync, HelperLog& log)
+      : instance_(instance), sync_(sync), log_(log) {}
+
+  /// Closes a replica that was opened for writers, and returns whether it did. If that fails, the SyncCoordinator takes
+  /// the server for a replaced primary and has it killed, because two servers must not accept writes.
+  bool close_if_opened(const SeenServer& seen);
+  /// Restores settings and the index of the binary logs. The server must have answered.
+  void restore_server(const SeenServer& seen);
+  /// Restores the identity in the manifest.
+  void restore_manifest(const SeenServer& seen);
+  /// Why the manifest could not be read or restored; "": it could.
+  const std::string& manifest_error() const { return manifest_error_; }
+
+ private:
+  void restore_settings();
+  void forget_deleted_logs();
+  Result<void> check_identity(const SeenServer& seen);
+
+  LocalInstance& instance_;
+  const SyncCoordinator& sync_;
+  HelperLog& log_;
+  Sampler& sampler_ = instance_.server.sampler();
+  Interval logs_{1s}, manifest_{1s}, complaint_{1min};
+  bool were_settings_right_ = false;  // at an earlier sample
+  std::optional<DeletedLogs> deleted_logs_;
+  bool is_deletion_reported_ = false;
+  std::string manifest_error_;
+};
+
+/// Finds out why replication does not work. It logs in to the primary as the receiver does, because the server reports
+/// the cause only after up to a minute, and never if replication could not be set up. While the replica receives, that
+/// shows whether the next reconnect would succeed.
+class ReplicationProbe {
+ public:
+  ReplicationProbe(LocalInstance& instance, Supervisor& supervisor) : instance_(instance), supervisor_(supervisor) {}
+  /// Returns the fault of this server, or of the one that is to be brought in sync.
+  std::optional<Fault> step(const SeenServer& seen, const RepairProgress& repair);
+
+ private:
+  void ask_primary(const SeenServer& seen, bool is_rejoining);
+
+  LocalInstance& instance_;
+  Supervisor& supervisor_;
+  std::optional<Time> unheard_since_;
+  std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing
+  Time next_question_{}, next_login_{};
+};
+
+/// Publishes another address if this machine has lost its own. It waits first, because an interface can be down for a
+/// moment.
+class AddressWatch {
+ public:
+  explicit AddressWatch(LocalInstance& instance) : instance_(instance) {}
+  void step(const std::vector<std::string>& members);
+
+ private:
+  LocalInstance& instance_;
+  Interval check_{5s};
+  std::optional<Time> lost_at_;
+};
+
+}  // namespace systole::mysql

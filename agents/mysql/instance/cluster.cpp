@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// If a tool of the cluster fails, this is usually only logged, and the next monitor tries again: the operation of a
+// healthy server must not fail because an attribute could not be set.
+#include "agents/mysql/instance/cluster.hpp"
+#include <fmt/format.h>
+#include <cerrno>
+#include <string>
+#include "agents/kit/attributes.hpp"
+#include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/store/own_copy.hpp"
+#include "common/base/handles.hpp"
+#include "common/base/text.hpp"
+#include "common/net/tcp.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+namespace {
+
+// A permanent node attribute holds the address at which the other nodes reach this node's database server. These
+// functions help to update it when the machine gets another address.
+// Connecting a datagram socket sends nothing, but makes the kernel choose the source address.
+
+/// Applies bind(2) or connect(2) to a new datagram socket. On failure, the socket is empty and errno says why.
+Fd datagram_socket(int (*call)(int, const sockaddr*, socklen_t), const std::string& host, std::uint16_t port) {
+  errno = EINVAL;
+  const auto address = net::parse_address(host);
+  if (!address) return {};
+  const auto to = net::SocketAddress::of({address->ip, address->zone, port});
+  if (!to) return {};
+  Fd socket(::socket(to->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return socket && call(socket.get(), to->get(), to->size) == 0 ? std::move(socket) : Fd();
+}
+
+/// Returns whether this machine does not have the address. False for a host name.
+bool is_foreign_address(const std::string& address) {
+  return !datagram_socket(::bind, address, 0) && errno == EADDRNOTAVAIL;
+}
+
+/// Returns the source address that this machine uses towards `peer`; "" if there is no route or `peer` is this machine.
+std::string address_towards(const std::string& peer) {
+  constexpr std::uint16_t discard_port = 9;
+  const Fd socket = datagram_socket(::connect, peer, discard_port);
+  if (!socket) return {};
+  net::Address own = net::own_address(socket.get());
+  own.port = 0;
+  return to_text(own) == peer ? std::string{} : to_text(own);
+}
+
+constexpr std::int64_t memo_is_old_s = 300;
+
+}  // namespace
+
+std::int64_t boot_seconds() {
+  return std::chrono::duration_cast<std::chrono::seconds>(boot_time().time_since_epoch()).count();
+}
+
+Cluster::Cluster(agents::Call& call, const Settings& settings)
+    : call_(call),
+      settings_(settings),
+      attributes_(call.environment()),
+      resource_(call.meta().resource()),
+      memo_(state_file(call).read_or_empty().memo) {}
+
+void Cluster::remember(const std::function<void(Memo&)>& change) {
+  change(memo_);  // for this process, even if it cannot be saved
+  change_state(call_, [&](State& state) {
+    change(state.memo);
+    memo_ = state.memo;
+  });
+}
+
+namespace {
+
+std::string identity_of(const ServerProcess& process) {
+  const auto id = identify(process.pid());
+  return id ? std::string(trim(to_text(*id))) : std::string{};
+}
+
+}  // namespace
+
+void Cluster::note_role(const ServerProcess& process, bool promoted) {
+  const std::string writable = promoted ? identity_of(process) : std::string{};
+  if (writable == memo_.writable) return;
+  remember([&](Memo& memo) { memo.writable = writable; });
+}
+
+bool Cluster::was_promoted(const ServerProcess& process) const {
+  return !memo_.writable.empty() && memo_.writable == identity_of(process);
+}
+
+Time Cluster::tool_deadline() const {
+  return Deadline(call_.deadline()).within(5s).at();
+}
+
+bool Cluster::is_time_to_repeat() const {
+  return boot_seconds() - memo_.sent_s > memo_is_old_s;
+}
+
+void Cluster::note_primary(const std::string& node, const std::string& host) {
+  remember([&](Memo& memo) {
+    memo.primary = node;
+    memo.primary_host = host;
+    memo.published.clear();
+  });
+}
+
+void Cluster::publish_readable(bool may_read, bool insist) {
+  const bool again = insist || is_time_to_repeat();
+  if (again) remember([](Memo& memo) { memo.sent_s = boot_seconds(); });
+  const std::string readable = may_read ? "1" : "0";
+  if (readable == memo_.readable && !again) return;
+  if (const auto sent = attributes_.set_transient(settings_.reader_attribute, readable, {}, tool_deadline()); sent) {
+    remember([&](Memo& memo) { memo.readable = readable; });
+  } else {
+    call_.log().warning("{} could not be set: {}", settings_.reader_attribute, sent.error().what);
+  }
+}
+
+void Cluster::publish_primary() {
+  if (!memo_.published.empty()) return;
+  const std::string address = address_of(self());
+  const std::string name = primary_property(resource_);
+  if (const auto sent = attributes_.set_property(name, address, std::string(replication_properties), tool_deadline());
+      sent) {
+    remember([&](Memo& memo) { memo.published = address; });
+  } else {
+    call_.log().warning("{} could not be set: {}", name, sent.error().what);
+  }
+}
+
+void Cluster::withdraw() {
+  if (memo_.readable == "1") publish_readable(false);
+  remember([](Memo& memo) { memo = {.copies = memo.copies}; });  // each copy stops the server
+}
+
+Result<void> Cluster::publish_tls(const TlsOffer& offer) {
+  return attributes_.set_private(settings_.peers.attribute(), to_text(offer), {}, tool_deadline());
+}
+
+Result<void> Cluster::learn_tls(const std::string& host) {
+  const auto learned = settings_.peers.learn(attributes_, tool_deadline());
+  if (settings_.tls.is_used() || settings_.peers.knows(host)) return {};
+  return Error{Errc::not_connected, fmt::format("the server at {} has not published its certificate yet{}", host,
+                                                learned ? "" : ": " + learned.error().what)};
+}
+
+void Cluster::learn_missing_tls(const std::set<std::string>& hosts) {
+  for (const std::string& host : hosts) {
+    if (settings_.tls.is_used() || settings_.peers.knows(host)) continue;
+    if (const auto known = learn_tls(host); !known) call_.log().info("{}", known.error().what);
+    return;  // the others are known now, too, or have announced nothing
+  }
+}
+
+const std::string& Cluster::self() {
+  if (self_.empty()) self_ = attributes_.local_node(tool_deadline());
+  return self_;
+}
+
+Result<Record> Cluster::own_copy() const {
+  return OwnCopy(call_.paths(), resource_).read();
+}
+
+std::vector<std::string> Cluster::live_others() {
+  std::vector<std::string> nodes;
+  const agents::Meta& meta = call_.meta();
+  for (const std::string_view what : {"active", "promoted", "unpromoted"})
+    for (const std::string& node : meta.notify_nodes(what))
+      if (!has(nodes, node)) nodes.push_back(node);
+  if (nodes.empty()) return nodes;
+  const std::vector<std::string> stopping = meta.notify_nodes("stop");
+  std::erase_if(nodes, [&](const std::string& node) { return node == self() || has(stopping, node); });
+  return nodes;
+}
+
+std::string Cluster::address_of(const std::string& node) {
+  const auto address = attributes_.permanent(resource_ + "_mysql_master_IP", node, tool_deadline());
+  if (address) addresses_[node] = *address;
+  if (!address && address.error().code == Errc::not_found) addresses_[node].clear();
+  const auto known = addresses_.find(node);
+  return known != addresses_.end() && !known->second.empty() ? known->second : node;
+}
+
+std::string Cluster::own_address() {
+  const auto known = addresses_.find(self());
+  if (known == addresses_.end()) return address_of(self());
+  return known->second.empty() ? self() : known->second;
+}
+
+bool Cluster::has_lost_address() {
+  // Ask the cluster only if the known address is not on this machine. An administrator may have corrected the
+  // attribute.
+  if (const auto known = addresses_.find(self()); known != addresses_.end() && !is_foreign_address(known->second))
+    return false;
+  return is_foreign_address(address_of(self()));
+}
+
+void Cluster::renew_address(const std::vector<std::string>& others) {
+  const std::string name = resource_ + "_mysql_master_IP", before = address_of(self());
+  for (const std::string& node : others) {
+    const std::string now = node == self() ? std::string{} : address_towards(address_of(node));
+    if (now.empty() || now == before) continue;
+    const auto set = attributes_.set_permanent(name, now, self(), tool_deadline());
+    if (!set) return call_.log().warning("{} could not be set: {}", name, set.error().what);
+    call_.log().notice("this machine no longer has the address {}: from now on, its database is reached at {}", before,
+                       now);
+    addresses_[self()] = now;
+    return;
+  }
+}
+
+Result<std::string> Cluster::published_primary() {
+  auto value = attributes_.property(primary_property(resource_), std::string(replication_properties), tool_deadline());
+  if (!value) return value.error().code == Errc::not_found ? Result<std::string>(std::string{}) : value;
+  return value->substr(0, value->find('|'));  // the shell agent appends |file|position
+}
+
+Result<bool> Cluster::kept_events(bool configured) {
+  const auto kept =
+      attributes_.property(events_property(resource_), std::string(replication_properties), tool_deadline());
+  if (!kept && kept.error().code != Errc::not_found) return kept.error();
+  return kept && !kept->empty() ? *kept == "on" : configured;
+}
+
+Result<void> Cluster::keep_events(bool run) {
+  return attributes_.set_property(events_property(resource_), run ? "on" : "off", std::string(replication_properties),
+                                  tool_deadline());
+}
+
+}  // namespace systole::mysql

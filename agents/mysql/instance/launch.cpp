@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The part of SqlServer that starts and ends the server's process. It never sends a signal to an unrelated process.
+#include <fmt/format.h>
+#include <signal.h>
+
+#include <filesystem>
+
+#include "agents/mysql/binlog/relay_log.hpp"
+#include "agents/mysql/instance/server_tls.hpp"
+#include "agents/mysql/instance/sql_server.hpp"
+#include "agents/mysql/instance/upgrade.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/jobs/proxy.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/lost_tables.hpp"
+#include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/store/cluster_manager.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+using agents::Call;
+
+namespace {
+
+/// Returns the name that the relay log has had so far. MariaDB notes it in a file, which may be lost; the
+/// index has it, too.
+std::string relay_log_of(const Settings& settings) {
+  namespace fs = std::filesystem;
+  const Owner owner(settings);
+  if (const auto info = owner.read_file(settings.datadir + "/relay-log.info")) return relay_log_name(*info);
+  std::optional<fs::directory_entry> newest;
+  std::error_code none;
+  if (const auto rights = owner.rights(); rights)
+    for (fs::directory_iterator it(settings.datadir, none), end; it != end; it.increment(none))
+      if (it->path().string().ends_with("-relay-bin.index") &&
+          (!newest || it->last_write_time(none) > newest->last_write_time(none)))
+        newest = *it;
+  return newest ? newest->path().stem().string() : relay_log_name({});
+}
+
+StartFailure why_it_ended(const Settings& settings, std::uintmax_t from) {
+  const auto text = Owner(settings).read_file(settings.log, 64 << 20);
+  if (!text || text->size() <= from) return classify_start_failure("its log is empty");
+  StartFailure failure = classify_start_failure(reason_in_log(std::string_view(*text).substr(from)));
+  failure.exit_reason += fmt::format(" (log: {})", settings.log);
+  return failure;
+}
+
+constexpr int starts_max = 3;
+constexpr unsigned er_unknown_variable = 1193;
+
+/// Starts the server and waits until it answers. If it is killed, for example by the kernel when memory is short, it is
+/// started again, because a failed start would keep the node from serving for a while. If it cannot read its
+/// certificate, for example because of SELinux, it is started without it: MariaDB would not start at all. Errors: io:
+/// it ended by itself; timeout: it runs, but does not answer.
+Result<void> run_server(const Settings& settings, ServerOptions& options, Call& call, Deadline deadline) {
+  std::error_code none;
+  const std::uintmax_t log_before =
+      std::filesystem::exists(settings.log, none) ? std::filesystem::file_size(settings.log, none) : 0;
+  const auto log = open_error_log(settings);
+  if (!log) return log.error();
+  const auto user = Owner(settings).user();
+  if (!user) return user.error();
+  auto process = ServerProcess::spawn(command_line(options), *log, *user);
+  if (!process) return process.error();
+  for (int starts = 1;;) {
+    auto server = LocalServer::connect(settings, deadline.within(2s));
+    if (server) return {};
+    if (server.error().code == Errc::permission) return server.error();  // it is up, and waiting does not help
+    const bool ended = process->ended_by(deadline.within(10ms));
+    if (ended && process->was_killed() && ++starts <= starts_max) {
+      process = ServerProcess::spawn(command_line(options), *log, *user);
+      if (!process) return process.error();
+      continue;
+    }
+    if (ended) {
+      const StartFailure failure = why_it_ended(settings, log_before);
+      if (!failure.concerns_tls || options.certificate.empty()) return Error{Errc::io, failure.exit_reason};
+      call.log().warning("{}; starting it without its certificate", failure.exit_reason);
+      options.certificate.clear();
+      return run_server(settings, options, call, deadline);
+    }
+    if (deadline.over())
+      return Error{Errc::timeout, fmt::format("the server did not answer in time: {}", server.error().what)};
+  }
+}
+
+/// Returns "" if there is no certificate. The server runs all the same, and others can follow it if the account does
+/// not require TLS.
+std::string certificate_for(Call& call, const Settings& settings, const std::vector<std::string>& configured,
+                            Cluster& cluster) {
+  const auto file = provide_certificate(settings, configured, cluster);
+  if (file) return *file;
+  call.log().warning("cannot create a certificate for the server: {}", file.error().what);
+  return {};
+}
+
+std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {
+  if (is_switched_on(configured, "performance-schema")) return true;
+  return is_switched_off(configured, "performance-schema") ? std::optional(false) : std::nullopt;
+}
+
+/// Sets the positions of a database that was copied from another node to where the copy was made. Can be repeated.
+Result<void> adopt_copy(LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
+  const auto state = copied_at(settings);
+  if (!state) return state.error();
+  if (!*state) return {};
+  SessionGuard guard(settings, log, "the start of the copy");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
+  if (auto adopted = flavor_of(server).adopt_copy(server, **state, deadline); !adopted) return adopted;
+  return forget_copied(settings);
+}
+
+/// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
+std::string log_filter(LocalServer& server, Deadline deadline) {
+  const auto status = server.ask(std::string(server.dialect()[Phrase::show_log]), deadline);
+  if (!status || status->rows.empty()) return {};
+  for (const auto& [column, option] :
+       {std::pair{"Binlog_Do_DB", "binlog-do-db"}, std::pair{"Binlog_Ignore_DB", "binlog-ignore-db"}})
+    if (const std::string value = status->text(0, column); !value.empty()) return fmt::format("{}={}", option, value);
+  return {};
+}
+
+/// Waits for a clean end. While the disk is full, the server waits for room, and it looks for that only once a minute.
+/// So the wait ends as soon as there is room: a server that is killed then recovers at its next start. Publishes the
+/// cause, because the helper, which would do that, has ended.
+bool ends_by_itself(Call& call, const Settings& settings, const ServerProcess& process, Deadline deadline) {
+  bool was_full = false;
+  while (!process.ended_by(deadline.within(1s))) {
+    const bool full = is_full(settings.datadir);
+    if (deadline.over() || (was_full && !full)) return false;
+    if (full && !was_full && settings.promotable) {
+      const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
+      auto notices = shared.notices(deadline.within(1s).at());
+      const std::string self = agents::Attributes(call.environment()).local_node(deadline.within(1s).at());
+      if (notices && notices->contains(self)) {
+        notices->at(self).fault = {Fault::Kind::disk, settings.datadir + ": No space left on device"};
+        if (const auto reported = shared.publish(notices->at(self), deadline.within(1s).at()); !reported)
+          call.log().info("{}", reported.error().what);
+      }
+    }
+    was_full = full;
+  }
+  return true;
+}
+
+/// Leaves the server three quarters of the time for a clean end, and then kills it. Its death may use a part of the
+/// reserve: a server that can be killed must not make the stop fail.
+Result<void> end_process(Call& call, const Settings& settings, const ServerProcess& process, int first,
+                         Deadline deadline) {
+  if (const auto asked = process.signal(first); !asked) return asked.error();
+  [[maybe_unused]] const auto woken = process.signal(SIGCONT);  // a process stopped by SIGSTOP cannot react
+  if (ends_by_itself(call, settings, process, deadline.within(deadline.left() * 3 / 4))) return {};
+  call.log().warning("the server, pid {}, did not exit when asked: killed it", process.pid());
+  if (const auto killed = process.signal(SIGKILL); !killed) return killed.error();
+  if (process.ended_by(Deadline(deadline.at() + call.reserve() / 2))) return {};
+  return Error{Errc::timeout,
+               "the server did not exit even after SIGKILL, because it hangs in the kernel: check its disk"};
+}
+
+}  // namespace
+
+Result<ServerProcess> find_server(const Settings& settings, const Program& program) {
+  ServerPlace place = settings.place();
+  auto found = ServerProcess::find(place);
+  if (program.knows_datadir || program.configuration_fault.empty() || !is_absent(found)) return found;
+  place.datadir.clear();
+  if (is_absent(ServerProcess::find(place))) return found;
+  return Error{Errc::io, fmt::format("a database server is running, and it may be this resource's, whose datadir is "
+                                     "unknown: {}",
+                                     program.configuration_fault)};
+}
+
+Result<bool> SqlServer::is_running() {
+  const auto found = find_server(settings_, program_);
+  if (found || is_absent(found)) return found.has_value();
+  return found.error();
+}
+
+bool SqlServer::is_working(Time deadline) {
+  const auto process = find_server(settings_, program_);
+  return process && process->works_before(Deadline(deadline));
+}
+
+Reply SqlServer::prepare(const Lock&, const Record& record, Time deadline) {
+  // A start that hangs until its timeout would hold up the promotion of another node.
+  const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
+  if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
+    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers) {
+      disk_hung_ = true;
+      return failure(answers.error().what);
+    }
+  const auto adopted = CopyPlaces(settings_).adopt();
+  if (!adopted) return failure(adopted.error().what);
+  if (*adopted)
+    call_.log().notice(
+        "the copy replaces the database, which is kept beside it as .systole-old until the copy follows the primary");
+  if (Reply prepared = prepare_machine(settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())
+    return prepared;
+  if (settings_.promotable) {
+    const auto outdated = outdated_system_tables(settings_, call_.log(), Deadline(deadline).within(5s));
+    if (!outdated) return {.code = OcfCode::not_installed, .reason = outdated.error().what};
+    old_tables_ = *outdated;
+  }
+  // Keep what the stop after a failed start must withdraw.
+  cluster_.remember([&](Memo& memo) {
+    memo = {.readable = memo.readable,
+            .copies = *adopted ? after_copy(memo.copies, boot_seconds(), record.epoch) : memo.copies};
+  });
+  return {};
+}
+
+Result<std::string> SqlServer::check_last_exit() {
+  return mark_unrecovered_tables(settings_);
+}
+
+Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline) {
+  const std::vector<std::string>& configured = program_.options;
+  ServerOptions options{
+      .binary = settings_.binary,
+      .config = settings_.config,
+      .datadir = settings_.datadir,
+      .user = settings_.user,
+      .log = settings_.log,
+      .pid = settings_.pid,
+      .socket = settings_.socket,
+      .additional = settings_.additional,
+      .hidden_folders = CopyPlaces(settings_).hidden_folders(),
+      .role = launch.cuts_tail ? Role::replica : Role::primary,
+      .log_bin_configured = !settings_.promotable || sets_option(configured, "log-bin"),
+      .replicates = settings_.promotable,
+      .relay_log = sets_option(configured, "relay-log") ? std::string{} : relay_log_of(settings_),
+      .acknowledges = launch.acknowledges,
+      .extra_port = settings_.extra_port,
+      .extra_connections_configured = sets_option(configured, "extra-max-connections"),
+      .instrumented = instrumented_by(configured),
+      .sync_relay_log = launch.flushes,
+      .product = settings_.product,
+      .certificate = settings_.promotable ? certificate_for(call_, settings_, configured, cluster_) : std::string{}};
+  const auto primary = [&]() -> Result<PrimaryAddress> {
+    const PrimaryAddress address{.host = cluster_.address_of(launch.primary), .port = settings_.peer_port()};
+    const auto known = cluster_.learn_tls(address.host);
+    return known ? Result<PrimaryAddress>(address) : known.error();
+  };
+  const Preparation what{settings_, options, configured, primary, cluster_.receipts()};
+  if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;
+  return run_server(settings_, options, call_, Deadline(deadline));
+}
+
+Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    return flavor_.check_recovery(server, settings_, is_replica, end);
+  });
+}
+
+Reply SqlServer::make_ready(const Lock&, Time until) {
+  const Deadline deadline(until);
+  if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
+  const auto connected = connection(until);
+  if (!connected) return failure(connected.error().what);
+  LocalServer& server = **connected;
+  const auto variables = server.variables(deadline);
+  if (!variables) return failure(variables.error().what);
+  if (!variables->log_bin)
+    return {OcfCode::bad_arguments, "the server writes no binary log: remove skip-log-bin from its configuration"};
+  if (const std::string filter = log_filter(server, deadline.within(2s)); !filter.empty())
+    return {OcfCode::bad_arguments,
+            fmt::format("the server's binary log is filtered ({}), so replicas would lack writes: remove the option "
+                        "and restart the server",
+                        filter)};
+  if (const auto loaded = server.ask(
+          fmt::format("SELECT @@global.{}_enabled, @@global.{}_enabled", server.dialect()[Phrase::semi_sync_source],
+                      server.dialect()[Phrase::semi_sync_replica]),
+          deadline);
+      !loaded && loaded.error().number == er_unknown_variable)
+    return {OcfCode::not_installed,
+            fmt::format("the server has not loaded semi-sync, see its log. If it has the old plugins, {}",
+                        old_plugins_advice)};
+  if (!variables->read_only)  // it was not started by this agent
+    if (const auto closed = server.make_read_only(settings_, deadline, false); !closed)
+      return failure("the server is running, but cannot be made read-only: " + closed.error().what);
+  if (const auto adopted = adopt_copy(server, settings_, deadline, call_.log()); !adopted)
+    return failure(adopted.error().what);
+  if (const auto id = server.take_fresh_server_id(deadline); !id) return failure(id.error().what);
+  if (const auto reported = announce_tls(settings_, server, cluster_, deadline); !reported)
+    call_.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
+  return {};
+}
+
+Result<void> SqlServer::shut_down(bool kills, Time deadline) {
+  if (const auto runs = is_running(); !kills && settings_.promotable && runs && *runs)
+    if (const auto ready = flavor_.prepare_shutdown(settings_, Deadline(deadline).within(2s)); !ready)
+      call_.log().info("the shutdown may take longer: {}", ready.error().what);
+  sampler_.disconnect();
+  // There can be more than one only if a second server was started by hand.
+  for (auto process = find_server(settings_, program_); !is_absent(process);
+       process = find_server(settings_, program_)) {
+    if (!process) return process.error();
+    if (const auto ended = end_process(call_, settings_, *process, kills ? SIGKILL : SIGTERM, Deadline(deadline));
+        !ended)
+      return ended;
+    call_.log().info("the server, pid {}, has exited", process->pid());
+  }
+  // The server is off, even if the cluster manager does not answer what follows.
+  agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
+  for (const std::string& file : {settings_.pid, settings_.socket})
+    if (const auto gone = Owner(settings_).remove_file(file); !gone) call_.log().info("{}", gone.error().what);
+  if (const auto ended = end_proxy(call_); !ended) call_.log().info("{}", ended.error().what);
+  cluster_.withdraw();
+  return {};
+}
+
+Result<void> SqlServer::kill() {
+  const auto process = find_server(settings_, program_);
+  return process ? process->signal(SIGKILL) : process.error();
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/jobs/check_watch.hpp"
+
+#include <fmt/format.h>
+#include <sched.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/lost_tables.hpp"
+#include "common/base/text.hpp"
+#include "common/os/cgroup.hpp"
+#include "common/wire/codec.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration checks_every = 5s, checks_timeout = 30s, check_failure_shown_after = 1min;
+constexpr int rest_per_work = 30;
+
+TableReport::Outcome check_tables(const Settings& settings) {
+  const Deadline deadline = Deadline::in(checks_timeout);
+  auto server = LocalServer::connect(settings, deadline, false);
+  TableReport::Outcome outcome;
+  for (const Finding& finding : server ? run_checks(*server, settings, Checks::serious, deadline)
+                                       : std::vector{could_not_check(Check::keys, server.error().what)}) {
+    if (finding.severity == Severity::unknown)
+      outcome.failure = words_for_notice(finding.text);
+    else
+      (finding.check == Check::keys ? outcome.keyless : outcome.uncovered) = words_for_notice(named(finding.subjects));
+  }
+  // The files show all such tables but those that are only in memory.
+  if (!outcome.failure.empty() && outcome.uncovered.empty())
+    if (const auto tables = unrecovered_tables(settings)) outcome.uncovered = words_for_notice(named(*tables));
+  return outcome;
+}
+
+}  // namespace
+
+void TableReport::add(Time now, const Outcome& outcome) {
+  if (outcome.failure.empty()) {
+    known_ = outcome;
+    return failing_since_.reset();
+  }
+  if (!outcome.uncovered.empty()) known_.uncovered = outcome.uncovered;
+  if (!outcome.keyless.empty()) known_.keyless = outcome.keyless;
+  if (!failing_since_) failing_since_ = now;
+  if (now - *failing_since_ >= check_failure_shown_after) known_.failure = outcome.failure;
+}
+
+std::optional<std::uint64_t> cpu_quota(std::string cgroup) {
+  std::optional<std::uint64_t> lowest;
+  for (; !cgroup.empty() && ::access((cgroup + "/cgroup.procs").c_str(), F_OK) == 0; cgroup.resize(cgroup.rfind('/'))) {
+    const std::string text = read_kernel_file(cgroup + "/cpu.max");  // "max 100000" or "50000 100000"
+    const std::vector<std::string> cells = words(trim(text));
+    if (cells.size() != 2) continue;
+    const auto quota = parse_int<std::uint64_t>(cells[0]), period = parse_int<std::uint64_t>(cells[1]);
+    if (quota && period > 0U) lowest = std::min(lowest.value_or(UINT64_MAX), *quota * 1000 / *period);
+  }
+  return lowest;
+}
+
+void CheckWatch::step(const ServerProcess& process, SeenServer& seen) {
+  if (begun_) collect();
+  // While commits wait, the helper must not wait with them.
+  if (seen.answers && seen.longest_wait == Duration::zero() && boot_time() >= next_measure_) measure(process);
+  if (seen.answers && !seen.writable && !begun_ && boot_time() >= next_check_) {
+    begun_ = boot_time();
+    worker_.launch([&](const Worker::Channel& channel) { channel.send(wire::encode(check_tables(settings_))); });
+  }
+  seen.checks.capacity = capacity_;
+  if (seen.writable) return;
+  seen.uncovered = tables_.known().uncovered;
+  seen.checks.keyless = tables_.known().keyless;
+  seen.checks.unchecked = tables_.known().failure;
+}
+
+void CheckWatch::measure(const ServerProcess& process) {
+  next_measure_ = boot_time() + checks_every;
+  if (cpu_set_t allowed; ::sched_getaffinity(process.pid(), sizeof allowed, &allowed) == 0) {
+    const auto quota = cpu_quota(own_cgroup(read_kernel_file("/proc/self/mountinfo"),
+                                            read_kernel_file(fmt::format("/proc/{}/cgroup", process.pid()))));
+    capacity_.millicores = std::min(static_cast<std::uint64_t>(CPU_COUNT(&allowed)) * 1000, quota.value_or(UINT64_MAX));
+  }
+  const Deadline deadline = Deadline::in(settings_.ack_timeout);
+  LocalServer* const server = sampler_.server(deadline);
+  if (server == nullptr) return;
+  const auto pool = server->ask("SELECT @@global.innodb_buffer_pool_size", deadline);
+  if (!pool) return sampler_.disconnect();
+  capacity_.buffer_pool_mib = parse_int<std::uint64_t>(pool->value()).value_or(0) >> 20;
+}
+
+void CheckWatch::collect() {
+  const auto message = worker_.channel().poll();
+  const Time now = boot_time();
+  if (!message && now - *begun_ < 2 * checks_timeout) return;
+  const auto outcome = wire::decode<TableReport::Outcome>(message.value_or(""));
+  tables_.add(now, outcome.value_or(
+                       TableReport::Outcome{.failure = could_not_check(Check::keys, "its process has failed").text}));
+  // A failure may have taken long only because a table was locked, and its result is needed soon.
+  const Duration rest = (now - *begun_) * rest_per_work;
+  next_check_ = now + std::clamp<Duration>(rest, checks_every, outcome && outcome->failure.empty() ? 15min : 2min);
+  worker_.end();
+  begun_.reset();
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/jobs/clone.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
+#include "common/base/text.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration recipient_timeout = 10min, progress_every = 1s, donor_silence_max = 30s;
+constexpr unsigned first_clone_mismatch = 3864, last_clone_mismatch = 3872;  // version, system, plugins, settings
+
+struct Donor {
+  sql::Connection connection;
+  std::uint64_t bytes = 0;
+  std::string plugins;               // their libraries, as for --plugin-load-add
+  std::vector<std::string> options;  // which a recipient must have, too
+};
+
+/// A clone has the definitions of all tables, but only InnoDB's rows.
+Result<Donor> ask_donor(const Settings& settings, const CopySource& from, Deadline deadline) {
+  auto donor =
+      sql::Connection::open(settings.peer(from.primary.host, from.primary.port), settings.replication, deadline);
+  if (!donor) return donor.error();
+  const auto facts = donor->query(
+      "SELECT @@global.character_set_server AS `character-set-server`, @@global.collation_server AS "
+      "`collation-server`, "
+      "@@global.character_set_filesystem AS `character-set-filesystem`, "
+      "(SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN "
+      "('SELECT', 'BACKUP_ADMIN') AND REPLACE(GRANTEE, \"'\", '') = CURRENT_USER()) AS rights, "
+      "(SELECT SUM(DATA_LENGTH + INDEX_LENGTH) FROM information_schema.TABLES) AS bytes, "
+      "(SELECT GROUP_CONCAT(DISTINCT PLUGIN_LIBRARY SEPARATOR ';') FROM information_schema.PLUGINS "
+      "WHERE PLUGIN_STATUS = 'ACTIVE') AS libraries, "
+      "(SELECT GROUP_CONCAT(TABLE_SCHEMA, '.', TABLE_NAME SEPARATOR ', ') FROM information_schema.TABLES "
+      "WHERE TABLE_TYPE = 'BASE TABLE' AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') "
+      "AND TABLE_SCHEMA NOT IN ('mysql', 'performance_schema')) AS others",
+      deadline);
+  if (!facts) return facts.error();
+  if (facts->text(0, "rights") != "2")
+    return Error{Errc::refused, fmt::format("for a copy, user '{}' needs SELECT and BACKUP_ADMIN ON *.* on {}",
+                                            settings.replication.user, from.donor)};
+  if (const std::string others = facts->text(0, "others"); !others.empty())
+    return Error{
+        Errc::refused,
+        fmt::format(
+            "MySQL copies only InnoDB tables, so these would be empty: {}. Use ALTER TABLE … ENGINE=InnoDB on {}",
+            others, from.donor)};
+  std::vector<std::string> options;
+  for (const std::string_view name : {"character-set-server", "collation-server", "character-set-filesystem"})
+    options.push_back(fmt::format("--{}={}", name, facts->text(0, name)));
+  return Donor{.connection = std::move(*donor),
+               .bytes = parse_int<std::uint64_t>(facts->text(0, "bytes")).value_or(0),
+               .plugins = facts->text(0, "libraries"),
+               .options = std::move(options)};
+}
+
+Result<sql::Connection> log_in(const std::string& socket, Deadline deadline) {
+  return sql::Connection::open({.socket = socket, .host = {}, .port = 0, .tls = {}}, {.user = "root", .password = {}},
+                               deadline);
+}
+
+/// The recipient must have the donor's plugins and settings, but neither its memory nor the files of this node's
+/// server. Its root has no password, because only the server's user can reach its socket.
+Result<PrivateServer> start_recipient(const std::string& home, const Settings& settings, const Donor& donor,
+                                      Deadline deadline) {
+  std::vector<std::string> options{
+      "--skip-log-bin",     "--innodb-buffer-pool-size=128M", "--relay-log=relay",    "--relay-log-index=relay.index",
+      "--skip-general-log", "--skip-slow-query-log",          "--init-file=/dev/null"};
+  for (const std::string_view folder :
+       {"data-home-dir", "log-group-home-dir", "undo-directory", "doublewrite-dir", "temp-tablespaces-dir"})
+    options.push_back(fmt::format("--innodb-{}=./", folder));
+  options.insert(options.end(), {"--innodb-directories=", "--innodb-temp-data-file-path=ibtmp1:12M:autoextend"});
+  options.insert(options.end(), donor.options.begin(), donor.options.end());
+  if (const auto made = install_database(settings, home + "/data", options, deadline); !made) return made.error();
+  options.push_back("--plugin-load-add=" + donor.plugins);
+  const auto answers = [&](const std::string& socket) {
+    const auto opened = log_in(socket, deadline.within(settings.sql_timeout));
+    return opened ? Result<void>() : opened.error();
+  };
+  return PrivateServer::start(
+      settings,
+      {.folder = home, .datadir = home + "/data", .options = options, .answers = answers, .timeout = deadline.left()});
+}
+
+Result<void> receive(const std::string& home, const Settings& settings, const CopySource& from, Donor& donor,
+                     Deadline deadline) {
+  auto recipient = start_recipient(home, settings, donor, deadline.within(recipient_timeout));
+  if (!recipient) return recipient.error();
+  auto server = log_in(recipient->socket(), deadline.within(settings.sql_timeout));
+  auto watcher = log_in(recipient->socket(), deadline.within(settings.sql_timeout));
+  if (!server || !watcher) return (server ? watcher : server).error();
+  const sql::Tls tls = settings.tls_towards(from.primary.host);
+  std::vector<std::string> wanted{"GLOBAL clone_valid_donor_list=" +
+                                  server->quoted(fmt::format("{}:{}", from.primary.host, from.primary.port))};
+  for (const auto& [name, file] : {std::pair{"ca", &tls.ca}, std::pair{"cert", &tls.cert}, std::pair{"key", &tls.key}})
+    if (!file->empty()) wanted.push_back(fmt::format("GLOBAL clone_ssl_{}={}", name, server->quoted(*file)));
+  if (const auto set = server->query("SET " + join(wanted, ", "), deadline); !set) return set.error();
+  std::optional<Error> donor_lost;
+  const auto report = [&] {
+    // The recipient would wait for minutes, although a donor that has restarted cannot resume.
+    if (const auto lives = donor.connection.query("SELECT 1", Deadline::in(donor_silence_max)); !lives) {
+      if (!donor_lost) donor_lost = lives.error();
+      return recipient->kill();
+    }
+    const auto done = watcher->query("SELECT SUM(DATA), SUM(ESTIMATE) AS total FROM performance_schema.clone_progress",
+                                     Deadline::in(settings.sql_timeout));
+    if (!done) return;
+    const auto size = [](const std::string& text) { return size_in_words(parse_int<std::uint64_t>(text).value_or(0)); };
+    from.notify(
+        fmt::format("copying from {}: {} of about {}", from.donor, size(done->value()), size(done->text(0, "total"))));
+  };
+  const auto cloned =
+      server->query(fmt::format("CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {} DATA DIRECTORY = {}{}",
+                                server->quoted(settings.replication.user), server->quoted(from.primary.host),
+                                from.primary.port, server->quoted(settings.replication.password),
+                                server->quoted(home + "/clone"), tls.encrypts() ? " REQUIRE SSL" : ""),
+                    deadline, progress_every, report);
+  if (donor_lost) return *donor_lost;
+  if (cloned) return {};
+  const bool is_lasting = cloned.error().number >= first_clone_mismatch && cloned.error().number <= last_clone_mismatch;
+  return Error{is_lasting ? Errc::refused : cloned.error().code, cloned.error().what};
+}
+
+/// SET PERSIST writes the node's settings to its data directory, and a clone has none.
+Result<void> keep_persisted(const std::string& clone, const Settings& settings) {
+  const Owner owner(settings);
+  const auto text = owner.read_file(settings.datadir + "/mysqld-auto.cnf");
+  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
+  const auto rights = owner.rights();
+  return rights ? write_file(clone + "/mysqld-auto.cnf", *text, false, 0640) : rights.error();
+}
+
+}  // namespace
+
+Result<std::uint64_t> clone_into(const std::string& folder, const Settings& settings, const CopySource& from,
+                                 Deadline deadline) {
+  from.notify(fmt::format("asking {} for a copy", from.donor));
+  auto donor = ask_donor(settings, from, deadline.within(recipient_timeout));
+  if (!donor) return donor.error();
+  if (const auto fits = check_room(donor->bytes, folder); !fits) return fits.error();
+  from.begins();
+  const Owner owner(settings);
+  const std::string home = folder + "/.clone";
+  if (const auto made = owner.provide_folder(home, 0700); !made) return made.error();
+  if (const auto received = receive(home, settings, from, *donor, deadline); !received) return received.error();
+  if (const auto kept = keep_persisted(home + "/clone", settings); !kept) return kept.error();
+  return move_up(home + "/clone", folder, owner);
+}
+
+}  // namespace systole::mysql

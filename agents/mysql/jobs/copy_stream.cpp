@@ -1,0 +1,432 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/jobs/copy_stream.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <vector>
+
+#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/server/credentials.hpp"
+#include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/server_config.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/process.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t length_bytes = 4, chunk_bytes = 256 << 10, line_bytes_max = 512, message_bytes_max = 300;
+constexpr Duration silence_max = 60s;  // a disk may stall for a while
+constexpr int silent_check_ms = 250;
+constexpr std::string_view greeting = "systole-copy 1 ";
+
+Result<Pipe> make_large_pipe() {
+  auto pipe = make_pipe();
+  if (pipe) ::fcntl(pipe->read.get(), F_SETPIPE_SZ, static_cast<int>(4 * chunk_bytes));  // a smaller pipe works, too
+  return pipe;
+}
+
+/// The messages of a program go to a file in memory, so that they need not be read while the program runs.
+Result<Fd> make_message_file() {
+  Fd file(::memfd_create("words", MFD_CLOEXEC));
+  if (!file) return errno_error("making a file in memory");
+  return file;
+}
+
+/// Names the package of a program that is missing.
+Error not_started(std::string_view program, const Error& error) {
+  if (error.code != Errc::not_found) return error;
+  return {Errc::not_found, fmt::format("'{}' cannot be started: install the package mariadb-backup", program)};
+}
+
+/// Quotes the last of the program's messages that mentions an error, or else the last one.
+Error failure(std::string_view program, int code, const Fd& messages) {
+  std::array<char, 16 << 10> text{};
+  const off_t size = ::lseek(messages.get(), 0, SEEK_END);
+  const off_t from = std::max<off_t>(0, size - static_cast<off_t>(text.size()));
+  const ssize_t got = ::pread(messages.get(), text.data(), text.size(), from);
+  const std::string_view output(text.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  return {Errc::io,
+          fmt::format("'{}' exited with {}: {}", program, code, last_error_line(output).substr(0, message_bytes_max))};
+}
+
+std::array<std::byte, length_bytes> big_endian(std::uint32_t value) {
+  std::array<std::byte, length_bytes> bytes{};
+  for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<std::byte>(value >> (24 - 8 * i));
+  return bytes;
+}
+
+std::span<const std::byte> bytes_of(std::string_view text) {
+  return std::as_bytes(std::span(text.data(), text.size()));
+}
+
+/// Returns the option file for mariadb-backup, which contains the password. Of the configuration it has only the
+/// server's options: those for the user's own backups could leave out tables.
+Result<std::string> backup_options(const Settings& settings, const std::string& socket) {
+  const auto configured = configured_options(settings, process_environment(), Deadline::in(silence_max));
+  if (!configured) return configured.error();
+  std::string text = "[mysqld]\n";
+  for (const std::string& option : *configured) {
+    const std::size_t equals = option.find('=');
+    const std::string value = equals == std::string::npos ? "" : "=" + quoted_option(option.substr(equals + 1));
+    text += fmt::format("{}{}\n", option.substr(0, equals).substr(2), value);
+  }
+  text += fmt::format("[mariadb-backup]\nsocket={}\ndatadir={}\nuser={}\n", quoted_option(socket),
+                      quoted_option(settings.datadir), quoted_option(settings.control.user));
+  if (!settings.control.password.empty())
+    text += fmt::format("password={}\n", quoted_option(settings.control.password));
+  return text;
+}
+
+/// Sends the program's output until it ends.
+Result<void> send_all(net::TlsChannel& channel, const Fd& from, const std::function<void()>& while_silent) {
+  // Length and data are sent together, because a TLS record of its own for the length would be expensive.
+  std::vector<std::byte> buffer(length_bytes + chunk_bytes);
+  for (;;) {
+    pollfd one{.fd = from.get(), .events = POLLIN, .revents = 0};
+    for (const Deadline silence = Deadline::in(silence_max); ::poll(&one, 1, silent_check_ms) == 0;) {
+      if (silence.over()) return Error{Errc::timeout, "the tool that makes the copy has stopped sending data"};
+      if (while_silent) while_silent();
+    }
+    const ssize_t got = ::read(from.get(), buffer.data() + length_bytes, chunk_bytes);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return errno_error("reading the copy from its tool");
+    if (got == 0) return {};
+    const auto length = static_cast<std::size_t>(got);
+    std::ranges::copy(big_endian(static_cast<std::uint32_t>(length)), buffer.begin());
+    if (auto sent = channel.send({buffer.data(), length_bytes + length}, Deadline::in(silence_max)); !sent) return sent;
+  }
+}
+
+Result<std::string> receive_line(net::TlsChannel& channel) {
+  std::string line;
+  while (line.size() < line_bytes_max) {
+    std::array<std::byte, 1> one{};
+    if (const auto got = channel.receive_all(one, Deadline::in(silence_max)); !got) return got.error();
+    if (one[0] == std::byte{'\n'}) return line;
+    line += std::to_integer<char>(one[0]);
+  }
+  return Error{Errc::protocol, "the donor sent a line without an end"};
+}
+
+Result<void> write_all(const Fd& into, std::span<const std::byte> bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(into.get(), bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return errno_error("writing the copy to its tool");
+    bytes = bytes.subspan(static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
+/// Writes the received chunks to `into`, until an empty one arrives. Returns their size.
+Result<std::uint64_t> pass_on(net::TlsChannel& channel, const Fd& into, const CopyWatch& watch) {
+  std::uint64_t bytes = 0;
+  std::vector<std::byte> buffer(chunk_bytes);
+  Time reported_at{};
+  for (;;) {
+    std::array<std::byte, length_bytes> head{};
+    if (const auto got = channel.receive_all(head, Deadline::in(silence_max)); !got) return got.error();
+    std::uint32_t length = 0;
+    for (const std::byte each : head) length = length << 8 | std::to_integer<std::uint32_t>(each);
+    if (length == 0) return bytes;
+    if (length > chunk_bytes)
+      return Error{Errc::protocol, fmt::format("the donor sent a block of {} bytes, which is not allowed", length)};
+    const std::span piece(buffer.data(), length);
+    if (const auto got = channel.receive_all(piece, Deadline::in(silence_max)); !got) return got.error();
+    if (const auto written = write_all(into, piece); !written) return written.error();
+    bytes += length;
+    if (boot_time() - reported_at < 1s) continue;
+    reported_at = boot_time();
+    watch.progress(bytes);
+  }
+}
+
+}  // namespace
+
+std::string to_text(const CopyHead& head) {
+  return fmt::format("{}{} {} files\n", greeting, head.bytes, head.series);
+}
+
+std::optional<CopyHead> parse_copy_head(std::string_view line) {
+  if (!line.starts_with(greeting)) return std::nullopt;
+  const auto parts = words(line.substr(greeting.size()));
+  const auto bytes = parts.size() == 3 ? parse_int<std::uint64_t>(parts[0]) : std::nullopt;
+  if (!bytes || parts[2] != "files") return std::nullopt;
+  return CopyHead{.bytes = *bytes, .series = parts[1]};
+}
+
+Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
+                       const std::string& scratch, const std::function<void()>& while_silent) {
+  if (auto sent = channel.send(bytes_of(to_text(head)), Deadline::in(silence_max)); !sent) return sent;
+  const Owner owner(settings);
+  const auto user = owner.user();
+  if (!user) return user.error();
+  if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
+  const auto relay = LoginRelay::open(settings, scratch);
+  if (!relay) return relay.error();
+  const auto text = backup_options(settings, relay->socket());
+  if (!text) return text.error();
+  const auto options = SecretText::of(*text, *user);
+  if (!options) return options.error();
+  auto out = make_large_pipe();
+  if (!out) return out.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
+  const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  Child backup;
+  const Command command{.argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup",
+                                 "--stream=mbstream", "--target-dir=" + scratch},
+                        .inherits = {options->fd()},
+                        .as = *user};
+  const auto begun = backup.begin(command, {null.get(), out->write.get(), messages->get()});
+  out->write.reset();
+  if (auto sent = send_all(channel, out->read, while_silent); !sent) return sent;
+  const int code = backup.reap();
+  Result<void> ended;
+  if (!begun)  // the other node must learn this, too
+    ended = not_started(command.argv.front(), begun.error());
+  else if (code != 0)
+    ended = failure(command.argv.front(), code, *messages);
+  const std::string last = ended ? "ok\n" : fmt::format("failed: {}\n", ended.error().what);
+  if (auto sent = channel.send(big_endian(0), Deadline::in(silence_max)); !sent) return sent;
+  if (auto sent = channel.send(bytes_of(last), Deadline::in(silence_max)); !sent) return sent;
+  if (auto closed = channel.end(Deadline::in(silence_max)); !closed) return closed;
+  return ended;
+}
+
+Result<void> copy_locally(const Settings& settings, const std::string& folder, const std::string& scratch,
+                          Time deadline) {
+  const Owner owner(settings);
+  const auto user = owner.user();
+  if (!user) return user.error();
+  if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
+  const auto relay = LoginRelay::open(settings, scratch);
+  if (!relay) return relay.error();
+  const auto text = backup_options(settings, relay->socket());
+  const auto options = text ? SecretText::of(*text, *user) : text.error();
+  if (!options) return options.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
+  const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  const Command command{
+      .argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup", "--target-dir=" + folder},
+      .inherits = {options->fd()},
+      .as = *user};
+  Child backup;
+  if (const auto begun = backup.begin(command, {null.get(), null.get(), messages->get()}); !begun)
+    return not_started(command.argv.front(), begun.error());
+  if (!backup.ended_by(deadline)) return Error{Errc::timeout, "mariadb-backup did not finish in time"};
+  const int code = backup.reap();
+  return code == 0 ? Result<void>() : failure(command.argv.front(), code, *messages);
+}
+
+Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
+                                const CopyWatch& watch) {
+  const auto line = receive_line(channel);
+  if (!line) return line.error();
+  const auto head = parse_copy_head(*line);
+  if (!head) return Error{Errc::protocol, fmt::format("unexpected message from the donor: '{}'", *line)};
+  if (const auto admitted = watch.begin(*head); !admitted) return admitted.error();
+  auto user = Owner(settings).user();
+  if (!user) return user.error();
+  const Command command{.argv = {"mbstream", "-x", "-C", folder}, .as = std::move(*user)};
+  auto in = make_large_pipe();
+  if (!in) return in.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
+  const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  ::signal(SIGPIPE, SIG_IGN);
+  Child unpack;
+  if (const auto begun = unpack.begin(command, {in->read.get(), null.get(), messages->get()}); !begun)
+    return not_started(command.argv.front(), begun.error());
+  in->read.reset();
+  const auto passed = pass_on(channel, in->write, watch);
+  in->write.reset();
+  if (!passed) {
+    const bool ended = unpack.ended_by(boot_time() + 1s);
+    return ended && unpack.reap() != 0 ? failure(command.argv.front(), unpack.reap(), *messages) : passed.error();
+  }
+  const auto verdict = receive_line(channel);
+  if (!verdict) return verdict.error();
+  if (*verdict != "ok") return Error{Errc::io, fmt::format("the donor reports: {}", *verdict)};
+  if (const int code = unpack.reap(); code != 0) return failure(command.argv.front(), code, *messages);
+  return passed;
+}
+
+namespace {
+
+constexpr const char* options_name = "backup-my.cnf";
+constexpr std::size_t options_bytes_max = 64 << 10;
+
+/// Returns the text of a regular file; "" if there is none.
+std::string text_of(const Fd& folder, const char* name) {
+  const Fd file(::openat(folder.get(), name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  struct stat about {};
+  if (!file || ::fstat(file.get(), &about) != 0 || !S_ISREG(about.st_mode)) return {};
+  std::string text(options_bytes_max, '\0');
+  const ssize_t size = ::read(file.get(), text.data(), text.size());
+  text.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
+  return text;
+}
+
+/// Returns where this machine's server has its plugins. mariadb-backup --prepare has no default for that.
+Result<std::string> plugin_folder(const Settings& settings, Deadline deadline) {
+  const auto configured = configured_options(settings, process_environment(), deadline);
+  if (!configured) return configured.error();
+  std::string folder;
+  for (const char* const usual : {"/usr/lib64/mysql/plugin", "/usr/lib64/mariadb/plugin", "/usr/lib/mysql/plugin"})
+    if (is_folder(usual)) folder = usual;
+  for (const std::string& option : *configured)
+    if (option.starts_with("--plugin-dir=") || option.starts_with("--plugin_dir="))
+      folder = option.substr(option.find('=') + 1);
+  if (folder.empty()) return Error{Errc::not_found, "the folder of the server's plugins is unknown: set plugin_dir"};
+  return folder;
+}
+
+/// mariadb-backup --prepare takes its options from a file in the copy, and would load any library that is named there.
+/// An attacker on the donor can also have an account on the server that runs here, which can write files as its user.
+/// So while the program runs, root owns this file and the folder, whose sticky bit keeps the user from replacing it.
+class GuardedOptions {
+ public:
+  GuardedOptions(Fd folder, const ProcessUser& user) : folder_(std::move(folder)), user_(user) {}
+  GuardedOptions(const GuardedOptions&) = delete;
+  GuardedOptions& operator=(const GuardedOptions&) = delete;
+  ~GuardedOptions() {
+    ::unlinkat(folder_.get(), options_name, 0);
+    if (::geteuid() == 0) static_cast<void>(::fchown(folder_.get(), user_.user, user_.group) == 0);
+    ::fchmod(folder_.get(), 0700);
+  }
+
+  Result<void> write(const std::string& path, const Settings& settings, Deadline deadline) const {
+    std::string safe = safe_backup_options(text_of(folder_, options_name));
+    if (safe.find("\nplugin_load") != std::string::npos) {
+      const auto plugins = plugin_folder(settings, deadline);
+      if (!plugins) return plugins.error();
+      safe += fmt::format("plugin_dir={}\n", quoted_option(*plugins));
+    }
+    if (::geteuid() == 0 && (::fchown(folder_.get(), 0, user_.group) != 0 || ::fchmod(folder_.get(), 01770) != 0))
+      return errno_error(fmt::format("protecting '{}'", path));
+    ::unlinkat(folder_.get(), options_name, 0);
+    const Fd file(::openat(folder_.get(), options_name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644));
+    if (!file || ::write(file.get(), safe.data(), safe.size()) != static_cast<ssize_t>(safe.size()))
+      return errno_error(fmt::format("writing '{}/{}'", path, options_name));
+    return {};
+  }
+
+ private:
+  Fd folder_;
+  const ProcessUser& user_;
+};
+
+bool consists_of(std::string_view text, std::string_view others) {
+  return std::ranges::all_of(text, [&](char c) {
+    const bool plain =
+        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
+    return plain || others.find(c) != std::string_view::npos;
+  });
+}
+
+/// Returns whether the line is a section, or an option that describes InnoDB's files or their encryption. MariaDB reads
+/// files in pieces of 4 KiB, so the rest of a longer line would be a line of its own.
+bool is_safe_option(std::string_view line) {
+  constexpr std::size_t option_bytes_max = 300;
+  if (line.size() > option_bytes_max) return false;
+  if (line.starts_with('[')) return line.ends_with(']') && consists_of(line.substr(1, line.size() - 2), "");
+  const std::size_t equals = line.find('=');
+  if (equals == std::string_view::npos) return false;
+  const std::string_view name = line.substr(0, equals), value = line.substr(equals + 1);
+  if (!consists_of(name, "") || !consists_of(value, ".:;,=/") || value.find("..") != std::string_view::npos)
+    return false;
+  if (name.starts_with("innodb_")) return !value.starts_with('/');
+  if (name == "plugin_load" || name == "plugin_load_add") return value.find('/') == std::string_view::npos;
+  return name.starts_with("file_key_management");
+}
+
+}  // namespace
+
+std::string safe_backup_options(std::string_view text) {
+  std::string safe;
+  for (const std::string& raw : split(text, '\n'))
+    if (const std::string_view line = trim(raw); is_safe_option(line)) safe += std::string(line) + "\n";
+  return safe;
+}
+
+Result<void> prepare_copy(const Settings& settings, const std::string& folder, Time deadline) {
+  const auto user = Owner(settings).user();
+  if (!user) return user.error();
+  Fd copy(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat about {};
+  if (!copy || ::fstat(copy.get(), &about) != 0) return errno_error(fmt::format("opening '{}'", folder));
+  if (::geteuid() == 0 && about.st_uid != user->user)
+    return Error{Errc::permission, fmt::format("'{}' does not belong to '{}'", folder, settings.user)};
+  // By descriptor: the user may be able to put another folder in this place.
+  const int descriptor = copy.get();
+  const GuardedOptions options(std::move(copy), *user);
+  if (const auto written = options.write(folder, settings, Deadline(deadline)); !written) return written;
+  const Command prepare{
+      .argv = {"mariadb-backup", "--prepare", fmt::format("--target-dir=/proc/self/fd/{}", descriptor)},
+      .inherits = {descriptor},
+      .as = *user};
+  const auto ran = run_program(prepare, deadline);
+  if (!ran) return ran.error();
+  if (ran->code == 0) return {};
+  const std::string_view said = trim(ran->err);
+  return Error{Errc::io, fmt::format("mariadb-backup --prepare exited with {}: {}", ran->code,
+                                     said.substr(said.size() - std::min(said.size(), message_bytes_max)))};
+}
+
+Result<Coordinates> place_of_backup(const Settings& settings, const std::string& folder) {
+  // MariaDB 11.1 renamed this file.
+  for (const char* const name : {"mariadb_backup_binlog_info", "xtrabackup_binlog_info"})
+    if (const auto text = Owner(settings).read_file(fmt::format("{}/{}", folder, name)))
+      if (auto place = parse_backup_place(*text)) return std::move(*place);
+  return Error{
+      Errc::invalid,
+      "the copy does not say at which position of the binary log it was made: does the donor write a binary log?"};
+}
+
+std::optional<Coordinates> parse_backup_place(std::string_view text) {
+  const auto parts = words(text);
+  const auto offset = parts.size() < 2 ? std::nullopt : parse_int<std::uint64_t>(parts[1]);
+  if (!offset) return std::nullopt;
+  return Coordinates{.file = parts[0], .position = *offset};
+}
+
+std::uint64_t size_of_database(const Settings& settings) {
+  const auto rights = Owner(settings).rights();
+  std::uint64_t all = 0;
+  std::error_code failed;
+  for (auto it =
+           fs::recursive_directory_iterator(settings.datadir, fs::directory_options::skip_permission_denied, failed);
+       it != fs::recursive_directory_iterator(); it.increment(failed)) {
+    if (failed) break;
+    if (it.depth() == 0 && it->path().filename().string().starts_with(".systole-")) {
+      it.disable_recursion_pending();  // copies of the database
+      continue;
+    }
+    const std::string end = it->path().extension().string();
+    const bool numbered = end.size() == 7 && parse_int<std::uint32_t>(std::string_view(end).substr(1));
+    if (numbered || !it->is_regular_file(failed)) continue;
+    if (const auto size = it->file_size(failed); !failed) all += size;  // a file may be dropped meanwhile
+  }
+  return all;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/jobs/runner.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/capability.h>
+#include <unistd.h>
+
+#include <sys/wait.h>
+#include <cerrno>
+#include <memory>
+#include <vector>
+
+#include "agents/kit/resident.hpp"
+#include "agents/mysql/server/owner.hpp"
+#include "common/base/handles.hpp"
+#include "common/os/capabilities.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+void drop_capabilities(agents::Call& call, const Settings& settings) {
+  // Jobs end the server, use its files and run its tools as its user, and make the directory for a copy.
+  std::vector<int> kept{CAP_KILL,   CAP_SETUID, CAP_SETGID,       CAP_CHOWN,
+                        CAP_FOWNER, CAP_FSETID, CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH};
+  kept.push_back(CAP_SYS_PTRACE);        // to recognize its process, and to end the connection of a receiver that hangs
+  kept.push_back(CAP_NET_BIND_SERVICE);  // for the proxy; and copy_port may be any port
+  if (labels_need_admin(settings.datadir)) kept.push_back(CAP_SYS_ADMIN);
+  if (const auto dropped = keep_capabilities(kept, true); !dropped) call.log().warning("{}", dropped.error().what);
+}
+
+/// Collects the jobs that this process has started and that have exited, and remembers `child` unless it is 0.
+void reap(pid_t child = 0) {
+  static std::vector<pid_t> children;
+  std::erase_if(children, [](pid_t each) { return ::waitpid(each, nullptr, WNOHANG) != 0; });
+  if (child != 0) children.push_back(child);
+}
+
+Result<void> provide_folder(const std::string& folder) {
+  return is_folder(folder) ? Result<void>() : make_folder(folder);
+}
+
+}  // namespace
+
+void change_state(agents::Call& call, const std::function<void(State&)>& change) {
+  if (const auto changed = state_file(call).change(change); !changed) call.log().warning("{}", changed.error().what);
+}
+
+std::string JobRunner::pid_file(Job job) const {
+  return state_file(call_).beside(fmt::format("{}.pid", spec_of(job).name));
+}
+
+Result<ProcessId> JobRunner::start(Job job, const Settings& settings,
+                                   const std::function<int(agents::Call&)>& work) const {
+  if (const auto made = provide_folder(call_.paths().state); !made) return made.error();
+  if (const auto killed = kill(job); !killed) return killed.error();
+  const JobSpec& spec = spec_of(job);
+  const auto child = agents::launch_resident(call_, std::string(spec.name), pid_file(job), [&](agents::Call& own) {
+    if (!spec.keeps_capabilities) drop_capabilities(own, settings);
+    return work(own);
+  });
+  if (child) reap(child->pid);
+  return child;
+}
+
+Result<void> JobRunner::kill(Job job) const {
+  return end_background(pid_file(job));
+}
+
+Result<void> JobRunner::forget(Job job) const {
+  if (::unlink(pid_file(job).c_str()) == 0 || errno == ENOENT) return {};
+  return errno_error(fmt::format("cannot remove '{}'", pid_file(job)));
+}
+
+Result<JobStatus> JobRunner::status(Job job) const {
+  reap();
+  const auto text = read_file(pid_file(job));
+  if (!text) return text.error().code == Errc::not_found ? Result<JobStatus>(JobStatus{}) : text.error();
+  const auto process = parse_process_id(*text);
+  using enum JobStatus::Kind;
+  if (!process || !is_alive(*process)) return JobStatus{.kind = exited};
+  return JobStatus{.kind = is_suspended(*process) ? frozen : runs, .pid = process->pid};
+}
+
+bool JobRunner::may_be_alive(Job job) const {
+  return agents::may_be_running(pid_file(job));
+}
+
+bool JobRunner::has_other_manager(Job job) const {
+  return agents::has_other_manager(call_, pid_file(job));
+}
+
+// Unlike flock(), this kind of lock is not inherited, so a proxy or a server that is started meanwhile does not keep
+// it. No other user may open the file, because a reader could lock it, too.
+Result<Lock> JobRunner::try_lock() const {
+  if (const auto made = provide_folder(call_.paths().state); !made) return made.error();
+  const std::string path = state_file(call_).beside("lock");
+  Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (!file) return errno_error(fmt::format("opening '{}'", path));
+  struct flock whole {};
+  whole.l_type = F_WRLCK;
+  if (::fcntl(file.get(), F_SETLK, &whole) == 0) return Lock(std::make_shared<Fd>(std::move(file)));
+  if (errno != EAGAIN && errno != EACCES) return errno_error(fmt::format("locking '{}'", path));
+  const bool is_known = ::fcntl(file.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
+  return Error{errc::locked, fmt::format("{} is changing this server",
+                                         is_known ? fmt::format("process {}", whole.l_pid) : "another process")};
+}
+
+}  // namespace systole::mysql

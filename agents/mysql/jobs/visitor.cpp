@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/jobs/visitor.hpp"
+
+#include <algorithm>
+
+#include "common/wire/codec.hpp"
+
+namespace systole::mysql {
+namespace {
+
+// An open connection may lead to a machine that has lost the address, so it is soon given up for a new one.
+constexpr Duration login_timeout = 2s, old_connection_timeout = 1s, statement_timeout = 4s, visit_timeout = 20s;
+constexpr Duration overrun = 1s;  // a timeout that is noticed later than this says nothing about the server
+// A statement that waits for a lock ends by itself. A commit that waits holds the row, so there is at most one.
+constexpr const char* canary_write =
+    "/*M! SET STATEMENT lock_wait_timeout=3, innodb_lock_wait_timeout=3 FOR */ UPDATE systole.canary SET written = "
+    "UTC_TIMESTAMP(6) WHERE id = 1";
+
+struct VisitOrder {
+  Visit visit;
+  sql::Endpoint endpoint;
+  sql::Account account;
+  bool needs_writable = false;
+  template <class Archive>
+  void fields(Archive& a) {
+    sql::Tls& tls = endpoint.tls;
+    a(visit.logs_in)(visit.writes)(needs_writable)(endpoint.host)(endpoint.port)(account.user)(account.password);
+    a(tls.required)(tls.ca)(tls.cert)(tls.key)(tls.verifies_host)(tls.is_pinned)(endpoint.is_mysql);
+  }
+};
+
+struct VisitAnswer {
+  std::uint8_t kind = 0;
+  std::string why;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(kind)(why);
+  }
+};
+
+class CanaryClient {
+ public:
+  VisitResult visit(const VisitOrder& order) {
+    using enum VisitResult::Kind;
+    const bool is_new = order.visit.logs_in || !connection_;
+    if (is_new) {
+      connection_.reset();
+      const Deadline deadline = Deadline::in(login_timeout);
+      auto opened = sql::Connection::open(order.endpoint, order.account, deadline);
+      if (!opened) {
+        const Errc code = opened.error().code;
+        if (code == Errc::not_found) return {unknown, opened.error().what};
+        if (code == Errc::permission || code == Errc::invalid) return {served};  // the server has answered
+        if (code == sql::no_free_connection) return {order.needs_writable ? no_write : served, opened.error().what};
+        return failed(no_connection, opened.error(), deadline);
+      }
+      if (!order.needs_writable) return {served};
+      connection_.emplace(std::move(*opened));
+      may_write_ = true;
+    }
+    const Deadline deadline = Deadline::in(is_new ? statement_timeout : old_connection_timeout);
+    const auto written = write(order.visit.writes, deadline);
+    if (written) return {served};
+    connection_.reset();
+    return failed(is_new ? no_write : no_connection, written.error(), deadline);
+  }
+
+ private:
+  static VisitResult failed(VisitResult::Kind kind, const Error& error, Deadline deadline) {
+    return {boot_time() > deadline.at() + overrun ? VisitResult::Kind::unknown : kind, error.what};
+  }
+
+  /// It asks first, because the account may have the right to write to a read-only server.
+  Result<void> write(bool really, Deadline deadline) {
+    constexpr unsigned table_denied = 1142, column_denied = 1143;
+    const auto read_only = connection_->query("SELECT @@global.read_only + 0", deadline);
+    if (!read_only) return read_only.error();
+    if (read_only->value() != "0") return Error{Errc::refused, "the server is read-only"};
+    if (!really || !may_write_) return {};
+    const auto written = connection_->query(canary_write, deadline);
+    if (written) return {};
+    const sql::Failure& error = written.error();
+    may_write_ = !error.is_missing_table() && error.number != table_denied && error.number != column_denied;
+    if (!may_write_) return {};
+    return Error{error.code, error.code == Errc::timeout
+                                 ? "a write does not complete"
+                                 : "a write fails" + error.what.substr(error.what.find("':") + 1)};
+  }
+
+  std::optional<sql::Connection> connection_;
+  bool may_write_ = true;
+};
+
+void serve_visits(const Worker::Channel& channel) {
+  CanaryClient client;
+  while (const auto order = wire::decode<VisitOrder>(channel.receive())) {
+    VisitResult result = client.visit(*order);
+    std::ranges::replace(result.why, '\'', '`');  // a notice cannot contain quotes
+    channel.send(wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why}));
+  }
+}
+
+}  // namespace
+
+void Visitor::begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account,
+                    bool needs_writable) {
+  if (!worker_.is_launched()) worker_.launch(serve_visits, as_);
+  const bool sent = worker_.channel().send(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}));
+  deadline_ = boot_time() + (sent ? visit_timeout : Duration::zero());
+}
+
+std::optional<VisitResult> Visitor::result() {
+  if (!deadline_) return std::nullopt;
+  const auto message = worker_.channel().poll();
+  if (!message && boot_time() < *deadline_) return std::nullopt;
+  deadline_.reset();
+  const auto answer = wire::decode<VisitAnswer>(message.value_or(""));
+  if (answer && answer->kind <= static_cast<std::uint8_t>(VisitResult::Kind::no_write))
+    return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_notice(answer->why)};
+  end();
+  return VisitResult{.why = "its process has failed"};
+}
+
+void Visitor::end() {
+  worker_.end();
+  deadline_.reset();
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A child process that visits other servers as a client does. It runs as the server's user, because it parses what any
+// machine with the address sends. The caller never waits for it.
+#pragma once
+
+#include <optional>
+
+#include "agents/mysql/jobs/worker.hpp"
+#include "agents/mysql/policy/canary.hpp"
+#include "agents/mysql/server/connection.hpp"
+
+namespace systole::mysql {
+
+class Visitor {
+ public:
+  explicit Visitor(std::optional<ProcessUser> as) : as_(std::move(as)) {}
+
+  /// Begins a visit, while no other one is under way. Unless `needs_writable`, a login is all that it does.
+  void begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account, bool needs_writable);
+  /// Returns the result once. Each visit has one within 20 s.
+  std::optional<VisitResult> result();
+  bool is_busy() const { return deadline_.has_value(); }
+  /// Abandons the visit, and closes the connection.
+  void end();
+
+ private:
+  std::optional<ProcessUser> as_;
+  Worker worker_;
+  std::optional<Time> deadline_;
+};
+
+}  // namespace systole::mysql

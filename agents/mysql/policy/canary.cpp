@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/canary.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration first_visit_after = 500ms, visit_every = 1s, retry_after = 200ms, login_every = 5s;
+constexpr Duration outage_after = 2s, finding_after = 5s, blind_after = 8s;
+constexpr Duration sample_age = 500ms;  // a sign of contact may be so old
+
+}  // namespace
+
+Canary::Canary(Time begin) : next_visit_(begin + first_visit_after), doubtful_since_(begin) {}
+
+Canary::Effects Canary::step(Time now, const Seen& seen) {
+  Effects out;
+  if (failure_ && seen.has_contact && now - failure_->known_at >= sample_age) failure_->is_confirmed = true;
+  if (seen.writes_arrive) arrived_at_ = now;
+  if (seen.result && visit_) take(now, *seen.result, seen, out);
+  judge(now, out);
+  if (visit_ || now < next_visit_) return out;
+  out.visit = visit_ = Visit{.logs_in = failure_ || now >= next_login_, .writes = seen.is_in_sync};
+  if (visit_->logs_in) next_login_ = now + login_every;
+  visited_at_ = now;
+  return out;
+}
+
+void Canary::take(Time now, VisitResult result, const Seen& seen, Effects& out) {
+  using enum VisitResult::Kind;
+  const Visit visit = *std::exchange(visit_, std::nullopt);
+  Time since = std::max(doubtful_since_, visited_at_ - outage_after);
+  if (result.kind == served && !visit.writes && seen.blocked_since) {
+    result = {no_write, "commits do not complete"};
+    since = std::min(since, *seen.blocked_since);
+  }
+  next_visit_ = result.kind == no_connection ? now + retry_after : visited_at_ + visit_every;
+  if (result.kind == unknown) {
+    if (works_ != false) failure_.reset();
+    if (!unknown_since_) unknown_since_ = now;
+    const bool is_blind = now - *unknown_since_ >= blind_after;
+    if (!failure_)
+      report_ = is_blind ? CanaryReport{CanaryReport::State::blind, words_for_notice(result.why)} : CanaryReport{};
+    doubtful_since_ = next_visit_;
+    return;
+  }
+  if (std::exchange(unknown_since_, std::nullopt) && !failure_) report_ = {};
+  if (result.kind != served) {
+    if (!failure_) failure_ = Failure{.since = since, .known_at = now, .last = {}};
+    failure_->is_confirmed = failure_->is_confirmed || result.kind == no_write;
+    failure_->last = std::move(result);
+    return;
+  }
+  if (failure_) judge(now, out);
+  failure_.reset();
+  doubtful_since_ = now + visit_every / 2;
+  report_ = {};
+  note({.works = true, .at = now}, out);
+}
+
+void Canary::judge(Time now, Effects& out) {
+  if (!failure_ || !failure_->is_confirmed) return;
+  using enum CanaryReport::State;
+  // Other clients may still get through, for example because only this node is locked out. The first transactions
+  // prove little: they may have been under way, or be the primary's own after a failover.
+  const Time arrived_at = std::max(failure_->since, arrived_at_.value_or(Time{}));
+  const bool is_out = arrived_at - failure_->since < finding_after && now - arrived_at >= outage_after;
+  if (is_out) {
+    note({.works = false, .at = failure_->since, .why = failure_->last.why}, out);
+  } else if (works_ == false) {
+    note({.works = true, .at = arrived_at}, out);
+  }
+  if (now - failure_->since < finding_after) return;
+  const bool connects = failure_->last.kind == VisitResult::Kind::no_write;
+  const auto state = !is_out ? fails_alone : connects ? no_write : no_connection;
+  if (report_.state != state) report_ = {state, words_for_notice(failure_->last.why)};
+}
+
+void Canary::note(Change change, Effects& out) {
+  if (std::exchange(works_, change.works) != change.works) out.changes.push_back(std::move(change));
+}
+
+Duration LagMeter::step(Time now, const History& received, const History& applied) {
+  // What is no longer among the received transactions was discarded with the relay log.
+  std::erase_if(waiting_,
+                [&](const auto& each) { return contains(applied, each.second) || !contains(received, each.second); });
+  const Duration lag = waiting_.empty() ? Duration::zero() : now - waiting_.front().first;
+  // The steps grow with the lag, so that the list stays short.
+  const bool is_new =
+      waiting_.empty() || (received != waiting_.back().second && now - waiting_.back().first >= lag / 20);
+  if (is_new && !contains(applied, received)) waiting_.emplace_back(now, received);
+  return lag;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The canary tries what a client does, once a second: it writes through the clients' address and port (ADR 58). This
+// class decides when to try, and what the results mean. It never causes a failover. Pure.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agents/mysql/binlog/history.hpp"
+#include "agents/mysql/protocol/sync_coordinator.hpp"
+#include "common/base/time.hpp"
+
+namespace systole::mysql {
+
+/// A visit to a server's port for clients.
+struct Visit {
+  bool logs_in = true;  // on a new connection, even if the last one is still open
+  bool writes = false;  // otherwise it only checks that the server is writable
+  bool operator==(const Visit&) const = default;
+};
+
+struct VisitResult {
+  enum class Kind {
+    unknown,  // the visit itself went wrong, for example because this machine stood still
+    served,   // or refused for a reason that concerns only the canary, such as its password
+    no_connection,
+    no_write,  // a new login has succeeded, but the server is read-only, or the write has failed
+  };
+  Kind kind = Kind::unknown;
+  std::string why = {};
+};
+
+class Canary {
+ public:
+  struct Seen {
+    bool is_in_sync = false;  // this server acknowledges, so that a write will neither wait nor exist only once
+    /// There is a new sign that the primary's node is up and can be reached. Without one, silence of the address may be
+    /// a fault of this node's own network; and the loss of a node is recorded by the cluster manager.
+    bool has_contact = false;
+    bool writes_arrive = false;              // this server has just received a transaction
+    std::optional<Time> blocked_since = {};  // the primary is known not to complete commits
+    std::optional<VisitResult> result = {};  // of the last visit, once
+  };
+  struct Change {
+    bool works = false;
+    Time at;
+    std::string why = {};
+  };
+  struct Effects {
+    std::optional<Visit> visit = {};
+    std::vector<Change> changes = {};  // the first success is one, because a predecessor may have reported an outage
+  };
+
+  /// A canary begins with each primary. Its first visit waits a moment, so that it does not delay the failover.
+  explicit Canary(Time begin);
+
+  /// Call this about ten times a second.
+  Effects step(Time now, const Seen& seen);
+  /// What the status shows.
+  const CanaryReport& report() const { return report_; }
+
+ private:
+  struct Failure {
+    Time since, known_at;
+    VisitResult last;
+    bool is_confirmed = false;
+  };
+  void take(Time now, VisitResult result, const Seen& seen, Effects& out);
+  void judge(Time now, Effects& out);
+  void note(Change change, Effects& out);
+
+  CanaryReport report_{.state = CanaryReport::State::pending};
+  std::optional<Visit> visit_;  // under way
+  Time next_visit_, visited_at_{}, next_login_{};
+  Time doubtful_since_;  // a failure of the next visit counts from then on
+  std::optional<Time> arrived_at_, unknown_since_;
+  std::optional<Failure> failure_;
+  std::optional<bool> works_;  // as last reported
+};
+
+/// Measures a replica's lag as the age of the oldest transaction that it has received but not applied. The canary sends
+/// one every second. Unlike Seconds_Behind_Master, this needs no clock of the primary, and also grows while the applier
+/// is stopped or a parallel one waits.
+class LagMeter {
+ public:
+  Duration step(Time now, const History& received, const History& applied);
+
+ private:
+  std::deque<std::pair<Time, History>> waiting_;  // oldest first
+};
+
+}  // namespace systole::mysql

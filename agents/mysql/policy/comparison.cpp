@@ -1,0 +1,378 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/comparison.hpp"
+#include <fmt/format.h>
+#include <algorithm>
+#include <array>
+#include <map>
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+// A difference must be found this many times in a row, because then the replica is no longer in sync and its database
+// is replaced by a new copy.
+constexpr unsigned suspicions = 3;
+constexpr Duration check_again_after = 1s;
+constexpr Duration range_target = 50ms;
+// Reading fewer than rows_usual takes no less time. So a range is smaller only after the server aborted a larger one.
+constexpr unsigned rows_min = 16, rows_usual = 1000, rows_max = 100'000;
+constexpr int rest_per_work = 9;
+constexpr Duration pause_max = 5s, obstacle_pause = 10s;
+constexpr unsigned apart_max = 60, changed_max = 5;
+// The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
+// but for a large one the disk may have to be read completely.
+constexpr std::int64_t rest_min_s = 30, rest_max_s = 86'400, rest_per_round = 99;
+
+std::string hex(std::string_view text) {
+  std::string all;
+  for (const char c : text) all += fmt::format("{:02x}", static_cast<unsigned char>(c));
+  return all;
+}
+
+std::string from_hex(std::string_view text) {
+  std::string all;
+  for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
+    const auto digit = [](char c) { return c >= 'a' ? c - 'a' + 10 : c - '0'; };
+    all += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
+  }
+  return all;
+}
+
+enum class Kind { number, plain, text, bytes, other };
+
+Kind kind_of(const Column& column) {
+  struct Line {
+    std::string_view type;
+    Kind kind;
+  };
+  static constexpr std::array lines{
+      Line{"tinyint", Kind::number},  Line{"smallint", Kind::number}, Line{"mediumint", Kind::number},
+      Line{"int", Kind::number},      Line{"bigint", Kind::number},   Line{"decimal", Kind::number},
+      Line{"year", Kind::number},     Line{"date", Kind::plain},      Line{"time", Kind::plain},
+      Line{"datetime", Kind::plain},  Line{"timestamp", Kind::plain}, Line{"uuid", Kind::plain},
+      Line{"char", Kind::text},       Line{"varchar", Kind::text},    Line{"binary", Kind::bytes},
+      Line{"varbinary", Kind::bytes},
+  };
+  const auto found = std::ranges::find(lines, column.type, &Line::type);
+  return found == lines.end() ? Kind::other : found->kind;
+}
+
+std::string name_literal(std::string_view name) {
+  std::string all;
+  for (const char c : name) all += fmt::format("{:02X}", static_cast<unsigned char>(c));
+  return fmt::format("_utf8mb4 X'{}'", all);
+}
+
+/// Returns a condition for keys greater (sign '>') or less ('<') than `values`. If the key has several columns, a
+/// condition on the first one precedes the exact condition, because the server uses it to find the range in the index.
+std::string beside(const TableShape& shape, const std::vector<std::string>& values, char sign, bool inclusive) {
+  std::string all;
+  for (std::size_t i = values.size(); i-- > 0;) {
+    const std::string column = sql_identifier(shape.key[i].name);
+    const std::string strict = fmt::format("{} {}{} {}", column, sign, all.empty() && inclusive ? "=" : "", values[i]);
+    all = all.empty() ? strict : fmt::format("({} OR ({} = {} AND {}))", strict, column, values[i], all);
+  }
+  return values.size() < 2 ? all
+                           : fmt::format("{} {}= {} AND {}", sql_identifier(shape.key[0].name), sign, values[0], all);
+}
+
+std::string from_table(const TableShape& shape) {
+  return shape.name.quoted() + (shape.key.empty() ? "" : " FORCE INDEX (PRIMARY)");
+}
+
+/// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.
+std::string hashed(const Column& column, std::string_view hash) {
+  const std::string name = sql_identifier(column.name);
+  const bool large = column.type.ends_with("text") || column.type.ends_with("blob");
+  return large ? fmt::format("IFNULL({},'-')", fmt::format(fmt::runtime(hash), name))
+               : fmt::format("QUOTE(CAST({} AS BINARY))", name);
+}
+
+bool is_only(std::string_view text, std::string_view allowed) {
+  return !text.empty() && text.find_first_not_of(allowed) == std::string_view::npos;
+}
+
+/// Returns nullopt if the cell is not valid for the column's type.
+std::optional<std::string> literal_of(const Column& column, const std::string& cell) {
+  const Kind kind = kind_of(column);
+  const bool is_hex = is_only(cell, "0123456789ABCDEF");
+  if (kind == Kind::number && is_only(cell, "0123456789.-")) return cell;
+  if (kind == Kind::plain && is_only(cell, "0123456789abcdefABCDEF:.- ")) return fmt::format("'{}'", cell);
+  if (kind == Kind::text && (cell.empty() || (is_hex && !column.charset.empty())))
+    return fmt::format("_{} X'{}'", column.charset, cell);
+  if (kind == Kind::bytes && (cell.empty() || is_hex)) return fmt::format("X'{}'", cell);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::string to_text(const ComparisonState& state) {
+  std::string text =
+      fmt::format("begun={}\nfinished={}\nrest_until={}\nwork_ms={}\nrows={}\nobstacle={}\n", state.begun,
+                  state.finished, state.rest_until, state.work_ms, state.rows, hex(state.obstacle));
+  text += fmt::format("epoch={}\nconfirmed={}\n", state.epoch, state.confirmed ? 1 : 0);
+  if (state.table) text += fmt::format("table={} {}\n", hex(state.table->schema), hex(state.table->table));
+  for (const std::string& literal : state.after) text += fmt::format("after={}\n", hex(literal));
+  for (const std::string& each : state.left_out) text += fmt::format("left_out={}\n", hex(each));
+  return text;
+}
+
+ComparisonState parse_comparison(std::string_view text) {
+  ComparisonState state;
+  const auto number = [](std::string_view word) { return parse_int<std::int64_t>(word).value_or(0); };
+  for (const std::string& line : split(text, '\n')) {
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos) continue;
+    const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
+    if (key == "begun") state.begun = number(value);
+    if (key == "finished") state.finished = number(value);
+    if (key == "rest_until") state.rest_until = number(value);
+    if (key == "work_ms") state.work_ms = number(value);
+    if (key == "rows") state.rows = std::clamp(parse_int<unsigned>(value).value_or(0), rows_min, rows_max);
+    if (key == "obstacle") state.obstacle = from_hex(value);
+    if (key == "epoch") state.epoch = parse_int<std::uint64_t>(value).value_or(0);
+    if (key == "confirmed") state.confirmed = value == "1";
+    if (key == "after") state.after.push_back(from_hex(value));
+    if (key == "left_out") state.left_out.push_back(from_hex(value));
+    if (const auto names = words(value); key == "table" && names.size() == 2)
+      state.table = ComparedTable{from_hex(names[0]), from_hex(names[1])};
+  }
+  return state;
+}
+
+std::string age_words(std::int64_t seconds) {
+  if (seconds < 120) return fmt::format("{} s", std::max<std::int64_t>(seconds, 0));
+  if (seconds < 7200) return fmt::format("{} min", seconds / 60);
+  if (seconds < 172'800) return fmt::format("{} h", seconds / 3600);
+  return fmt::format("{} days", seconds / 86'400);
+}
+
+std::string comparison_words(const ComparisonState& state, std::int64_t now) {
+  std::string text = state.finished == 0
+                         ? std::string("not yet compared completely with the primary")
+                         : fmt::format("compared completely {} ago: equal", age_words(now - state.finished));
+  if (!state.obstacle.empty()) return fmt::format("{}; it cannot be compared now: {}", text, state.obstacle);
+  if (state.table) text += fmt::format("; comparing {}", state.table->words());
+  if (!state.left_out.empty()) text += fmt::format("; not compared: {}", join(state.left_out, ", "));
+  return text;
+}
+
+void Comparison::under(std::uint64_t epoch) {
+  if (epoch == state_.epoch) return;
+  state_.epoch = epoch;
+  state_.confirmed = false;
+  state_.rest_until = 0;
+  state_.table.reset();
+  state_.after.clear();
+  suspicion_.clear();
+  listed_ = false;
+}
+
+Comparison::Task Comparison::next(std::int64_t now) const {
+  if (!difference_.empty() || now < state_.rest_until) return Rest{};
+  if (!listed_ || !state_.table) return List{};
+  return Range{
+      .table = *state_.table, .after = state_.after, .rows = state_.rows, .reading = tables_.at(*state_.table)};
+}
+
+void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, const std::vector<ListedTable>& there) {
+  state_.obstacle.clear();
+  std::map<ComparedTable, std::string> engines;
+  for (const ListedTable& each : here) engines[each.name] = each.engine;
+  for (const ListedTable& each : there)
+    if (!engines.contains(each.name)) return suspect(fmt::format("table {} is missing", each.name.words()));
+  for (const ListedTable& each : here)
+    if (std::ranges::find(there, each.name, &ListedTable::name) == there.end())
+      return suspect(fmt::format("the primary has no table {}", each.name.words()));
+  suspicion_.clear();
+  if (!state_.table) {
+    state_.begun = now;
+    state_.work_ms = 0;
+    state_.left_out.clear();
+  }
+  tables_.clear();
+  for (const auto& [name, engine] : engines) {
+    if (const Reading reading = reading_of(engine); reading != Reading::none) {
+      tables_.emplace(name, reading);
+    } else if (!state_.table) {
+      state_.left_out.push_back(fmt::format("{} ({})", name.words(), engine));
+    }
+  }
+  listed_ = true;
+  pause_ = Duration::zero();
+  const ComparedTable from = state_.table.value_or(ComparedTable{});
+  const auto found = tables_.lower_bound(from);
+  if (found == tables_.end()) return finish(now);
+  if (found->first != from) state_.after.clear();
+  state_.table = found->first;
+}
+
+void Comparison::ended(std::int64_t now, const RangeEnded& range) {
+  state_.obstacle.clear();
+  const Duration rest = range.took * rest_per_work;
+  pause_ = std::min(rest, pause_max);
+  state_.work_ms += to_ms(range.work);
+  using Match = RangeEnded::Match;
+  if (range.match != Match::apart) apart_ = 0;
+  if (range.match != Match::changed) changed_ = 0;
+  switch (range.match) {
+    case Match::equal: {
+      suspicion_.clear();
+      const auto fits = range.took <= Duration::zero() ? 2.0 : std::chrono::duration<double>(range_target) / range.took;
+      state_.rows = std::clamp(static_cast<unsigned>(state_.rows * std::clamp(fits, 0.25, 2.0)),
+                               std::min(state_.rows, rows_usual), rows_max);
+      state_.after = range.upto;
+      if (range.upto.empty()) next_table(now);
+      return;
+    }
+    case Match::different:
+      return suspect(fmt::format("table {} differs", state_.table->words()));
+    case Match::apart:
+      pause_ = check_again_after;
+      state_.rows = std::min(state_.rows, rows_usual);  // a short query is more likely to run between two writes
+      if (++apart_ >= apart_max) leave_out(now, "it is written to too often");
+      return;
+    case Match::too_long:
+      if (range.whole) return leave_out(now, "it is too large and has no primary key");
+      if (state_.rows <= rows_min) return leave_out(now, "reading it takes too long");
+      state_.rows = std::max(state_.rows / 4, rows_min);
+      return;
+    case Match::changed:
+      listed_ = false;
+      pause_ = check_again_after;
+      if (++changed_ >= changed_max) leave_out(now, "it cannot be read");
+      return;
+  }
+}
+
+void Comparison::hindered(std::string why) {
+  state_.obstacle = std::move(why);
+  pause_ = obstacle_pause;
+}
+
+void Comparison::suspect(std::string what) {
+  suspected_ = what == suspicion_ ? suspected_ + 1 : 1;
+  suspicion_ = std::move(what);
+  pause_ = check_again_after;
+  if (suspected_ >= suspicions) difference_ = suspicion_;
+}
+
+void Comparison::leave_out(std::int64_t now, std::string_view why) {
+  state_.left_out.push_back(fmt::format("{} ({})", state_.table->words(), why));
+  apart_ = changed_ = 0;
+  state_.rows = ComparisonState{}.rows;
+  next_table(now);
+}
+
+void Comparison::next_table(std::int64_t now) {
+  state_.after.clear();
+  const auto found = tables_.upper_bound(*state_.table);
+  if (found == tables_.end()) return finish(now);
+  state_.table = found->first;
+}
+
+void Comparison::finish(std::int64_t now) {
+  state_.finished = now;
+  state_.confirmed = true;
+  state_.rest_until = now + std::clamp(state_.work_ms * rest_per_round / 1000, rest_min_s, rest_max_s);
+  state_.table.reset();
+  state_.after.clear();
+  listed_ = false;
+}
+
+std::string ComparedTable::words() const {
+  std::string all = fmt::format("{}.{}", schema, table);
+  for (char& c : all)
+    if (static_cast<unsigned char>(c) <= ' ' || c == '\x7f') c = '?';
+  return all;
+}
+
+std::string ComparedTable::quoted() const {
+  return fmt::format("{}.{}", sql_identifier(schema), sql_identifier(table));
+}
+
+Reading reading_of(std::string_view engine) {
+  const std::string name = lower(engine);
+  if (name == "innodb") return Reading::snapshot;
+  return name == "myisam" || name == "aria" ? Reading::present : Reading::none;
+}
+
+std::vector<std::string> session_statements() {
+  // The last setting ends a transaction whose client is gone. Otherwise it would block an ALTER TABLE.
+  // MariaDB runs the comments with M, MySQL those with a version.
+  return {"SET NAMES utf8mb4",
+          "SET SESSION sql_mode='', SESSION time_zone='+00:00' /*M! , SESSION max_statement_time=2 */ /*!80000 , "
+          "SESSION max_execution_time=2000 */",
+          "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+          "SET SESSION /*M! idle_transaction_timeout=5 */ /*!80000 wait_timeout=60 */"};
+}
+
+std::string list_question() {
+  return "SELECT TABLE_SCHEMA AS s, TABLE_NAME AS t, ENGINE AS e FROM information_schema.TABLES WHERE TABLE_TYPE IN "
+         "('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'systole', 'information_schema', "
+         "'performance_schema')";
+}
+
+std::string columns_question(const ComparedTable& table) {
+  return fmt::format(
+      "SELECT COLUMN_NAME AS n, DATA_TYPE AS d, CHARACTER_SET_NAME AS c, EXTRA LIKE '% GENERATED%' AS x FROM "
+      "information_schema.COLUMNS WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {} ORDER BY ORDINAL_POSITION",
+      name_literal(table.schema), name_literal(table.table));
+}
+
+std::string key_question(const ComparedTable& table) {
+  return fmt::format(
+      "SELECT COLUMN_NAME AS n, SUB_PART AS part FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = {} AND "
+      "TABLE_NAME = {} AND INDEX_NAME = 'PRIMARY' ORDER BY SEQ_IN_INDEX",
+      name_literal(table.schema), name_literal(table.table));
+}
+
+TableShape shape_of(ComparedTable name, std::vector<Column> columns, const std::vector<std::string>& key) {
+  TableShape shape{.name = std::move(name), .columns = std::move(columns), .key = {}};
+  for (const std::string& each : key) {
+    const auto found = std::ranges::find(shape.columns, each, &Column::name);
+    if (found == shape.columns.end() || kind_of(*found) == Kind::other) {
+      shape.key.clear();
+      break;
+    }
+    shape.key.push_back(*found);
+  }
+  return shape;
+}
+
+std::string bound_question(const TableShape& shape, const std::vector<std::string>& after, unsigned rows) {
+  std::vector<std::string> cells, order;
+  for (const Column& column : shape.key) {
+    const std::string name = sql_identifier(column.name);
+    const bool as_hex = kind_of(column) == Kind::text || kind_of(column) == Kind::bytes;
+    cells.push_back(fmt::format("{} AS k{}", as_hex ? fmt::format("HEX({})", name) : name, cells.size()));
+    order.push_back(name);
+  }
+  return fmt::format("SELECT {} FROM {}{} ORDER BY {} LIMIT {}, 1", join(cells, ", "), from_table(shape),
+                     after.empty() ? "" : " WHERE " + beside(shape, after, '>', false), join(order, ", "), rows - 1);
+}
+
+std::optional<std::vector<std::string>> literals_of(const TableShape& shape, const std::vector<std::string>& cells) {
+  if (cells.size() != shape.key.size()) return std::nullopt;
+  std::vector<std::string> all;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    auto literal = literal_of(shape.key[i], cells[i]);
+    if (!literal) return std::nullopt;
+    all.push_back(std::move(*literal));
+  }
+  return all;
+}
+
+std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
+                         const std::vector<std::string>& upto, std::string_view hash) {
+  std::vector<std::string> cells, bounds;
+  for (const Column& column : shape.columns)
+    if (!column.computed) cells.push_back(hashed(column, hash));
+  if (!after.empty()) bounds.push_back(beside(shape, after, '>', false));
+  if (!upto.empty()) bounds.push_back(beside(shape, upto, '<', true));
+  return fmt::format("SELECT COUNT(*) AS n, BIT_XOR(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
+                     fmt::format(fmt::runtime(hash), fmt::format("CONCAT_WS(',', {})", join(cells, ", "))),
+                     from_table(shape), bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
+}
+
+}  // namespace systole::mysql

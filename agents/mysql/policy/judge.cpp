@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Each function returns early, with the worst case first.
+#include "agents/mysql/policy/judge.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr int success = 0, generic = 1, installed = 5, not_running = 7, running_promoted = 8;
+// With these errors the primary ends the transfer of its log: 1236, or 13114 since MySQL 8.
+constexpr unsigned er_access_denied = 1045;
+constexpr unsigned er_master_fatal = 1236, er_server_source_fatal = 13114;
+
+bool wrong_primary(const Facts& facts, const Replication& replication) {
+  if (facts.primary_host.empty()) return false;
+  return replication.host != facts.primary_host || replication.port != facts.primary_port;
+}
+
+/// What another primary has said about this history no longer counts, and neither does an error from before both
+/// threads were stopped.
+bool must_be_set_up(const Facts& facts, const Replication& replication) {
+  return wrong_primary(facts, replication) || (!facts.primary_host.empty() && !replication.sql_running);
+}
+
+Repair repair_of(const Facts& facts, const Replication& replication) {
+  if (wrong_primary(facts, replication)) return Repair::follow;
+  // The password of the replication account was changed, but the receiver still uses the old one.
+  const bool denied = replication.io != IoThread::running && replication.io_errno == er_access_denied;
+  if ((denied || replication.delay_s > 0) && !facts.primary_host.empty()) return Repair::follow;
+  const bool io_stopped = replication.io == IoThread::stopped;
+  // Replication must be set up again if it does not use GTIDs, or if both threads are
+  // stopped: a plain start would continue at a wrong position, or delete what was received.
+  if (!replication.by_gtid || (io_stopped && !replication.sql_running))
+    return facts.primary_host.empty() ? Repair::none : Repair::follow;
+  if (io_stopped) return Repair::start_io;
+  if (!replication.sql_running) return Repair::start_sql;
+  return Repair::none;
+}
+
+/// Returns why evict_outdated_slaves removes this replica; "": it does not. The lag is also unknown while a replica
+/// tries to reach its primary, but such a replica may have to take over. One that can simply be started again is
+/// started again.
+std::string reason_to_evict(const Replication& replication, const Limits& limits) {
+  if (replication.behind_s && *replication.behind_s > limits.max_slave_lag_s)
+    return fmt::format("{} s behind the primary, more than max_slave_lag={}: evicted (evict_outdated_slaves)",
+                       *replication.behind_s, limits.max_slave_lag_s);
+  const bool receiver_failed = replication.io == IoThread::stopped && replication.io_errno != 0;
+  if (replication.behind_s || (replication.sql_errno == 0 && !receiver_failed)) return {};
+  return fmt::format("unknown lag, because replication stopped with error {}: {}: evicted (evict_outdated_slaves)",
+                     receiver_failed ? replication.io_errno : replication.sql_errno,
+                     receiver_failed ? replication.io_error : replication.sql_error);
+}
+
+Verdict judge_replica(const Facts& facts, const Replication& replication, const Limits& limits) {
+  if (says_diverged(replication))
+    return {.code = generic,
+            .reason = fmt::format("this database has transactions that the primary {} does not have ({}): save what "
+                                  "you need, then give this node a new copy of the primary",
+                                  replication.host, replication.io_error),
+            .repair = must_be_set_up(facts, replication) ? Repair::follow : Repair::none,
+            .may_have_diverged = true};
+  if (!facts.why_incomplete.empty())
+    return {.code = success,
+            .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.why_incomplete),
+            .repair = wrong_primary(facts, replication) ? Repair::follow : Repair::none,
+            .may_have_diverged = true};
+  if (std::string why = limits.evict_outdated ? reason_to_evict(replication, limits) : ""; !why.empty())
+    return {.code = installed, .reason = std::move(why)};
+  Verdict verdict{.code = success};
+  if (replication.sql_errno != 0) {
+    verdict.reason = fmt::format("replication stopped with error {}: {}", replication.sql_errno, replication.sql_error);
+    // There may be errant transactions, so the primary must be asked. Each worker of a parallel applier reports a GTID
+    // that is used twice (error 1950) in other words, and errant rows make later changes fail, too.
+    verdict.may_have_diverged = true;
+    if (wrong_primary(facts, replication)) verdict.repair = Repair::follow;
+    return verdict;  // starting it again would fail at the same transaction
+  }
+  verdict.repair = repair_of(facts, replication);
+  const bool flows = replication.io == IoThread::running && replication.sql_running;
+  // Its binary log would not show that it has a barrier, and could not serve another replica after a promotion.
+  if (limits.may_restart && flows && replication.by_gtid && !facts.variables->logs_updates)
+    return {.code = generic, .reason = "the replica must be restarted once: it was started without log_slave_updates"};
+  const bool late = replication.behind_s && *replication.behind_s > limits.max_slave_lag_s;
+  if (late) {
+    verdict.reason = fmt::format("{} s behind the primary, more than max_slave_lag={}", *replication.behind_s,
+                                 limits.max_slave_lag_s);
+  } else if (!flows && replication.io_errno != 0) {
+    verdict.reason = fmt::format("no connection to the primary {}: error {}: {}", replication.host,
+                                 replication.io_errno, replication.io_error);
+  }
+  verdict.readable = flows && !late;
+  verdict.may_have_diverged = cannot_be_served(replication) && verdict.repair == Repair::start_io;
+  return verdict;
+}
+
+}  // namespace
+
+bool cannot_be_served(const Replication& replication) {
+  return replication.io == IoThread::stopped &&
+         (replication.io_errno == er_master_fatal || replication.io_errno == er_server_source_fatal);
+}
+
+bool says_diverged(const Replication& replication) {
+  const auto says = [&](std::string_view words) { return replication.io_error.find(words) != std::string::npos; };
+  return (replication.io_errno == er_master_fatal || replication.io_errno == er_server_source_fatal) &&
+         (says("diverged") || says("not in the master") || says("more GTIDs than the"));
+}
+
+bool says_other_data(unsigned sql_errno) {
+  // Database or table exists or is missing, column or key, row not found, duplicate key, foreign keys, other columns;
+  // account or grant exists or is missing; GTID out of order; a client has begun an XA transaction here with the same
+  // name, or a prepared one is missing.
+  constexpr std::array<unsigned, 24> all{1007, 1008, 1032, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1451,
+                                         1452, 1535, 1586, 1677, 1761, 1762, 1133, 1141, 1396, 1950, 1440, 1397};
+  return std::ranges::find(all, sql_errno) != all.end();
+}
+
+Verdict judge(const Facts& facts, const Limits& limits) {
+  if (!facts.alive) return {.code = not_running, .reason = "no server process"};
+  if (!facts.variables)
+    return {.code = generic,
+            .reason = fmt::format("the server's process is running but does not answer: {}", facts.silence)};
+  if (!facts.variables->read_only) return {.code = running_promoted, .readable = true};
+  if (!facts.replication_known)
+    return {.code = generic, .reason = fmt::format("cannot read the replication status: {}", facts.silence)};
+
+  if (facts.replication) return judge_replica(facts, *facts.replication, limits);
+  return {.code = success, .repair = facts.primary_host.empty() ? Repair::none : Repair::follow};
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/monitor.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/protocol/lock.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+Verdict verdict_of(OcfCode code, std::string reason) {
+  return {.code = static_cast<int>(code), .reason = std::move(reason)};
+}
+
+Verdict with_progress(Verdict verdict, const RepairProgress& progress) {
+  using enum RepairProgress::Kind;
+  if (verdict.readable && !progress.is_under_way()) return verdict;  // any result of the last repair is outdated
+  switch (progress.kind) {
+    case none:
+      // The repair has yet to find out whether a rollback or a copy helps.
+      if (verdict.may_have_diverged && verdict.code != 0) return verdict_of(OcfCode::degraded, verdict.reason);
+      return verdict;
+    case rejoining:
+      return verdict_of(OcfCode::degraded, fmt::format("rejoining: {} (since {})", progress.text, progress.since));
+    case copying:
+    case awaits_donor:
+    case awaits_decision:
+      return verdict_of(OcfCode::degraded, fmt::format("this node needs a new copy of the primary: {} (since {})",
+                                                       progress.text, progress.since));
+    case blocked:
+      return verdict_of(OcfCode::degraded, progress.text);
+    case failed:
+      return verdict_of(OcfCode::error, progress.text);
+  }
+  return verdict;
+}
+
+}  // namespace
+
+Verdict monitor_instance(const Instance& it, Facts facts, const Limits& limits) {
+  if (facts.variables) it.manifest.note_reached(facts.variables->position());
+  if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return judge(facts, limits);
+
+  const std::string gap = facts.replication ? facts.replication->gap : "";
+  if (!gap.empty()) it.warn_unless(it.manifest.mark_incomplete(gap), gap);
+  const auto lacks = it.manifest.why_incomplete();
+  facts.why_incomplete = lacks && !lacks->empty() ? *lacks : gap;
+  Verdict verdict = judge(facts, limits);
+  if (!lacks) verdict.readable = false;
+
+  const auto repairs = it.state.repairs();
+  if (verdict.repair != Repair::none || verdict.may_have_diverged || (repairs && repairs->is_open()))
+    request_repair(it);
+  return with_progress(std::move(verdict), repairs ? repairs->progress : RepairProgress{});
+}
+
+}  // namespace systole::mysql

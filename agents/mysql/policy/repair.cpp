@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/repair.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "agents/mysql/policy/judge.hpp"
+#include "agents/mysql/protocol/lock.hpp"
+#include "agents/mysql/protocol/operations.hpp"
+#include "common/base/probe.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+using Kind = RepairProgress::Kind;
+
+constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
+constexpr Duration follow_timeout = 60s, peer_timeout = 2s, catch_up_timeout = 2s;
+// The first attempts of a rejoin fail while the new primary is being promoted, which needs no attention.
+constexpr Duration short_obstacle = 5s;
+constexpr std::string_view requested = "an administrator requested it";
+
+class RepairJob {
+ public:
+  RepairJob(const Instance& it, RepairPort& port) : it_(it), port_(port) {}
+
+  void run(RepairCause cause) {
+    const auto before = it_.state.repairs();
+    if (!before) return it_.warn("the state of the repair: " + before.error().what);
+    progress_ = before->progress;
+    primary_ = operations::primary_to_follow(it_, it_.within(tool_timeout));
+    check_copy_request(before->request);
+
+    Facts facts = port_.facts(primary_, it_.within(it_.sql_timeout));
+    if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return;
+    const auto lacks = it_.manifest.why_incomplete();
+    if (!lacks) return;
+    facts.why_incomplete = *lacks;
+    const Verdict verdict = judge(facts, {});
+
+    if (cause == RepairCause::requested && !progress_.is_under_way())
+      if (const auto restored = restore_replication(facts, verdict, before->request.wants_reconnect)) {
+        if (*restored) return conclude(Kind::none, "");
+        return handle_failure(facts, restored->error());
+      }
+    if (verdict.may_have_diverged) return handle_divergence(facts, verdict.reason);
+    if (progress_.is_under_way()) return handle_divergence(facts, progress_.text);
+    if (wants_copy()) return handle_divergence(facts, std::string(requested));
+    if (verdict.readable) conclude(Kind::none, "");
+    if (cause == RepairCause::written_to) handle_divergence(facts, "clients wrote to this replica");
+  }
+
+ private:
+  /// A database without a known fault counts as incomplete from now on, so it can no longer take over. Therefore the
+  /// primary must answer now; its report can be older than its failure.
+  void check_copy_request(const RepairRequest& request) {
+    if (!request.wants_copy || request.reason.empty()) return;
+    if (const auto lacks = it_.manifest.why_incomplete(); lacks && !lacks->empty()) return;
+    auto accepted = port_.check_room();
+    if (accepted) accepted = check_primary_serves();
+    if (accepted) accepted = it_.manifest.mark_incomplete(request.reason);
+    if (accepted) return;
+    probe("request for a copy refused");
+    it_.warn(fmt::format("{}, which was refused: {}", request.reason, accepted.error().what));
+    change([&](Repairs& all) { all.request = {.refusal = accepted.error().what}; });
+  }
+
+  Result<void> check_primary_serves() {
+    if (primary_.empty()) return Error{Errc::not_connected, "no other node is the primary"};
+    const auto peer = it_.server.ask_peer(primary_, it_.within(peer_timeout));
+    if (peer && peer->writable) return {};
+    return Error{Errc::not_connected, fmt::format("this database may be needed, because the primary {} {}", primary_,
+                                                  peer ? "is read-only" : "does not answer: " + peer.error().what)};
+  }
+
+  /// Makes the repair that keeps all data as it is. Returns nullopt if none is needed or possible.
+  std::optional<Result<void>> restore_replication(const Facts& facts, const Verdict& verdict, bool wants_reconnect) {
+    const bool is_sound = !verdict.may_have_diverged;
+    if (verdict.repair == Repair::follow) {
+      if (facts.replication && facts.replication->delay_s > 0)
+        it_.warn("MASTER_DELAY is set, and would delay a failover: removing it");
+      return follow([](const Lock&) { return Result<void>(); });
+    }
+    if (is_sound && verdict.repair != Repair::none) return start_thread(verdict.repair);
+    if (is_sound && wants_reconnect && !primary_.empty()) return reconnect();
+    return std::nullopt;
+  }
+
+  Result<void> start_thread(Repair which) {
+    const Time deadline = it_.within(it_.sql_timeout);
+    const auto lock = await_lock(it_, deadline);
+    if (!lock) return lock.error();
+    const bool is_receiver = which == Repair::start_io;
+    it_.note(fmt::format("the {} was stopped: starting it", is_receiver ? "receiver" : "applier"));
+    return is_receiver ? it_.server.start_receiver(*lock, deadline) : it_.server.start_applier(*lock, deadline);
+  }
+
+  /// Setting replication up deletes the relay log. Nothing is wrong with this one, and it may hold the only second copy
+  /// of acknowledged writes, so it must be applied first.
+  Result<void> reconnect() {
+    if (const auto serves = check_primary_serves(); !serves) return serves;
+    probe("reconnect");
+    return follow([&](const Lock& lock) -> Result<void> {
+      const auto drained = it_.server.drain(lock, it_.within(it_.sql_timeout));
+      return drained ? Result<void>() : drained.error();
+    });
+  }
+
+  /// Calls `prepare`, and then follows the primary without releasing the lock in between.
+  Result<void> follow(const std::function<Result<void>(const Lock&)>& prepare) {
+    const auto position = [&]() -> Result<History> {
+      const auto lock = await_lock(it_, it_.within(follow_timeout));
+      if (!lock) return lock.error();
+      if (const auto prepared = prepare(*lock); !prepared) return prepared.error();
+      return operations::follow(it_, *lock, primary_, it_.within(follow_timeout));
+    }();
+    if (!position) return position.error();
+    change([](Repairs& all) { all.request.wants_reconnect = false; });
+    operations::catch_up(it_, *position, it_.within(catch_up_timeout));
+    return {};
+  }
+
+  void handle_failure(const Facts& facts, const Error& error) {
+    if (error.code == errc::diverged) return handle_divergence(facts, error.what);
+    if (error.code == Errc::protocol || error.code == Errc::corrupt) return conclude(Kind::blocked, error.what);
+    it_.warn("replication has not been repaired yet: " + error.what);
+  }
+
+  void handle_divergence(const Facts& facts, const std::string& cause) {
+    if (primary_.empty() || (progress_.kind == Kind::awaits_decision && !wants_copy())) return;
+    const auto find = [&] { return operations::find_remedy(it_, primary_, wants_copy(), it_.within(it_.sql_timeout)); };
+    auto remedy = find();
+    if (remedy && *remedy == Remedy::none && cannot_continue(facts)) {
+      // Remember the difference: if the transaction is skipped, replication runs again and no longer shows it.
+      const auto marked = it_.manifest.mark_incomplete(cause);
+      remedy = marked ? find() : marked.error();
+    }
+    if (!remedy) return it_.inform("cannot compare this database with the primary's yet: " + remedy.error().what);
+    if (*remedy == Remedy::person) return conclude(Kind::failed, cause);
+    // An interrupted rejoin may have got as far as this: nothing is left to undo, and replication is still stopped.
+    if (*remedy == Remedy::none && !progress_.is_under_way()) return;
+    // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
+    if (!progress_.is_under_way()) publish(Kind::rejoining, cause.substr(0, cause.find(". ")));
+    rejoin();
+  }
+
+  /// Returns whether the applier has found other data than the primary had, or the primary cannot send what this
+  /// replica needs next. That error also ends a connection when the primary's disk is full, or after its crash, so the
+  /// receiver gets another attempt.
+  bool cannot_continue(const Facts& facts) {
+    if (!facts.replication) return false;
+    const Replication& before = *facts.replication;
+    if (says_other_data(before.sql_errno)) return true;
+    if (!cannot_be_served(before) || !before.sql_running || !start_thread(Repair::start_io)) return false;
+    for (const Time end = it_.within(peer_timeout); it_.host.pause(50ms, end);) {
+      const auto now = port_.facts(primary_, it_.within(it_.sql_timeout)).replication;
+      if (!now || now->all_received() != before.all_received()) return false;
+      if (cannot_be_served(*now)) return true;
+    }
+    return false;
+  }
+
+  void rejoin() {
+    std::string complaint;
+    Time complaint_since{};
+    for (Duration pause = first_pause;; rest(pause)) {
+      std::string why_copy = why_copy_is_needed();
+      const auto followed = why_copy.empty() ? roll_back(why_copy) : Result<void>();
+      if (!why_copy.empty()) return replace(why_copy);
+      if (followed) return conclude(Kind::none, "");
+      if (std::exchange(complaint, followed.error().what) != followed.error().what) {
+        it_.warn("not rejoined yet: " + complaint);
+        complaint_since = it_.host.time();
+      }
+      progress_.obstacle = it_.host.time() - complaint_since < short_obstacle ? std::string{} : complaint;
+      publish(Kind::rejoining, "waiting: " + complaint);
+    }
+  }
+
+  std::string why_copy_is_needed() {
+    if (std::string why = it_.manifest.why_copy_is_needed(); !why.empty()) return why;
+    if (const auto lacks = it_.manifest.why_incomplete(); lacks && !lacks->empty()) return *lacks;
+    return wants_copy() ? std::string(requested) : std::string{};
+  }
+
+  /// Rolls back and follows. Sets `why_copy` if a rollback is impossible.
+  Result<void> roll_back(std::string& why_copy) {
+    if (const auto found = find_primary(); !found) return found;
+    return follow([&](const Lock& lock) -> Result<void> {
+      const auto obstacle =
+          port_.roll_back(lock, primary_, [&](const std::string& step) { publish(Kind::rejoining, step); });
+      if (!obstacle) return obstacle.error();
+      why_copy = *obstacle;
+      return why_copy.empty() ? Result<void>() : Error{errc::diverged, why_copy};
+    });
+  }
+
+  /// The primary may have changed since the last attempt.
+  Result<void> find_primary() {
+    primary_ = operations::primary_to_follow(it_, it_.within(tool_timeout));
+    return primary_.empty() ? Error{Errc::not_connected, "no primary is known"} : Result<void>();
+  }
+
+  void replace(const std::string& why) {
+    it_.host.say(Say::Level::error, "this node needs a new copy of the primary: " + why);
+    if (const std::string obstacle = why_copy_needs_person(copy_facts()); !obstacle.empty())
+      return conclude(Kind::awaits_decision, fmt::format("{} ({})", why, obstacle));
+    publish(Kind::copying, why);
+    for (Duration pause = first_pause;; rest(pause)) {
+      await_turn(why);
+      const auto copied = copy();
+      if (copied) return;
+      it_.warn("no copy yet: " + copied.error().what);
+      progress_.obstacle = copied.error().what;
+      publish(Kind::copying, fmt::format("{}; no copy yet: {}", why, progress_.obstacle));
+    }
+  }
+
+  /// Waits for as long as the limits on automatic copies demand.
+  void await_turn(const std::string& why) {
+    for (std::string wait; !(wait = why_copy_waits(copy_facts())).empty(); it_.host.pause(poll_interval, never)) {
+      const std::string text = fmt::format("{}. The copy is needed because {}", wait, why);
+      if (std::exchange(progress_.obstacle, text) == text) continue;
+      it_.host.say(Say::Level::error, text);
+      publish(Kind::copying, text + ". 'systole mysql reseed' starts it now");
+    }
+  }
+
+  /// Only the operation start launches servers, so this ends the server, and the manager starts it again.
+  Result<void> copy() {
+    const bool disposable = is_disposable(copy_facts());
+    if (const auto found = find_primary(); !found) return found;
+    const auto fetched = port_.fetch_copy(
+        primary_, [&](const std::string& step) { publish(Kind::awaits_donor, step); },
+        [&] { progress_.obstacle.clear(); });
+    if (!fetched) return fetched;
+    const auto lock = await_lock(it_, it_.within(follow_timeout));
+    if (!lock) return lock.error();
+    publish(Kind::copying, "the copy is ready; the server will be started with it");
+    return port_.adopt_copy(*lock, disposable);
+  }
+
+  CopyFacts copy_facts() {
+    CopyFacts facts = port_.copy_facts();
+    const auto own = it_.state.read();
+    facts.epoch = own ? own->epoch : 0;  // without an epoch, no database is disposable
+    facts.asked = wants_copy();
+    return facts;
+  }
+
+  bool wants_copy() {
+    const auto repairs = it_.state.repairs();
+    return repairs && repairs->request.wants_copy;
+  }
+
+  /// Waits before the next attempt, but not longer than until an administrator asks for a copy. Doubles the pause.
+  void rest(Duration& pause) {
+    const Time end = it_.within(pause);
+    const bool asked = wants_copy();
+    while (asked == wants_copy() && it_.host.pause(poll_interval, end)) continue;
+    pause = std::min<Duration>(pause * 2, last_pause);
+  }
+
+  void publish(Kind kind, const std::string& text) {
+    progress_.kind = kind;
+    progress_.text = text;
+    change([&](Repairs& all) { all.progress = progress_; });
+  }
+
+  void conclude(Kind kind, const std::string& text) {
+    if (progress_.kind == kind && progress_.text == text) return;
+    if (kind == Kind::blocked || kind == Kind::failed) it_.host.say(Say::Level::error, text);
+    progress_ = {};
+    publish(kind, text);
+  }
+
+  void change(const std::function<void(Repairs&)>& how) {
+    it_.warn_unless(it_.state.change_repairs(how), "the state of the repair");
+  }
+
+  const Instance& it_;
+  RepairPort& port_;
+  std::string primary_;
+  RepairProgress progress_;
+};
+
+}  // namespace
+
+void repair(const Instance& it, RepairPort& port, RepairCause cause) {
+  RepairJob(it, port).run(cause);
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The job `repair`: makes a read-only server follow its primary. It restarts a stopped thread, sets replication up,
+// rolls errant transactions back, or replaces the database by a new copy, whichever is the least that helps. It holds
+// the lock only while it changes the server, and can be killed at any moment.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "agents/mysql/policy/copy_limits.hpp"
+#include "agents/mysql/protocol/ports.hpp"
+
+namespace systole::mysql {
+
+enum class RepairCause {
+  /// A monitor, an operation or a command has asked. Only then is replication restarted, because an administrator may
+  /// stop it during maintenance, when no monitor runs.
+  requested,
+  written_to,  // clients may have written to this replica, so it is compared with the primary even if it replicates
+  stuck,       // replication does not work, perhaps because of errant transactions
+};
+
+/// What only repairs need of the machine, beside the ports of the Instance.
+class RepairPort {
+ public:
+  virtual ~RepairPort() = default;
+  /// Is called with each step, for the status.
+  using Progress = std::function<void(const std::string&)>;
+
+  /// Starts the job, which calls repair().
+  virtual Result<void> start_job(RepairCause cause) = 0;
+  /// Samples the server. `primary` is the node that it should follow; "": none.
+  virtual Facts facts(const std::string& primary, Time deadline) = 0;
+
+  /// Archives the transactions that the primary does not have, and undoes them. Returns why that is impossible; "": the
+  /// server can follow now. After an error, try again.
+  virtual Result<std::string> roll_back(const Lock& lock, const std::string& primary, const Progress& progress) = 0;
+
+  /// The caller sets CopyFacts::epoch and CopyFacts::asked.
+  virtual CopyFacts copy_facts() = 0;
+  /// Fails if the disk has no room for a second database of this size.
+  virtual Result<void> check_room() = 0;
+  /// Receives a copy beside the running server. `begins` is called when the donor starts to send.
+  virtual Result<void> fetch_copy(const std::string& donor, const Progress& progress,
+                                  const std::function<void()>& begins) = 0;
+  /// Shuts all writers out, archives what the donor does not have, and kills the server, whose next start uses the
+  /// fetched copy. For `disposable`, see is_disposable().
+  virtual Result<void> adopt_copy(const Lock& lock, bool disposable) = 0;
+};
+
+/// Returns when the server follows, when it has been ended for its new copy, or when this job can do nothing more. The
+/// result is in Repairs::progress.
+void repair(const Instance& it, RepairPort& port, RepairCause cause);
+
+}  // namespace systole::mysql

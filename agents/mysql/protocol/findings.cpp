@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/protocol/findings.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "agents/mysql/protocol/takeover.hpp"
+
+namespace systole::mysql {
+namespace {
+
+struct CheckWords {
+  std::string_view name, subject;
+};
+// In the order of the enumeration.
+constexpr std::array<CheckWords, 8> check_words{{{"row_images", "the format of the binary log"},
+                                                 {"log_expiry", "the expiry of binary logs"},
+                                                 {"host_names", "the lookup of host names"},
+                                                 {"privileged_accounts", "the privileges of accounts"},
+                                                 {"open_accounts", "the passwords of accounts"},
+                                                 {"engines", "the engines of tables"},
+                                                 {"primary_keys", "the primary keys of tables"},
+                                                 {"replica", "the capacity of the replica"}}};
+
+void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
+  const std::string& primary = facts.record.primary;
+  const Capacity &own = facts.notices.at(node).checks.capacity, &other = facts.notices.at(primary).checks.capacity;
+  const auto compare = [&](std::uint64_t less, std::uint64_t more, const std::string& what, const std::string& advice,
+                           std::vector<std::string> statements) {
+    if (less == 0 || less * 2 >= more) return;
+    all.push_back({Check::replica,
+                   less * 4 <= more && node == facts.record.in_sync ? Severity::serious : Severity::note,
+                   fmt::format("{} is much weaker than {} ({}), so it may fall behind, and may not carry the load "
+                               "after a failover. {}",
+                               node, primary, what, advice),
+                   {node},
+                   std::move(statements)});
+  };
+  const auto cores = [](const Capacity& of) { return static_cast<double>(of.millicores) / 1000; };
+  compare(own.millicores, other.millicores, fmt::format("processors: {:g} instead of {:g}", cores(own), cores(other)),
+          "Give it more processors, or raise its CPU quota", {});
+  compare(own.buffer_pool_mib, other.buffer_pool_mib,
+          fmt::format("buffer pool: {} MiB instead of {} MiB", own.buffer_pool_mib, other.buffer_pool_mib),
+          fmt::format("If {} has the memory, raise innodb_buffer_pool_size there, also in its configuration", node),
+          {fmt::format("SET GLOBAL innodb_buffer_pool_size = {}", other.buffer_pool_mib << 20)});
+  const auto is_known = [](const Capacity& of) { return of.millicores != 0 && of.buffer_pool_mib != 0; };
+  if (!is_known(own) || !is_known(other))
+    all.push_back(could_not_check(Check::replica, fmt::format("{} has not reported its processors and buffer pool",
+                                                              is_known(own) ? primary : node)));
+}
+
+}  // namespace
+
+std::string_view to_string(Check check) {
+  return check_words.at(static_cast<std::size_t>(check)).name;
+}
+
+std::string_view to_string(Severity severity) {
+  return severity == Severity::note ? "note" : severity == Severity::serious ? "serious" : "unknown";
+}
+
+Finding could_not_check(Check check, std::string_view why) {
+  return {check, Severity::unknown,
+          fmt::format("{} could not be checked: {}", check_words.at(static_cast<std::size_t>(check)).subject, why)};
+}
+
+std::string keyless_words(std::string_view tables) {
+  return fmt::format(
+      "these large tables have no primary key, so a replica can need minutes for one UPDATE or DELETE, and a failover "
+      "waits for it: {}",
+      tables);
+}
+
+std::string uncovered_words(std::string_view tables) {
+  return fmt::format(
+      "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each, run ALTER TABLE … "
+      "ENGINE=InnoDB",
+      tables);
+}
+
+std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
+  if (!facts.notices.contains(facts.record.primary)) return {could_not_check(Check::replica, "no primary runs")};
+  std::vector<Finding> all;
+  bool has_replica = false;
+  for (const auto& [node, notice] : facts.notices) {
+    if (notice.kind != Notice::Kind::replica || node == facts.record.primary) continue;
+    has_replica = true;
+    compare_capacity(facts, node, all);
+  }
+  if (!has_replica) all.push_back(could_not_check(Check::replica, "no replica runs"));
+  return all;
+}
+
+std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource) {
+  std::vector<std::string> all;
+  if (const std::string tables = uncovered_tables(facts); !tables.empty()) all.push_back(uncovered_words(tables));
+  std::string keyless;  // all replicas have the same tables
+  for (const auto& [node, notice] : facts.notices) {
+    if (keyless.empty()) keyless = notice.checks.keyless;
+    if (!notice.checks.unchecked.empty())
+      all.push_back(
+          fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, notice.checks.unchecked, resource));
+  }
+  if (!keyless.empty())
+    all.push_back(fmt::format("{}. 'systole mysql check {}' prints the statements that add one", keyless_words(keyless),
+                              resource));
+  for (const Finding& finding : check_replicas(facts))
+    if (finding.severity == Severity::serious) all.push_back(finding.text);
+  return all;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// How processes take the instance's lock, and how jobs end with their reason. See jobs.hpp.
+#pragma once
+
+#include <vector>
+
+#include "agents/mysql/protocol/ports.hpp"
+
+namespace systole::mysql {
+
+/// Ends the jobs, and forgets the progress of a repair among them.
+Result<void> end_jobs(const Instance& it, const std::vector<Job>& jobs);
+
+/// For an operation, which has priority: ends every job that is not valid in `state`, and so each that could hold the
+/// lock. It fails if a killed process hangs in the kernel until the deadline, or if another operation is running.
+Result<Lock> seize_lock(const Instance& it, InstanceState state, Time deadline);
+
+/// For a job: waits until the lock is free.
+Result<Lock> await_lock(const Instance& it, Time deadline);
+
+/// Has the helper start the job `repair`. A failure is only logged, because the next monitor asks again.
+void request_repair(const Instance& it);
+
+}  // namespace systole::mysql

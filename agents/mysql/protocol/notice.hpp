@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The notice is a node's report on its database: one private node attribute, which disappears with the node. It is one
+// of the four stores (docs/database-controller.md).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "agents/mysql/protocol/findings.hpp"
+#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/record.hpp"
+#include "agents/mysql/protocol/release.hpp"
+
+namespace systole::mysql {
+
+/// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged by a
+/// primary; `lost` ones were.
+enum class Receipts { none, errant, lost };
+
+/// What the canary of a node has found out (canary.hpp).
+struct CanaryReport {
+  enum class State {
+    quiet,    // clients can write, or another node's canary checks that
+    pending,  // it has no result yet
+    no_connection,
+    no_write,
+    fails_alone,  // it cannot write, but others do
+    blind,        // it cannot try what clients do, so nothing is known
+  };
+  State state = State::quiet;
+  std::string why = {};
+  bool operator==(const CanaryReport&) const = default;
+};
+
+/// A server's problem, in its own words.
+struct Fault {
+  enum class Kind {
+    other,
+    applier,      // received transactions cannot be applied
+    login,        // the other server refuses the account
+    awaits_join,  // there is no account yet, because `systole mysql join` has not been run on this node
+    network,      // the other server cannot be reached
+    disk,         // the disk cannot be written
+    folder,       // the server has no right to create files in its folder; it can still write to those that exist
+    stalled,      // the primary answers, but replication does not start, and the server reports no error
+    rejoin,       // the database cannot follow the primary, and its repair or replacement fails
+    manifest,     // it cannot be read, so the database can neither be started nor promoted
+  };
+  Kind kind = Kind::other;
+  std::string text = {};
+  bool operator==(const Fault&) const = default;
+};
+/// Returns the text as one line of limited length, as a Fault has it.
+std::string words_for_fault(std::string_view text);
+/// Returns a word for the kind, a blank, and the text.
+std::string to_string(const Fault& fault);
+/// A kind that only another version knows becomes Kind::other.
+std::optional<Fault> parse_fault(std::string_view text);
+
+/// For displays; no decision depends on these. Times are in seconds since 1970, and 0 means unknown.
+struct Metrics {
+  std::int64_t since_s = 0;    // when the helper first saw the present primary and in-sync replica
+  std::int64_t lag_s = 0;      // of a replica
+  std::int64_t expires_s = 0;  // the end of the server's TLS certificate
+  bool operator==(const Metrics&) const = default;
+};
+
+/// What a node reports to the others about its database.
+struct Notice {
+  enum class Kind { down, replica, primary };
+  Kind kind = Kind::down;
+  bool streams = false;             // replica: it receives, and applies without errors
+  unsigned behind_s = 0;            // replica: how far it is behind, in coarse steps; 0: not noticeably
+  unsigned failover_s = 0;          // replica: how long it would need to take over after a power failure; 0: unknown
+  bool is_too_slow = false;         // replica: that is longer than max_failover_time
+  std::uint64_t receiving = 0;      // replica: the bytes that have arrived of an incomplete transaction
+  std::string progress = {};        // of a long start, or of a replica that cannot be promoted yet
+  bool stalled = false;             // primary: writers wait, and the in-sync replica should give up its place
+  std::string invites = {};         // primary: the replica that should acknowledge; "": none
+  bool wants_copy = false;          // replica: it waits for a copy of the database (copy_request.hpp)
+  std::string why_incomplete = {};  // replica: why it is not a complete copy of its primary; "": it is
+  std::int64_t compared = 0;        // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
+  std::string omitted = {};         // replica: the tables that were not compared, with reasons
+  Receipts receipts = Receipts::none;
+  bool disk_nearly_full = false;    // the disk with the database is nearly full
+  bool at_max_connections = false;  // primary: it refuses clients, because max_connections are open
+  bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup
+  bool blocked = false;             // primary: statements wait for a table that another one has locked
+  std::string closed_ports = {};    // the nodes, separated by commas, whose port for clients is closed; also its own
+  std::string held_up_by = {};      // replica: the session that keeps it from applying transactions
+  std::string events_off = {};      // primary: the events whose state on the former primary is unknown
+  std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
+  std::string identity = {};              // of its database; "": unknown, because the helper has an earlier version
+  bool doubts =
+      false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
+  std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
+  std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
+  CheckReport checks = {};
+  std::optional<Durability> durability = {};  // that the helper applies now
+  Release release = {};
+  CanaryReport canary = {};
+  std::optional<Fault> fault = {};  // of this server, or of the one that is to be brought in sync
+  Metrics metrics = {};
+  bool operator==(const Notice&) const = default;
+};
+/// Returns the name of the attribute.
+std::string notice_attribute(std::string_view resource);
+/// The text is the kind, the version of the record, and a word for each field that is set: "replica 3.7 streams".
+std::string to_string(const Notice& notice);
+/// Ignores unknown words, so that nodes can be upgraded one by one. A notice with the word v=2 or higher, which this
+/// version must not rely on, is as invalid as any other text: its node counts as one that has published nothing.
+std::optional<Notice> parse_notice(std::string_view text);
+/// Returns as much of a text as a notice can contain.
+std::string words_for_notice(std::string_view text);
+/// Returns the notice of a node on which no server runs.
+Notice down_notice(const Record& own, const std::string& identity);
+/// Returns whether the node's start continues in the background, so that it has not published its history yet.
+inline bool is_starting(const Notice& notice) {
+  return notice.kind == Notice::Kind::down && !notice.progress.empty();
+}
+/// Returns whether the notice doubts the in-sync replica of this version of the record.
+bool casts_doubt(const Notice& notice, const Record& record);
+/// Returns whether a node with this copy of the record must repeat the doubt of its own last notice. The notice can be
+/// ahead of the copy, which names a replica until its release is certain.
+bool inherits_doubt(const Notice& last, const Record& own);
+/// Returns the value of OtherNode::agrees.
+bool agrees_with(const Notice& notice, const Record& record);
+
+}  // namespace systole::mysql

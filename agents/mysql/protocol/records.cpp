@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/protocol/records.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <tuple>
+
+#include "common/base/probe.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+/// Updates the sighting of a member. It counts as seen only once it has published that it knows no newer record: after
+/// a partition it may. A fenced node that has joined again stays out until it publishes anything, because the agent has
+/// not run there since. Its probe has to wait for a promotion that is under way, so the promotion cannot wait for it.
+void note_member(NodeState::Sightings& all, const std::string& node, const SeenCluster& seen, std::int64_t now_s) {
+  const OtherNode other = what_is_known_of(node, seen, seen.shared ? newer(*seen.shared, seen.own) : seen.own);
+  if (!other.agrees && !all.contains(node)) return;
+  all[node] = {.member_s = now_s, .fenced = all[node].fenced && !seen.notices.contains(node)};
+}
+
+/// Waits until the primary no longer expects acknowledgements from this replica, so that its stop delays no write.
+void wait_for_primary(const Instance& it, const Record& record, Time deadline) {
+  do {
+    const auto notices = it.manager.notices(deadline);
+    if (!notices) continue;
+    const auto primary = notices->find(record.primary);
+    if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return;
+    if (std::tie(primary->second.epoch, primary->second.sequence) >= std::tie(record.epoch, record.sequence)) return;
+  } while (it.host.pause(50ms, deadline));
+}
+
+/// Returns the notice of the record's primary while it is a member and serves.
+std::optional<Notice> serving_primary(const Manager& manager, const Record& record, Time deadline) {
+  const auto members = manager.members(deadline);
+  if (!members || !has(*members, record.primary)) return std::nullopt;
+  const auto notices = manager.notices(deadline);
+  if (!notices) return std::nullopt;
+  const auto primary = notices->find(record.primary);
+  if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return std::nullopt;
+  return primary->second;
+}
+
+/// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
+/// record, the one in the database shows which rewinds it has seen.
+bool may_have_missed_rewind(const Instance& it, const Record& record) {
+  if (record.rewinds == 0 || record.primary == it.self() || !it.manifest.has_been_used()) return false;
+  const auto own = it.state.read();
+  if (!own || own->exists()) return !own || missed_rewind(*own, record, it.self());
+  const auto stored = it.server.stored_record(it.within(it.sql_timeout));
+  return !stored || stored->rewinds < record.rewinds;
+}
+
+}  // namespace
+
+SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker) {
+  SeenCluster seen;
+  if (const auto copy = state.read()) seen.own = *copy;
+  const auto record = manager.record(deadline);
+  const auto notices = manager.notices(deadline);
+  const auto members = manager.members(deadline);
+  const auto before = state.seen_members();
+  if (notices) seen.notices = *notices;
+  // A failed tool must not look like a silent node, nor as if no node had ever been seen.
+  if (!notices || !members || !before) return seen;
+  if (record) seen.shared = *record;
+  seen.members = *members;
+  const auto guards = manager.safeguards(deadline);
+  seen.majority = guards && guards->majority;
+  seen.unguarded = guards && !guards->any();
+  seen.partial = !guards;
+  NodeState::Sightings sightings = *before;
+  for (const std::string& node : seen.members) note_member(sightings, node, seen, manager.wall_seconds());
+  // Only nodes that one of the copies names matter. During a promotion the copies differ.
+  const Record& shared_one = seen.shared ? *seen.shared : seen.own;
+  const std::set named{shared_one.primary, shared_one.in_sync, seen.own.primary, seen.own.in_sync};
+  for (auto& [node, sighting] : sightings) {
+    seen.seen.push_back(node);
+    if (!has(seen.members, node)) {
+      const Result<bool> fenced =
+          guards && named.contains(node) ? manager.fenced(node, sighting.member_s, deadline) : false;
+      seen.partial = seen.partial || !fenced;
+      sighting.fenced = fenced && *fenced;
+    }
+    if (sighting.fenced) seen.fenced.push_back(node);
+  }
+  if (asker == Asker::agent && sightings != *before) state.keep_members(sightings);
+  return seen;
+}
+
+Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline) {
+  const auto notices = manager.notices(deadline);
+  if (!notices) return notices.error();
+  return DatabaseFacts{.record = record, .notices = *notices};
+}
+
+Durability durability_of(const Instance& it, Time deadline) {
+  if (it.rules.durability) return *it.rules.durability;
+  const auto guards = it.manager.safeguards(deadline);
+  return durability_in_force(std::nullopt, guards && !guards->any());
+}
+
+Result<PromotionFacts> promotion_facts_now(const Instance& it, const std::vector<std::string>& promoted,
+                                           Time deadline) {
+  const auto copy = it.state.read();
+  if (!copy) return copy.error();
+  const auto identity = it.manifest.give_identity();
+  if (!identity) return identity.error();
+  const auto lacks = it.manifest.why_incomplete();
+  if (!lacks) return lacks.error();
+  const SeenCluster seen = check_cluster(it.manager, it.state, deadline);
+  PromotionFacts facts{.self = it.self(),
+                       .identity = *identity,
+                       .durability = durability_in_force(it.rules.durability, seen.unguarded),
+                       .shared = seen.shared,
+                       .own = *copy,
+                       .must_follow = it.manifest.must_follow(),
+                       .why_incomplete = *lacks,
+                       .majority = seen.majority,
+                       .present = 1,  // this node, whose notice may not be published yet
+                       .wanted = it.rules.instances,
+                       .partial = seen.partial};
+  const std::string other = other_node(facts);
+  facts.other = what_is_known_of(other, seen, record_of(facts));
+  facts.other.promoted = has(promoted, other);
+  for (const auto& [node, notice] : seen.notices)
+    if (notice.kind != Notice::Kind::down && node != it.self() && has(seen.members, node)) facts.present += 1;
+  facts.operator_confirmed = it.state.operator_confirmed(facts.identity) == record_of(facts);
+  return facts;
+}
+
+Result<void> share_record(const Manager& manager, const Record& from, const Record& wanted, Time deadline) {
+  const Outcome outcome = manager.replace_record(from, wanted, deadline);
+  if (outcome == Outcome::done) return {};
+  if (outcome == Outcome::unknown) return Error{Errc::timeout, "the cluster did not confirm that it stored the record"};
+  return Error{errc::conflict,
+               fmt::format("the primary record is no longer '{}': another node has changed it", to_string(from))};
+}
+
+Result<void> keep_own(const Instance& it, const Record& record) {
+  if (may_have_missed_rewind(it, record))
+    if (const auto marked = it.manifest.mark_incomplete(std::string(history_rewound)); !marked) return marked;
+  return it.state.keep(record);
+}
+
+Result<Record> recover_own(const Instance& it, const Record& shared, Time deadline) {
+  const auto present = it.state.read();
+  if (!present || present->exists()) return present;
+  const auto identity = it.manifest.give_identity();
+  if (!identity) return identity.error();
+  if (!has_forgotten(*present, shared, it.self(), *identity)) return present;
+  const auto last = it.server.stored_record(deadline);
+  if (!last) return last;
+  if (!restores_copy(*last, shared, it.self(), *identity)) return present;
+  if (const auto kept = it.state.keep(*last); !kept) return kept.error();
+  return last;
+}
+
+bool has_authoritative_data(const Instance& it, Time deadline) {
+  const auto own = it.state.read();
+  if (!own || own->primary != it.self()) return !own;
+  const auto shared = it.manager.record(deadline);
+  return !shared || !is_newer(*shared, *own);
+}
+
+Result<bool> still_doubts(const Instance& it, const Record& own, Time deadline) {
+  if (own.primary != it.self() || own.in_sync.empty()) return false;
+  const auto notices = it.manager.notices(deadline);
+  if (!notices) return notices.error();
+  return notices->contains(it.self()) && inherits_doubt(notices->at(it.self()), own);
+}
+
+void publish_down(const Instance& it, Time deadline) {
+  const auto own = it.state.read();
+  if (!own) it.host.say(Say::Level::error, own.error().what);
+  const std::string identity = it.manifest.identity();
+  bool knows = own.has_value();
+  if (own && !own->exists()) {
+    const auto record = it.manager.record(deadline);
+    knows = !has_forgotten(*own, record ? std::optional(*record) : std::nullopt, it.self(), identity);
+  }
+  const auto publish = [&]() -> Result<void> {
+    const auto doubts = still_doubts(it, *own, deadline);
+    if (!doubts) return doubts.error();
+    Notice notice = down_notice(*own, identity);
+    notice.doubts = *doubts;
+    return it.manager.publish(notice, deadline);
+  };
+  if (const auto reported = knows ? publish() : it.manager.withdraw_notice(deadline); !reported)
+    it.inform(reported.error().what);
+}
+
+void give_up_place(const Instance& it, WhenToLeave when, Time deadline) {
+  const auto record = it.manager.record(deadline);
+  if (!record || record->in_sync != it.self()) return;
+  const auto primary = serving_primary(it.manager, *record, deadline);
+  if (!primary || (when == WhenToLeave::commits_wait && !primary->stalled)) return;
+  probe(when == WhenToLeave::commits_wait ? "renounced by a probe" : "renounced at stop");
+  const Record without = with_in_sync(*record, "");
+  // Write the own copy first: from now on this node must not be promoted, even if the rest fails.
+  if (const auto kept = keep_own(it, without); !kept) return it.host.say(Say::Level::error, kept.error().what);
+  if (const auto reported = it.manager.publish(down_notice(without, it.manifest.identity()), deadline); !reported)
+    it.inform(reported.error().what);
+  if (it.manager.replace_record(*record, without, deadline) != Outcome::done) return;
+  it.note("this replica is no longer in sync, because its server is off");
+  wait_for_primary(it, without, it.within(2s, deadline));
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/protocol/release.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+std::set<Version> running_versions(const Releases& releases) {
+  std::set<Version> all;
+  for (const auto& [node, release] : releases)
+    if (release.running) all.insert(*release.running);
+  return all;
+}
+
+std::string replaced_in_words(const std::string& node, const Release& release) {
+  return fmt::format(
+      "the server on {} still runs {}a program that was replaced{}", node,
+      release.running ? fmt::format("{} {}, ", product_of(*release.running), to_string(*release.running)) : "",
+      release.installed ? " by " + to_string(*release.installed) : "");
+}
+
+}  // namespace
+
+std::string product_of(const Version& version) {
+  return is_mysql({.running = version}) ? "MySQL" : "MariaDB";
+}
+
+bool is_mysql(const Release& release) {
+  return release.running && release.running->major < 10;  // MariaDB has no release between 5.5 and 10
+}
+
+std::string series_of(const Version& version) {
+  return fmt::format("{}.{}", version.major, version.minor);
+}
+
+std::string to_string(const Version& version) {
+  return fmt::format("{}.{}.{}", version.major, version.minor, version.patch);
+}
+
+std::optional<Version> parse_version(std::string_view text) {
+  if (text.starts_with("5.5.5-") && text.size() > 6) text.remove_prefix(6);
+  Version version;
+  unsigned* const parts[] = {&version.major, &version.minor, &version.patch};
+  for (unsigned* const part : parts) {
+    const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+    const auto number = parse_int<unsigned>(text.substr(0, digits));
+    if (!number) return std::nullopt;
+    *part = *number;
+    text.remove_prefix(digits);
+    if (part == parts[2]) break;
+    if (!text.starts_with('.')) return std::nullopt;
+    text.remove_prefix(1);
+  }
+  return version;
+}
+
+std::string versions_in_words(const Releases& releases) {
+  const std::set<Version> versions = running_versions(releases);
+  if (versions.empty()) return {};
+  std::vector<std::string> each;
+  bool all_known = true;
+  for (const auto& [node, release] : releases) {
+    all_known = all_known && release.running;
+    each.push_back(fmt::format("{} on {}", release.running ? to_string(*release.running) : "(unknown)", node));
+  }
+  return product_of(*versions.begin()) + " " +
+         (all_known && versions.size() == 1 ? to_string(*versions.begin()) : join(each, ", "));
+}
+
+std::vector<std::string> release_warnings(const Releases& releases, std::string_view resource) {
+  std::vector<std::string> all;
+  const std::string command = fmt::format("'systole mysql upgrade {}'", resource);
+  const std::set<Version> versions = running_versions(releases);
+  if (!versions.empty() && versions.begin()->series() != versions.rbegin()->series()) {
+    const auto oldest =
+        std::ranges::find(releases, *versions.begin(), [](const auto& each) { return each.second.running; });
+    all.push_back(
+        fmt::format("the servers run different release series ({}), so a new copy is impossible, and the "
+                    "older one cannot follow the newer one: run {} on {}",
+                    versions_in_words(releases), command, oldest->first));
+  }
+  for (const auto& [node, release] : releases) {
+    if (release.replaced) all.push_back(fmt::format("{}: run {} there", replaced_in_words(node, release), command));
+    if (release.old_tables)
+      all.push_back(fmt::format("the tables on {} are from an older release and need mariadb-upgrade: run {} there",
+                                node, command));
+  }
+  return all;
+}
+
+std::string why_no_copy(const Releases& releases, const std::string& joiner, const std::string& donor) {
+  for (const std::string& node : {joiner, donor}) {
+    const auto found = releases.find(node);
+    if (found == releases.end() || !found->second.running) continue;
+    if (found->second.next()->series() != found->second.running->series())
+      return fmt::format("{}: run 'systole mysql upgrade' there first", replaced_in_words(node, found->second));
+  }
+  if (!releases.contains(joiner) || !releases.contains(donor)) return {};
+  const auto ours = releases.at(joiner).next(), theirs = releases.at(donor).next();
+  if (!ours || !theirs || ours->series() == theirs->series()) return {};
+  return fmt::format("{} runs {} {} and {} has {}, but a copy needs the same series: {}", donor, product_of(*theirs),
+                     series_of(*theirs), joiner, series_of(*ours),
+                     *ours < *theirs ? fmt::format("run 'systole mysql upgrade' on {} first", joiner)
+                                     : "see upgrading.md, 'The upgraded replica needs a new copy'");
+}
+
+}  // namespace systole::mysql

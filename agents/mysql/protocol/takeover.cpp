@@ -1,0 +1,373 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/protocol/takeover.hpp"
+#include <fmt/format.h>
+#include <algorithm>
+#include <array>
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+Obstacle explain(const Fault& fault, std::string_view resource, const std::string& node, const std::string& primary) {
+  switch (fault.kind) {
+    case Fault::Kind::applier:
+      return {fmt::format("replication on {} stopped: {}", node, fault.text),
+              fmt::format("copy the database again: on {}, run 'systole mysql reseed {}'", node, resource)};
+    case Fault::Kind::awaits_join:
+      return {fmt::format("{} has no copy of {}", node, resource),
+              fmt::format("on {}, run 'systole mysql join {} --yes'", node, resource)};
+    case Fault::Kind::login:
+      return {fmt::format("{} cannot log in to {}: {}", node, primary, fault.text),
+              fmt::format("give both nodes a new replication password: run 'systole mysql password {} --yes' on {}, "
+                          "then on {}",
+                          resource, primary, node)};
+    case Fault::Kind::network:
+      return {fmt::format("{} cannot connect to {}: {}", node, primary, fault.text),
+              fmt::format("check that this address is right, that names are resolved, and that the firewall on {} lets "
+                          "the port through",
+                          primary),
+              true};  // the connection is tried again every few seconds
+    case Fault::Kind::disk:
+      return {
+          fmt::format("{} cannot write to its disk: {}", node, fault.text),
+          fmt::format("on {}, make room (df -h), or repair the disk (dmesg). The cluster notices it by itself", node)};
+    case Fault::Kind::folder:
+      return {fmt::format("the database on {} cannot create files: {}", node, fault.text),
+              fmt::format("on {}, correct the owner and the permissions of this folder", node)};
+    case Fault::Kind::rejoin:
+      return {fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
+              fmt::format("'systole mysql status' on {} shows the details. The cluster tries again by itself, and at "
+                          "once after 'systole mysql reseed {}' there",
+                          node, resource)};
+    case Fault::Kind::stalled:
+      return {
+          fmt::format("{} receives nothing from {}, which answers", node, primary),
+          fmt::format("on {0}, the journal and the database's log say why. If that cannot be repaired, run 'systole "
+                      "mysql reseed {1}' on {0}",
+                      node, resource)};
+    case Fault::Kind::manifest:
+      return {fmt::format("the database on {} can neither be restarted nor promoted: {}", node, fault.text),
+              fmt::format("unless a later version wrote it, remove that file on {}", node)};
+    case Fault::Kind::other:
+      break;
+  }
+  return {fmt::format("{}: {}", node, fault.text), fmt::format("see the log of the database on {}", node)};
+}
+
+/// Returns whether a primary with this fault still does all of its work.
+bool spares_primary(const Fault& fault) {
+  return fault.kind == Fault::Kind::folder || fault.kind == Fault::Kind::manifest;
+}
+
+bool concerns_connection(const Fault& fault) {
+  return fault.kind == Fault::Kind::login || fault.kind == Fault::Kind::awaits_join ||
+         fault.kind == Fault::Kind::network || fault.kind == Fault::Kind::stalled;
+}
+
+const Fault* find(const DatabaseFacts& facts, const std::string& node) {
+  const auto found = facts.notices.find(node);
+  return found == facts.notices.end() || !found->second.fault ? nullptr : &*found->second.fault;
+}
+
+/// Returns why the primary relies on no replica now, whatever the replicas say.
+std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
+  const auto reported = facts.notices.find(facts.record.primary);
+  if (reported == facts.notices.end()) return std::nullopt;
+  const auto& [primary, notice] = *reported;
+  if (!notice.outsiders.empty())
+    return Obstacle{
+        fmt::format("a replica outside the cluster, at {}, can acknowledge the writes of {}, so no node is in sync",
+                    notice.outsiders, primary),
+        fmt::format("on {}, run 'STOP REPLICA; SET GLOBAL rpl_semi_sync_{}_enabled=OFF; START REPLICA' and remove that "
+                    "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
+                    notice.outsiders, is_mysql(notice.release) ? "replica" : "slave")};
+  if (!notice.doubts) return std::nullopt;
+  return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
+}
+
+/// An in-sync replica that cannot connect has every acknowledged write, but soon one will be only on the primary.
+std::optional<std::string> connection_warning(const DatabaseFacts& facts, std::string_view resource) {
+  const Fault* const own = find(facts, facts.record.in_sync);
+  if (own == nullptr || !concerns_connection(*own)) return std::nullopt;
+  const Obstacle obstacle = explain(*own, resource, facts.record.in_sync, facts.record.primary);
+  const auto replica = facts.notices.find(facts.record.in_sync);
+  const bool streams = replica != facts.notices.end() && replica->second.streams;
+  return fmt::format("{}. The next {} ends the redundancy: {}", obstacle.why, streams ? "reconnect" : "write",
+                     obstacle.advice);
+}
+
+bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
+  if (replica.streams || !replica.release.running) return false;
+  const auto primary = facts.notices.find(facts.record.primary);
+  return replica.release.old_tables || (primary != facts.notices.end() && primary->second.release.running &&
+                                        replica.release.running->series() < primary->second.release.running->series());
+}
+
+std::string how_to_let_clients_in(const std::string& primary) {
+  return fmt::format(
+      "check that the firewall on {0} lets them through, usually to TCP port 3306, and that the network lets {0} use "
+      "the "
+      "address. If only the other nodes are locked out on purpose, set the parameter canary=false",
+      primary);
+}
+
+}  // namespace
+
+std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts) {
+  const std::string& primary = facts.record.primary;
+  for (const auto& [node, notice] : facts.notices) {
+    if (notice.epoch != facts.record.epoch) continue;
+    if (notice.canary.state == CanaryReport::State::no_connection)
+      return Obstacle{fmt::format("clients can probably not connect to the database on {} (from {}: {})", primary, node,
+                                  notice.canary.why),
+                      how_to_let_clients_in(primary)};
+    if (notice.canary.state == CanaryReport::State::no_write)
+      return Obstacle{
+          fmt::format("clients cannot write to the database on {} (from {}: {})", primary, node, notice.canary.why),
+          fmt::format("on {}, 'SHOW PROCESSLIST' shows what writes wait for", primary)};
+  }
+  return std::nullopt;
+}
+
+Fault fault_of_connection(unsigned error, std::string_view message) {
+  // ER_HOST_NOT_PRIVILEGED, ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR, ER_ACCOUNT_HAS_BEEN_LOCKED
+  static constexpr std::array<unsigned, 4> refusals{1130, 1045, 1698, 4151};
+  const bool refused = std::ranges::find(refusals, error) != refusals.end();
+  const bool unreachable = error >= 2000 && error < 3000;  // error numbers of the client library
+  // The server's message is "error connecting to master 'user@host:port' - retry-time: … message: …".
+  const auto address = between(message, "@", "'");
+  const std::size_t words = message.find("message: ");
+  const std::string text = address && words != std::string_view::npos
+                               ? fmt::format("{}: {}", *address, message.substr(words + 9))
+                               : std::string(message);
+  return {.kind = refused       ? Fault::Kind::login
+                  : unreachable ? Fault::Kind::network
+                                : Fault::Kind::other,
+          .text = words_for_fault(text)};
+}
+
+Fault fault_of_connection(const Error& error) {
+  const bool unreachable = error.code == Errc::not_connected || error.code == Errc::timeout || error.code == Errc::io;
+  return {.kind = error.code == Errc::permission ? Fault::Kind::login
+                  : unreachable                  ? Fault::Kind::network
+                                                 : Fault::Kind::other,
+          .text = words_for_fault(error.what)};
+}
+
+std::optional<Fault> fault_of_replication(const Replication& status) {
+  const auto of_applier = [](unsigned number, const std::string& message) {
+    return Fault{.kind = Fault::Kind::applier, .text = words_for_fault(fmt::format("error {}: {}", number, message))};
+  };
+  if (status.sql_errno != 0) return of_applier(status.sql_errno, status.sql_error);
+  if (status.io == IoThread::running || status.io_errno == 0) return std::nullopt;
+  constexpr unsigned fatal_reading_log = 1236;  // the primary no longer has what this replica needs
+  if (status.io_errno == fatal_reading_log) return of_applier(status.io_errno, status.io_error);
+  return fault_of_connection(status.io_errno, status.io_error);
+}
+
+std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
+  const auto reported = facts.notices.find(node);
+  return reported == facts.notices.end() ? std::string{} : reported->second.identity;
+}
+
+std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
+  const auto reported = facts.notices.find(node);
+  return reported == facts.notices.end() ? 0 : reported->second.metrics.lag_s;
+}
+
+Releases releases_of(const DatabaseFacts& facts) {
+  Releases all;
+  for (const auto& [node, notice] : facts.notices)
+    if (notice.kind != Notice::Kind::down) all[node] = notice.release;
+  return all;
+}
+
+std::string who_knows_more(const DatabaseFacts& facts) {
+  for (const std::string& node : {facts.record.primary, facts.record.in_sync})
+    if (const auto reported = facts.notices.find(node);
+        reported != facts.notices.end() && !agrees_with(reported->second, facts.record))
+      return node;
+  return {};
+}
+
+std::optional<Durability> durability_of(const DatabaseFacts& facts) {
+  std::optional<Durability> weakest;
+  for (const std::string& node : {facts.record.primary, facts.record.in_sync})
+    if (const auto reported = facts.notices.find(node); reported != facts.notices.end())
+      weakest = std::max(weakest, reported->second.durability);
+  return weakest;
+}
+
+std::vector<std::string> holders(const DatabaseFacts& facts) {
+  std::vector<std::string> all;
+  for (const std::string& node : {facts.record.primary, facts.record.in_sync})
+    if (!node.empty() && !is_replaced(facts.record, node, identity_of(facts, node))) all.push_back(node);
+  const auto primary = facts.notices.find(facts.record.primary);
+  if (primary != facts.notices.end() && casts_doubt(primary->second, facts.record))
+    std::erase(all, facts.record.in_sync);
+  return all;
+}
+
+std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::string_view resource,
+                                             const std::string& node) {
+  const Record& record = facts.record;
+  const auto reported = facts.notices.find(node);
+  const Notice notice = reported == facts.notices.end() ? Notice{} : reported->second;
+  const bool runs = notice.kind != Notice::Kind::down;
+  if (!notice.progress.empty()) return Obstacle{fmt::format("{} {}", node, notice.progress), "", true};
+  if (!runs && !notice.wants_copy)
+    return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
+  if (auto objection = objection_of_primary(facts); objection && node != record.primary) return objection;
+  const Fault* const own = find(facts, node);
+  if (runs && own != nullptr && own->kind == Fault::Kind::rejoin) return explain(*own, resource, node, record.primary);
+  if (notice.wants_copy) return Obstacle{fmt::format("{} is receiving a new copy of the database", node), "", true};
+  if (notice.why_incomplete.find(either_may_be_right) != std::string::npos)
+    return Obstacle{
+        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
+        fmt::format("compare the table on both (recovery.md, 'The two databases differ'), load what {} lacks "
+                    "there, and only then run 'systole mysql reseed {}' on {}",
+                    record.primary, resource, node)};
+  if (!notice.why_incomplete.empty())
+    return Obstacle{
+        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
+        fmt::format("if it does not get a new copy by itself: on {}, run 'systole mysql reseed {}'", node, resource)};
+  if (const std::string ahead = who_knows_more(facts); !ahead.empty() && record.in_sync == node)
+    return Obstacle{fmt::format("{} has a newer primary record, by which {} may no longer be in sync", ahead, node), "",
+                    true};
+  // The replica in sync has everything even if it has just lost the primary. But it must be able to apply and store it.
+  const bool can_work = own == nullptr || concerns_connection(*own);
+  if (record.in_sync == node && can_work) return std::nullopt;
+  if (own != nullptr && own->kind != Fault::Kind::stalled) return explain(*own, resource, node, record.primary);
+  if (awaits_upgrade(facts, notice))
+    return Obstacle{fmt::format("{} cannot follow {} before its upgrade is complete", node, record.primary),
+                    fmt::format("on {}, run 'systole mysql upgrade {}'", node, resource)};
+  if (!record.in_sync.empty() && record.in_sync != node)
+    return Obstacle{fmt::format("{} is not the in-sync replica; {} is", node, record.in_sync), ""};
+  if (!notice.held_up_by.empty())
+    return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", notice.held_up_by, node), "", true};
+  if (notice.behind_s > 0)
+    return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, notice.behind_s), "", true};
+  if (const Fault* const primary = find(facts, record.primary); primary != nullptr && !spares_primary(*primary))
+    return explain(*primary, resource, record.primary, node);
+  if (own != nullptr) return explain(*own, resource, node, record.primary);
+  if (!notice.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
+  return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
+}
+
+bool is_closed_to_clients(const DatabaseFacts& facts, const std::string& node) {
+  return std::ranges::any_of(facts.notices,
+                             [&](const auto& reported) { return has(split(reported.second.closed_ports, ','), node); });
+}
+
+bool has_whole_copy_elsewhere(const DatabaseFacts& facts, const std::string& node) {
+  const auto reported = facts.notices.find(facts.record.primary);
+  return facts.record.primary != node && reported != facts.notices.end() &&
+         reported->second.kind == Notice::Kind::primary;
+}
+
+std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_view resource) {
+  std::vector<std::string> all = release_warnings(releases_of(facts), resource);
+  const auto primary = facts.notices.find(facts.record.primary);
+  const bool leads = primary != facts.notices.end() && primary->second.kind == Notice::Kind::primary;
+  if (const auto warning = leads ? connection_warning(facts, resource) : std::nullopt) all.push_back(*warning);
+  if (const auto replica = facts.notices.find(facts.record.in_sync);
+      replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.is_too_slow &&
+      replica->second.held_up_by.empty())
+    all.push_back(
+        fmt::format("{} has every write, but still has to apply some, such as a long ALTER TABLE: a failover would "
+                    "take about {} s now, which is more than max_failover_time",
+                    replica->first, replica->second.failover_s));
+  if (const Fault* const own = find(facts, facts.record.primary); own != nullptr && spares_primary(*own)) {
+    const Obstacle obstacle = explain(*own, resource, facts.record.primary, "");
+    all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
+  }
+  const auto is_replica = [](const auto& each) { return each.second.kind == Notice::Kind::replica; };
+  if (leads && !primary->second.outsiders.empty() && std::ranges::none_of(facts.notices, is_replica)) {
+    const Obstacle obstacle = *objection_of_primary(facts);  // a replica would have it as its obstacle
+    all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
+  }
+  for (std::string& each : serious_findings(facts, resource)) all.push_back(std::move(each));
+  if (leads && primary->second.blocked)
+    all.push_back(fmt::format(
+        "statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE that waits "
+        "for a long transaction: 'SHOW PROCESSLIST' shows them",
+        facts.record.primary));
+  for (const auto& [node, notice] : facts.notices) {
+    const Fault* const fault = find(facts, node);
+    if (notice.kind == Notice::Kind::replica && is_closed_to_clients(facts, node))
+      all.push_back(
+          fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
+                      "{0} lets them through, usually to TCP port 3306",
+                      node));
+    if (notice.canary.state == CanaryReport::State::fails_alone && notice.epoch == facts.record.epoch)
+      all.push_back(fmt::format("{} cannot write as clients do ({}), although other writes succeed: {}", node,
+                                notice.canary.why, how_to_let_clients_in(facts.record.primary)));
+    if (notice.canary.state == CanaryReport::State::blind && notice.epoch == facts.record.epoch)
+      all.push_back(
+          fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, notice.canary.why));
+    if (notice.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
+      all.push_back(fmt::format(
+          "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
+    if (!notice.held_up_by.empty())
+      all.push_back(
+          fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
+                      "writes wait. For backups, use a physical copy, or a dump with --single-transaction",
+                      notice.held_up_by, node));
+    if (!notice.events_off.empty())
+      all.push_back(
+          fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
+                      "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
+                      node, notice.events_off));
+    if (notice.receipts == Receipts::lost)
+      all.push_back(fmt::format(
+          "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
+          "are saved: run 'systole mysql receipts' on {0} to see how to apply them again",
+          node));
+    if (notice.receipts == Receipts::errant)
+      all.push_back(
+          fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "
+                      "receipts' on {0} to see them",
+                      node));
+  }
+  return all;
+}
+
+std::string uncovered_tables(const DatabaseFacts& facts) {
+  for (const auto& [node, notice] : facts.notices)
+    if (!notice.uncovered.empty()) return notice.uncovered;
+  return {};
+}
+
+std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
+  std::vector<std::string> all;
+  for (const auto& [node, notice] : facts.notices)
+    if (!notice.omitted.empty())
+      all.push_back(fmt::format("Some tables on {} are not compared with those of the primary and may differ: {}.",
+                                node, notice.omitted));
+  return all;
+}
+
+std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
+  const auto reported = facts.notices.find(facts.record.primary);
+  if (reported != facts.notices.end() && reported->second.kind == Notice::Kind::down) return std::nullopt;
+  const std::string& primary = facts.record.primary;
+  const Fault* const own = find(facts, primary);
+  if (own != nullptr && own->kind == Fault::Kind::disk) {
+    Obstacle obstacle = explain(*own, "", primary, "");
+    obstacle.heals = true;
+    return obstacle;
+  }
+  if (reported == facts.notices.end()) return std::nullopt;
+  if (reported->second.at_max_connections)
+    return Obstacle{fmt::format("the database on {} refuses clients, because max_connections are open", primary),
+                    "'SHOW PROCESSLIST' shows the connections: end some of them, or raise max_connections"};
+  if (reported->second.locked)
+    return Obstacle{fmt::format("writes on {} wait for a lock of all tables", primary),
+                    "a backup may hold it. 'SHOW PROCESSLIST' shows the connections: KILL the one with the lock"};
+  if (is_closed_to_clients(facts, primary))
+    return Obstacle{fmt::format("clients can probably not connect to the database on {}", primary),
+                    how_to_let_clients_in(primary)};
+  return reported->second.stalled ? std::nullopt : fault_by_canary(facts);
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What MariaDB and MySQL do in different ways. Differences in wording alone are in server/dialect.hpp. The reasons for
+// MySQL's ways are in ADR 60.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+
+#include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/rejoin.hpp"
+
+namespace systole::mysql {
+
+/// What a server needs before it is launched.
+struct Preparation {
+  const Settings& settings;
+  const ServerOptions& options;
+  const std::vector<std::string>& configured;  // the options of its configuration
+  /// For Role::replica: the server that has every acknowledged transaction. It is called only if it is needed.
+  std::function<Result<PrimaryAddress>()> primary;
+  ReceiptPlace receipts;
+};
+
+class Flavor {
+ public:
+  virtual ~Flavor() = default;
+
+  /// Changes the files of a stopped server. If unacknowledged transactions cannot be removed, it only warns.
+  virtual Result<void> prepare(const Preparation& what, Deadline deadline, Log& log) const = 0;
+  /// See Server::check_recovery().
+  virtual Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
+                                      Deadline deadline) const = 0;
+  /// Sets the positions of a copy that runs for the first time. Can be repeated.
+  virtual Result<void> adopt_copy(LocalServer& server, const GtidList& state, Deadline deadline) const = 0;
+  /// Does what makes a clean shutdown of a running server shorter.
+  virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const = 0;
+  /// Returns whether SIGTERM acknowledges commits that wait for a replica.
+  virtual bool acknowledges_at_shutdown() const = 0;
+
+  /// See Server::history().
+  virtual Result<History> history(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
+  /// See drain_received().
+  virtual Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
+  /// Stops both threads at once, and keeps the relay log.
+  virtual Result<void> stop_replication(LocalServer& server, Deadline deadline) const = 0;
+  /// See mysql::follow().
+  virtual Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                 const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
+                                 Deadline deadline, Log& log) const = 0;
+
+  /// Finds the transactions in binary logs or relay logs that a primary with this state does not have.
+  virtual Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary,
+                                               bool are_relay_logs) const = 0;
+  virtual Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                       Deadline deadline) const = 0;
+  /// See Rejoin::run().
+  virtual Result<RejoinOutcome> rejoin(const Settings& settings, const PrimaryAddress& primary, Rejoin::Outputs outputs,
+                                       Deadline deadline, Log& log) const = 0;
+};
+
+const Flavor& mariadb_flavor();
+const Flavor& mysql_flavor();
+inline const Flavor& flavor_of(Product product) {
+  return product == Product::mysql ? mysql_flavor() : mariadb_flavor();
+}
+inline const Flavor& flavor_of(const LocalServer& server) {
+  return flavor_of(server.dialect().product());
+}
+
+}  // namespace systole::mysql

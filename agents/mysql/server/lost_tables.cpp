@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/server/lost_tables.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <span>
+
+#include "agents/mysql/binlog/errant.hpp"
+#include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/replication.hpp"
+#include "common/base/text.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+Result<void> check_for_lost_tables(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
+                                   bool replica, Deadline deadline) {
+  const auto created = created_with_rows(logs);
+  if (!created) return created.error();
+  std::vector<std::string> lost;
+  for (const auto& [schema, table] : *created) {
+    const auto found = server.ask(
+        fmt::format("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {}",
+                    server.quoted(schema), server.quoted(table)),
+        deadline);
+    if (!found) return found.error();
+    if (found->value() == "0") lost.push_back(sql_identifier(schema) + "." + sql_identifier(table));
+  }
+  if (lost.empty()) return {};
+  if (replica)
+    if (const auto marked = MustFollow(settings).set(); !marked) return marked;
+  return LostTables(settings).set(join(lost, ", ") + "\n");
+}
+
+Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
+                               Deadline deadline) {
+  const auto logged = logged_xa(logs);
+  if (!logged) return logged.error();
+  if (logged->empty()) return {};
+  const auto answer = server.ask("XA RECOVER", deadline);
+  if (!answer) return answer.error();
+  std::set<Xid> prepared;
+  for (std::size_t row = 0; row < answer->rows.size(); ++row) {
+    const auto number = [&](const char* column) { return parse_int<std::uint32_t>(answer->text(row, column)); };
+    const auto format = number("formatID"), gtrid_bytes = number("gtrid_length");
+    if (!format || !gtrid_bytes) return Error{Errc::invalid, "the answer to XA RECOVER is not valid"};
+    prepared.insert({.format = *format, .gtrid_bytes = *gtrid_bytes, .data = answer->text(row, "data")});
+  }
+  const auto agrees = [&](const auto& each) { return prepared.contains(each.first) == each.second; };
+  const IncompleteMark mark(settings);
+  if (std::ranges::all_of(*logged, agrees) || mark.is_set()) return {};
+  return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
+}
+
+}  // namespace
+
+Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
+  const auto logs = map_binary_logs(server, settings, deadline);
+  if (!logs) return logs.error();
+  // The newest log belongs to this start, and the one before it may belong to a failed start.
+  const std::span<const LogFile> all(logs->files);
+  const std::size_t before = all.empty() ? 0 : all.size() - 1, checked_at = std::min<std::size_t>(before, 2);
+  const auto last = all.subspan(before - checked_at, checked_at);
+  if (const auto checked = check_for_lost_xa(server, settings, last, deadline); !checked) return checked;
+  return check_for_lost_tables(server, settings, last, replica, deadline);
+}
+
+Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
+  const LostTables mark(settings);
+  const auto names = mark.text();
+  if (!names) return names.error().code == Errc::not_found ? Result<void>() : names.error();
+  if (const auto dropped = server.run("DROP TABLE IF EXISTS " + *names, deadline); !dropped) return dropped;
+  return mark.remove();
+}
+
+Result<std::vector<std::string>> unrecovered_tables(const Settings& settings) {
+  namespace fs = std::filesystem;
+  static const std::map<std::string, std::string_view> engines{
+      {".MYD", "MyISAM"}, {".MAD", "Aria"}, {".CSV", "CSV"}, {".ARZ", "ARCHIVE"}};
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  std::vector<std::string> all;
+  std::error_code failed;
+  const auto options = fs::directory_options::skip_permission_denied | fs::directory_options::follow_directory_symlink;
+  for (fs::recursive_directory_iterator it(settings.datadir, options, failed), end; !failed && it != end;
+       it.increment(failed)) {
+    const std::string name = it->path().filename();
+    const bool is_own = name == "mysql" || name == "sys" || name.starts_with('.') || name == "lost+found";
+    if (it.depth() > 0 || is_own) it.disable_recursion_pending();
+    const auto engine = engines.find(it->path().extension());
+    if (it.depth() == 1 && engine != engines.end() && !name.starts_with("#sql"))
+      all.push_back(fmt::format("{}.{} ({})", it->path().parent_path().filename().string(), it->path().stem().string(),
+                                engine->second));
+  }
+  if (failed) return Error{Errc::io, fmt::format("listing '{}': {}", settings.datadir, failed.message())};
+  std::ranges::sort(all);
+  return all;
+}
+
+Result<std::string> mark_unrecovered_tables(const Settings& settings) {
+  // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
+  const auto is_left = [&](const char* name) {
+    std::error_code failed;
+    return std::filesystem::exists(settings.datadir + name, failed) || failed;
+  };
+  if (!is_left("/ddl_recovery.log") && !is_left("/ibtmp1")) return std::string{};
+  const auto copied = copied_at(settings);
+  if (!copied) return copied.error();
+  if (*copied) return std::string{};
+  const auto tables = unrecovered_tables(settings);
+  if (!tables) return tables.error();
+  if (tables->empty()) return std::string{};
+  const std::string why = "its server crashed, and crash recovery does not restore " + named(*tables);
+  if (const IncompleteMark mark(settings); !mark.is_set())
+    if (const auto set = mark.set(why + "\n"); !set) return set.error();
+  return why;
+}
+
+std::string why_a_copy_is_needed(const Settings& settings) {
+  if (EmptyMark(settings).is_set()) return "its database was recreated and is empty";
+  const auto lost = LostTables(settings).text();
+  return lost ? fmt::format("crash recovery removed tables that the primary may have: {}", *lost) : std::string{};
+}
+
+}  // namespace systole::mysql

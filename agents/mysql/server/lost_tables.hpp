@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Handles tables that crash recovery removed although the binary log contains them. If this server
+// ran the statement as the primary, no client was told that it succeeded. So a server that is promoted drops the tables
+// in its log, too, and its replicas do the same. A server that follows a primary needs a new copy, because the primary
+// may have the tables.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/server.hpp"
+#include "agents/mysql/server/settings.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+/// Contains the names as a list for SQL.
+class LostTables : public DatadirMark {
+ public:
+  explicit LostTables(const Settings& settings) : DatadirMark(settings, "lost_tables") {}
+};
+
+/// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of
+/// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
+/// database must not be promoted.
+Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline);
+/// Call this on a new primary before clients can write.
+Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline);
+
+/// Returns the tables whose files no crash recovery makes agree with the binary log, such as MyISAM and Aria tables, by
+/// the names of these files. The server's own tables are left out: Aria flushes each change of an account.
+Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
+/// Call this before each launch of the server. Marks the database as incomplete if it has such tables and the last
+/// server did not shut down cleanly. Returns the reason; "" if there is none.
+Result<std::string> mark_unrecovered_tables(const Settings& settings);
+
+/// Returns why this database cannot follow a primary as it is, whatever its position; "": it can.
+std::string why_a_copy_is_needed(const Settings& settings);
+
+}  // namespace systole::mysql

@@ -1,0 +1,377 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// One rule holds everywhere: CHANGE REPLICATION SOURCE and RESET REPLICA delete the relay log, so they come only after
+// a drain, or when the primary has all that was received.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "agents/mysql/binlog/mysql_log.hpp"
+#include "agents/mysql/server/data_version.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/sessions.hpp"
+#include "common/base/handles.hpp"
+#include "common/base/text.hpp"
+#include "common/os/files.hpp"
+#include "common/os/process.hpp"
+
+namespace systole::mysql {
+namespace {
+
+/// Oracle does not document the cut, so it is done only where the contract tests have shown that it works.
+constexpr std::array series_with_cut{Version{8, 0, 0}, Version{8, 4, 0}, Version{9, 6, 0}};
+constexpr Duration promotion_timeout = 10s, conversion_timeout = 3s, idle_timeout = 1s;
+constexpr unsigned er_unreadable_event = 13121, er_corrupt_event = 13117;
+
+/// What a server has, read in an order in which a transaction that is applied meanwhile is in both sets.
+struct Own {
+  std::optional<Replication> status;
+  Variables variables;
+  GtidSet unapplied() const { return status ? status->received_set.without(variables.executed) : GtidSet{}; }
+};
+
+Result<Own> read_own(LocalServer& server, Deadline deadline) {
+  auto status = server.replication(deadline);
+  if (!status) return status.error();
+  auto variables = server.variables(deadline);
+  if (!variables) return variables.error();
+  return Own{std::move(*status), std::move(*variables)};
+}
+
+// ---- Before the start
+
+Result<void> clean_persisted(const Preparation& what, Log& log) {
+  const std::string path = what.settings.datadir + "/mysqld-auto.cnf";
+  const Owner owner(what.settings);
+  auto text = owner.read_file(path);
+  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
+  const auto removed = remove_persisted(*text, fixed_options_of_mysql(what.options));
+  if (!removed) return Error{Errc::corrupt, fmt::format("'{}': {}", path, removed.error().what)};
+  if (removed->empty()) return {};
+  log.warning("SET PERSIST would overrule settings that the cluster depends on; removed from '{}': {}", path,
+              join(*removed, ", "));
+  const auto rights = owner.rights();
+  return rights ? write_file(path, *text, true, 0640) : rights.error();
+}
+
+std::string index_of_binary_logs(const std::vector<std::string>& configured) {
+  const std::string base = option_value(configured, "log-bin").value_or("binlog");
+  if (const auto index = option_value(configured, "log-bin-index"))
+    return std::filesystem::path(*index).replace_extension(".index");
+  if (sets_option(configured, "log-bin") && !option_value(configured, "log-bin"))
+    return host_name().substr(0, host_name().find('.')) + "-bin.index";
+  return std::filesystem::path(base).replace_extension(".index");
+}
+
+Result<void> truncate_log(const Settings& settings, const LogPlace& at) {
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  const Fd file(::open(at.path.c_str(), O_WRONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!file || ::ftruncate(file.get(), static_cast<off_t>(at.offset)) != 0 || ::fsync(file.get()) != 0)
+    return errno_error(fmt::format("shortening '{}'", at.path));
+  return {};
+}
+
+/// Crash recovery commits each prepared transaction that the last binary log has, and rolls the others back. So this
+/// removes those from the log that the primary lacks. One that was committed already keeps its GTID, and stays errant.
+Result<void> cut_tail(const Preparation& what, Deadline deadline, Log& log) {
+  const Settings& settings = what.settings;
+  const auto logs = map_logs(index_of_binary_logs(what.configured), settings);
+  if (!logs) return logs.error();
+  if (logs->files.empty() || !is_in_use(logs->files.back())) return {};
+  const auto version = installed_version(settings, deadline);
+  if (!version) return version.error();
+  if (std::ranges::count(series_with_cut, version->series()) == 0)
+    return Error{Errc::refused, fmt::format("this was not tested with MySQL {}", series_of(*version))};
+  const auto primary = what.primary();
+  if (!primary) return primary.error();
+  const Deadline promoted = deadline.within(promotion_timeout);
+  auto peer = ask_primary(settings, *primary, promoted);
+  while (!peer && pause_for(200ms, promoted.at())) peer = ask_primary(settings, *primary, deadline);
+  if (!peer) return peer.error();
+  const auto last = std::span(logs->files).last(1);
+  const auto errant = find_errant(last, peer->state.set);
+  if (!errant) return errant.error();
+  if (!errant->begin) return {};
+  if (!errant->obstacle.empty()) return Error{Errc::refused, errant->obstacle};
+  if (!errant->is_only_maintenance()) {
+    const auto folder = archive_errant_once(
+        what.receipts,
+        {.settings = settings, .errant = *errant, .files = last, .primary = primary->host, .fate = Fate::cut},
+        deadline);
+    if (!folder) return folder.error();
+    log.notice("removing {} transactions that the primary {} does not have; they are archived in {}",
+               errant->transactions.size(), primary->host, *folder);
+  }
+  return truncate_log(settings, *errant->begin);
+}
+
+// ---- Replication
+
+/// The server rebuilds Retrieved_Gtid_Set from the files at its start, but not if their name has changed, their index
+/// is damaged, or it was started with relay_log_recovery.
+Result<void> check_nothing_is_hidden(const Own& own, const Settings& settings) {
+  const auto logs = map_relay_logs(own.variables, settings);
+  if (!logs) return logs.error().code == Errc::not_found ? Result<void>() : logs.error();
+  if (const std::string current = own.status ? own.status->relay_log : "";
+      !current.empty() &&
+      std::ranges::none_of(logs->files, [&](const LogFile& each) { return each.path.ends_with("/" + current); }))
+    return Error{Errc::corrupt, fmt::format("the relay log '{}' is not in the server's index", current)};
+  const auto hidden = find_errant(logs->files, own.variables.executed.with(own.unapplied()));
+  // Only the server can read an encrypted log.
+  if (!hidden) return hidden.error().code == Errc::invalid ? Result<void>() : hidden.error();
+  if (hidden->whole.empty()) return {};
+  return Error{Errc::corrupt, fmt::format("the server does not find the received transactions {} in its relay log",
+                                          to_string(hidden->whole))};
+}
+
+/// Returns whether the applier is at the end of the relay log. What it has not applied then, it never will, as after
+/// RESET BINARY LOGS AND GTIDS.
+bool is_idle(LocalServer& server, const Own& own, Deadline deadline) {
+  if (!own.status || !own.status->all_read || own.status->applied_to != own.status->received_to) return false;
+  const auto in_progress = server.ask("SELECT @@global.gtid_owned", deadline);
+  return in_progress && in_progress->value().empty();
+}
+
+Error applier_failure(const Own& own) {
+  const unsigned number = own.status->sql_errno;
+  return {number == er_unreadable_event || number == er_corrupt_event ? Errc::corrupt : errc::not_applied,
+          fmt::format(
+              "{} received transactions cannot be applied: {}", own.unapplied().count(),
+              number == 0 ? "the applier has stopped" : fmt::format("error {}: {}", number, own.status->sql_error))};
+}
+
+/// Fails if this server has a transaction that the primary never had. The primary is asked last, because replication
+/// may still be running.
+Result<PeerHistory> compare_with(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                 Deadline deadline) {
+  const auto applied = server.applied(deadline);
+  if (!applied) return applied.error();
+  auto peer = ask_primary(settings, primary, deadline);
+  if (!peer) return peer;
+  if (const auto errant = diverged(*applied, peer->state)) return divergence(*errant, primary);
+  return peer;
+}
+
+/// A replica that follows by file and position may have been set up without the GTIDs of its first data. By GTID it
+/// would get these transactions a second time.
+Result<void> check_convertible(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                               const PeerHistory& peer, Deadline deadline) {
+  for (const Deadline end = deadline.within(conversion_timeout);;) {
+    const auto own = read_own(server, deadline);
+    if (!own) return own.error();
+    const auto& status = own->status;
+    if (!status || status->by_gtid || status->applied_to.file.empty() ||
+        contains(own->variables.position(), peer.logged))
+      return {};
+    if (status->host != primary.host || status->io != IoThread::running || !status->sql_running) return {};
+    if (pause_for(50ms, end.at())) continue;
+    if (status->behind_s != 0) return Error{Errc::timeout, "it follows by file and position, and must catch up first"};
+    return needs_copy(settings,
+                      "it replicated by file and position, and lacks the GTIDs of the primary's older transactions");
+  }
+}
+
+class MysqlFlavor final : public Flavor {
+ public:
+  Result<void> prepare(const Preparation& what, Deadline deadline, Log& log) const override {
+    // The server refuses to start if any process, even a zombie, has the pid in this file.
+    if (const auto removed = Owner(what.settings).remove_file(what.settings.socket + ".lock"); !removed) return removed;
+    if (const auto cleaned = clean_persisted(what, log); !cleaned || !what.options.replicates) return cleaned;
+    // With a new UUID, no GTID is used twice, whatever was cut off, copied or restored.
+    if (const auto removed = Owner(what.settings).remove_file(what.settings.datadir + "/auto.cnf"); !removed)
+      return removed;
+    if (what.options.role != Role::replica) return {};
+    if (const auto cut = cut_tail(what, deadline.within(deadline.left() / 2), log); !cut)
+      log.warning("unacknowledged transactions cannot be removed: {}. If there are any, this node gets a new copy",
+                  cut.error().what);
+    return {};
+  }
+
+  /// Its DDL and XA statements are logged and carried out atomically.
+  Result<void> check_recovery(LocalServer&, const Settings&, bool, Deadline) const override { return {}; }
+  /// A clone has its GTIDs.
+  Result<void> adopt_copy(LocalServer&, const GtidList&, Deadline) const override { return {}; }
+  Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const override {
+    auto server = LocalServer::connect(settings, deadline);
+    return server ? stop_replication(*server, deadline) : server.error();
+  }
+  bool acknowledges_at_shutdown() const override { return true; }
+
+  Result<History> history(LocalServer& server, const Settings&, Deadline deadline) const override {
+    const auto own = read_own(server, deadline);
+    if (!own) return own.error();
+    return History(own->variables.executed.with(own->unapplied()));
+  }
+
+  Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
+    auto own = read_own(server, deadline);
+    if (own && own->status) {
+      if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
+      own = read_own(server, deadline);
+    }
+    if (!own) return own.error();
+    if (!own->status || !own->status->sql_running)
+      if (const auto whole = check_nothing_is_hidden(*own, settings); !whole) return whole.error();
+    Deadline idle_until = Deadline::in(idle_timeout);
+    // A session may stop the applier again, by a lock or by a statement.
+    for (int starts = 0; own && !own->unapplied().empty(); own = read_own(server, deadline)) {
+      if (own->status->io != IoThread::stopped)
+        return Error{errc::not_applied, "replication was started during the drain"};
+      if (!own->status->sql_running) {
+        if (++starts > 2) return applier_failure(*own);
+        if (const auto started = server.run(Phrase::start_applier, deadline); !started) return started.error();
+      }
+      const GtidSet left = own->unapplied();
+      if (!pause_for(poll_pause, deadline.at()))
+        return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left.count())};
+      const auto now = read_own(server, deadline);
+      if (!now) return now.error();
+      if (!is_idle(server, *now, deadline)) idle_until = Deadline::in(idle_timeout);
+      if (idle_until.over() || !now->variables.executed.with(now->unapplied()).contains(left))
+        return Error{Errc::corrupt, "received transactions are neither applied nor in the relay log"};
+    }
+    if (!own) return own.error();
+    return own->variables.position();
+  }
+
+  /// STOP REPLICA alone waits a minute for the rest of a transaction that has arrived only in part.
+  Result<void> stop_replication(LocalServer& server, Deadline deadline) const override {
+    const auto status = server.replication(deadline);
+    if (!status || !*status) return status ? Result<void>() : status.error();
+    if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
+    if (const auto killed = server.kill_appliers(deadline); !killed) return killed;
+    return server.run(Phrase::stop_both, deadline);
+  }
+
+  Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                         const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
+                         Deadline deadline, Log& log) const override {
+    auto peer = compare_with(server, settings, primary, deadline);
+    if (!peer) return peer.error();
+    if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
+    if (const auto fit = check_convertible(server, settings, primary, *peer, deadline); !fit) return fit.error();
+    if (const auto settled = settle_received(server, settings, primary, receipts, deadline, log); !settled)
+      return settled.error();
+    peer = compare_with(server, settings, primary, deadline);  // the applier has continued until now
+    if (!peer) return peer.error();
+    const auto via = route(primary);
+    if (!via) return via.error();
+    for (const std::string& statement :
+         {std::string("RESET REPLICA"),
+          change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) + ", SOURCE_DELAY=0"})
+      if (const auto done = server.run(statement, deadline); !done) return done.error();
+    if (const auto set = MustFollow(settings).set_target(peer->logged); !set) return set.error();
+    if (const auto set = server.set_may_acknowledge(acknowledges(), deadline); !set) return set.error();
+    if (const auto started = server.run(Phrase::start_both, deadline); !started) return started.error();
+    log.info("replicating from {}:{}", primary.host, primary.port);
+    return peer->logged;
+  }
+
+  Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary, bool) const override {
+    return find_errant(files, primary.set);
+  }
+
+  Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                               Deadline deadline) const override {
+    const auto own = server.applied(deadline);
+    if (!own) return own.error();
+    const auto peer = ask_peer(settings, primary, deadline);
+    if (!peer) return peer.error();
+    const GtidSet errant = own->set.without(peer->state.set);
+    return errant.empty() ? Relation::subset : errant == own->set ? Relation::unrelated : Relation::ahead;
+  }
+
+  /// The server cannot undo a committed transaction. But it can forget those that changed no data, such as FLUSH
+  /// PRIVILEGES on a replica. Meanwhile the rejoin's mark holds the GTIDs that remain.
+  Result<RejoinOutcome> rejoin(const Settings& settings, const PrimaryAddress& primary, Rejoin::Outputs,
+                               Deadline deadline, Log& log) const override {
+    auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
+    if (!server) return server.error();
+    const auto variables = server->variables(deadline.within(settings.sql_timeout));
+    if (!variables) return variables.error();
+    if (!variables->read_only)
+      return Error{Errc::not_connected, "this server is writable, so it may be a primary and is not made a replica"};
+    SessionGuard guard(settings, log, "the rejoin");
+    const Precedence precedence(*server, settings, guard, rejoin_grace);
+    if (const auto sealed = server->run(Phrase::set_read_only, deadline); !sealed) return sealed.error();
+    if (const auto stopped = stop_replication(*server, deadline); !stopped) return stopped.error();
+    const RejoinMark mark(settings);
+    if (!mark.may_be_set())
+      if (auto planned = plan_rejoin(*server, settings, primary, deadline, log); !planned || !mark.is_set())
+        return planned;
+    const auto text = mark.text();
+    if (!text) return text.error();
+    if (!GtidSet::parse(*text)) return RejoinOutcome{"the mark of an interrupted rejoin is damaged"};
+    for (const std::string& statement :
+         {std::string(server->dialect()[Phrase::reset_log]), "SET GLOBAL gtid_purged=" + server->quoted(*text)})
+      if (const auto done = server->run(statement, deadline); !done) return done.error();
+    if (const auto removed = mark.remove(); !removed) return removed.error();
+    return RejoinOutcome{};
+  }
+
+ private:
+  /// Applies what was received if the new primary has it too: if that one dies before it has sent it again, this may be
+  /// the last copy. What it does not have is saved in a receipt. Replication is stopped afterwards.
+  Result<void> settle_received(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                               const ReceiptPlace& receipts, Deadline deadline, Log& log) const {
+    auto own = read_own(server, deadline);
+    if (!own || !own->status) return own ? Result<void>() : own.error();
+    if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
+    own = read_own(server, deadline);
+    if (!own) return own.error();
+    if (own->unapplied().empty()) return stop_replication(server, deadline);
+    const auto peer = ask_primary(settings, primary, deadline);
+    if (!peer) return peer.error();
+    if (const auto foreign = diverged(History(own->unapplied()), peer->state)) {
+      if (const auto stopped = stop_replication(server, deadline); !stopped) return stopped;
+      const auto kept = keep_received(server, settings, *peer, primary.host, receipts, deadline);
+      if (!kept && kept.error().code == Errc::corrupt)
+        return needs_copy(
+            settings, fmt::format("it has received {}, which the primary never had: {}", *foreign, kept.error().what));
+      if (!kept) return kept.error();
+      log.warning("received and not applied, unknown to the primary {}: {}{}", primary.host, *foreign,
+                  *kept ? fmt::format(", kept in {}", **kept) : std::string{});
+      return {};
+    }
+    if (const auto drained = drain(server, settings, deadline.within(deadline.left() / 2)); !drained) {
+      log.warning("{}; they will be fetched from the primary {} again", drained.error().what, primary.host);
+      if (const auto marked = MustFollow(settings).set(); !marked) return marked;
+    }
+    return stop_replication(server, deadline);
+  }
+
+  /// Sets the rejoin's mark if there are errant transactions, and none of them has changed any data.
+  static Result<RejoinOutcome> plan_rejoin(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                           Deadline deadline, Log& log) {
+    const auto own = server.applied(deadline);
+    if (!own) return own.error();
+    const auto peer = ask_primary(settings, primary, deadline);
+    if (!peer) return peer.error();
+    const GtidSet surplus = own->set.without(peer->state.set);
+    if (surplus.empty()) return RejoinOutcome{};
+    const auto logs = map_binary_logs(server, settings, deadline);
+    if (!logs) return logs.error();
+    const auto errant = find_errant(logs->files, peer->state.set);
+    if (!errant || !errant->is_only_maintenance() || !errant->gtids.contains(surplus))
+      return RejoinOutcome{fmt::format("the primary {} never had the transactions {}, and MySQL cannot roll them back",
+                                       primary.host, to_string(surplus))};
+    log.warning(
+        "removing the transactions {} from the binary log: the primary does not have them, and they changed no data",
+        to_string(surplus));
+    if (const auto marked = RejoinMark(settings).set(to_string(own->set.without(surplus)) + "\n"); !marked)
+      return marked.error();
+    return RejoinOutcome{};
+  }
+};
+
+}  // namespace
+
+const Flavor& mysql_flavor() {
+  static const MysqlFlavor flavor;
+  return flavor;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Follows a primary, and applies everything that was received before this server stops following. One rule holds
+// everywhere: never start both replication threads from a standstill while the relay log holds transactions that are
+// not applied. That start deletes the relay log, which may be their only copy.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+#include "agents/mysql/protocol/ports.hpp"
+#include "agents/mysql/server/receipt_folder.hpp"
+#include "agents/mysql/server/server.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+constexpr Duration poll_pause = 5ms;  // between two checks of what a replica has applied
+
+struct PrimaryAddress {
+  std::string host = {};
+  unsigned port = 3306;
+};
+
+/// Returns where the receiver connects in order to reach the primary. It is called while the receiver is stopped.
+using Route = std::function<Result<PrimaryAddress>(const PrimaryAddress&)>;
+
+/// The history of another server, as it reports it.
+struct PeerHistory {
+  History state = {};     // for diverged(): all that it has, also if the commit still waits, and who wrote it
+  History position = {};  // everything that it has applied or written
+  bool writable = false;  // it is a primary, and not just a server that answers
+  History logged = {};    // what it can send to a replica
+  Version version = {};
+  std::optional<std::uint32_t> server_id = {};
+  bool acknowledges = false;  // as a replica, on its present connection
+  History written = {};       // the part of `state` that its binary log confirms
+};
+
+Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
+/// Asks the other server over TCP, as replication_user.
+Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline);
+
+/// The same, but Errc::not_connected if that server is read-only.
+Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline);
+
+/// Marks the database as incomplete, and returns errc::diverged.
+Error needs_copy(const Settings& settings, const std::string& why);
+/// Returns errc::diverged for a database that has these transactions.
+Error divergence(std::string_view errant, const PrimaryAddress& primary);
+/// Errc::protocol: the primary is of a newer series.
+Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
+                          Deadline deadline);
+
+/// Returns the GTID position that corresponds to `place` in the other server's binary log.
+/// Errc::not_found: that server does not have this place.
+Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress& peer, const Coordinates& place,
+                                 Deadline deadline);
+
+/// Log files that are mapped into memory for reading.
+struct MappedLogs {
+  std::vector<std::shared_ptr<void>> maps;
+  std::vector<LogFile> files;  // oldest first; their bytes are in `maps`
+};
+/// Maps all logs that the index file lists. `index_path` may be relative to the datadir.
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings);
+/// Errc::not_found: the server has none.
+Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
+Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
+
+/// Returns all that this server has, and who wrote it: gtid_binlog_state, gtid_slave_pos and what was received.
+Result<GtidList> history_here(LocalServer& server, const Settings& settings, Deadline deadline);
+
+/// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
+Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settings, const GtidList& known,
+                                     Deadline deadline);
+
+/// Call this before the server is launched. After a power failure, the files with its replication settings can be
+/// empty, or name a relay log that was deleted since. That would keep it from applying its relay log.
+Result<void> remove_unflushed_settings(const Settings& settings);
+
+/// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
+/// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
+/// because it was deleted, or a crash has removed the transactions before it (RelayGap).
+Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline);
+
+/// Returns the name of a table that the server wants rebuilt or repaired, with the reason; "" if there is none. `types`
+/// is an SQL list of values of TABLE_TYPE.
+Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline);
+
+/// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
+/// replica may acknowledge. The server loses its MASTER_DELAY, and is converted if it follows the primary by file and
+/// position. Received transactions that the primary does not have are saved in a receipt.
+/// errc::diverged: this server's history is not a part of the primary's; the replication settings are unchanged.
+/// Errc::protocol: this node must be upgraded first, because the primary is of a newer series, or a system-versioned
+/// table of an older one; MariaDB 11.5 has changed how such a table marks its current rows.
+/// Any other error: the primary cannot be asked now, or is read-only because an address in the CIB is older than the
+/// last failover; try again later.
+Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                        const ReceiptPlace& receipts, const MayAcknowledge& acknowledges, Deadline deadline, Log& log,
+                        const Route& route);
+
+/// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt
+/// if there are none.
+Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
+                                                 const std::string& primary, const ReceiptPlace& receipts,
+                                                 Deadline deadline, Fate fate = Fate::dropped);
+
+/// Returns the statement CHANGE MASTER TO, or its equivalent on this server, with the replication account. `position`
+/// is the part that says where to begin. `via` leads to the primary.
+std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                           std::string_view position, const PrimaryAddress& via);
+
+/// Waits until the receiver runs and `position` is applied here. Returns false if the deadline passes or the histories
+/// differ.
+bool caught_up(LocalServer& server, const History& position, Deadline deadline);
+
+// An opened replica accepts writes although it was not promoted, usually because of SET GLOBAL read_only=0.
+// What clients write there never reaches the primary. Unlike a replaced primary, such a server need not be killed: no
+// commit waits for an acknowledgement there, so it can be closed without releasing one.
+
+/// Makes a writable server read-only again if it has a primary. A promoted server has none, because its promotion
+/// removes the replication settings before it allows writes. Returns whether the server was an opened replica. Clients
+/// whose statements would delay this are disconnected.
+Result<bool> close_opened_replica(LocalServer& server, const Settings& settings, Deadline deadline);
+
+}  // namespace systole::mysql

@@ -1,0 +1,454 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A monitor uses only statements that never wait for a blocked commit or a full disk.
+#include "agents/mysql/server/server.hpp"
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <cmath>
+#include <filesystem>
+#include "agents/kit/agent.hpp"
+#include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/same_data.hpp"
+#include "common/base/handles.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/process.hpp"
+
+namespace systole::mysql {
+namespace {
+
+IoThread io_state(const std::string& word) {
+  if (word == "Yes") return IoThread::running;
+  return word == "No" ? IoThread::stopped : IoThread::connecting;
+}
+
+/// Ends the process's TCP connections to a port, including those that it is still making. This only saves time, so
+/// errors are ignored.
+void end_connections(pid_t pid, unsigned port) {
+  const Fd process = open_pidfd(pid);
+  std::error_code failed, closed;
+  for (std::filesystem::directory_iterator each(fmt::format("/proc/{}/fd", pid), failed), end; !failed && each != end;
+       each.increment(failed)) {
+    const auto number = parse_int<int>(each->path().filename().string());
+    if (!number || !each->is_socket(closed)) continue;
+    const Fd socket(static_cast<int>(::syscall(SYS_pidfd_getfd, process.get(), *number, 0)));
+    sockaddr_in peer{};  // an IPv6 address has its port in the same place
+    socklen_t size = sizeof peer;
+    if (::getsockopt(socket.get(), SOL_SOCKET, SO_PEERNAME, &peer, &size) == 0 &&
+        (peer.sin_family == AF_INET || peer.sin_family == AF_INET6) && ntohs(peer.sin_port) == port)
+      ::shutdown(socket.get(), SHUT_RDWR);
+  }
+}
+
+std::uint32_t random_bits() {
+  std::uint32_t bits = 0;
+  while (::getrandom(&bits, sizeof bits, 0) != sizeof bits) continue;
+  return bits;
+}
+
+/// Selects the threads of clients, without ours, the server's own and the replicas'. Followers of a group commit (state
+/// Commit) come first: if their leader were ended before them, their clients could get an OK.
+std::string client_threads(const Dialect& dialect, bool spare_waiters) {
+  constexpr std::string_view waits = "Waiting for semi-sync ACK from slave";
+  return fmt::format(
+      "SELECT ID FROM {} WHERE ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler') AND COMMAND "
+      "NOT IN "
+      "('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') {}ORDER BY STATE = '{}'",
+      dialect[Phrase::sessions],
+      spare_waiters ? fmt::format("AND (STATE IS NULL OR NOT STATE IN ('{}', 'Commit')) ", waits) : std::string{},
+      waits);
+}
+
+Error invalid_cell(const sql::Table& answer, std::string_view column) {
+  return {Errc::invalid,
+          fmt::format("the server reports an invalid position in the column {}: '{}'", column, answer.text(0, column))};
+}
+
+/// The position does not matter as long as the replica knows no file.
+Result<Coordinates> coordinates_in(const sql::Table& answer, const Dialect& dialect, Phrase file, Phrase position) {
+  const std::string name = answer.text(0, dialect[file]);
+  const auto offset = parse_int<std::uint64_t>(answer.text(0, dialect[position]));
+  if (!offset && !name.empty()) return invalid_cell(answer, dialect[position]);
+  return Coordinates{.file = name, .position = offset.value_or(0)};
+}
+
+/// MySQL reports 1 or 0, MariaDB the kind of position or No.
+bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
+  return dialect.is_mysql() ? word == "1" : word != "No";
+}
+
+}  // namespace
+
+Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
+  auto list = parse_gtids(answer.text(0, column));
+  if (!list || answer.rows.empty()) return invalid_cell(answer, column);
+  return std::move(*list);
+}
+
+Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
+  const std::string greeting = connection.server_version();
+  if (says_mariadb(greeting)) return Dialect::of(greeting);
+  const auto asked = connection.query("SELECT VERSION() AS version, @@version_comment AS comment", deadline);
+  if (!asked) return asked.error();
+  return Dialect::of(asked->text(0, "version"), asked->text(0, "comment"));
+}
+
+Result<Version> running_version(sql::Connection& connection, Deadline deadline) {
+  const auto asked = connection.query(
+      "SELECT VERSION() AS shown, SUBSTRING_INDEX(PLUGIN_TYPE_VERSION, '.', 1) AS built "
+      "FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'InnoDB'",
+      deadline);
+  if (!asked) return asked.error();
+  const auto built = parse_int<unsigned>(asked->text(0, "built"));
+  if (!built) return Error{Errc::invalid, "the server does not report its release"};
+  return std::max(Version::of_number(*built), parse_version(asked->text(0, "shown")).value_or(Version{}));
+}
+
+namespace {
+
+/// Returns the accounts in the order in which they are tried.
+std::vector<sql::Account> accounts_of(const Settings& settings) {
+  std::vector<sql::Account> all{settings.control};
+  if (settings.user != settings.control.user)
+    if (const auto owner = user_by_name(settings.user))
+      all.push_back({.user = settings.user, .password = {}, .system_user = *owner});
+  if (settings.replication.user != settings.control.user) all.push_back(settings.replication);
+  return all;
+}
+
+Result<sql::Connection> open_with_retries(const Settings& settings, const sql::Account& account, Deadline deadline) {
+  std::optional<Error> full;
+  for (;;) {
+    auto opened = sql::Connection::open(settings.local(), account, deadline);
+    if (opened) return opened;
+    if (opened.error().code == sql::no_free_connection) full = opened.error();
+    // A later attempt may have run out of time, which says less.
+    const bool again = opened.error().code == sql::no_free_connection && pause_for(50ms, deadline.at());
+    if (!again) return full && deadline.over() ? *full : opened.error();
+  }
+}
+
+}  // namespace
+
+Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline deadline, bool retries) {
+  std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
+  std::vector<std::string> others;  // that were also refused
+  for (const sql::Account& account : accounts_of(settings)) {
+    auto opened = retries ? open_with_retries(settings, account, deadline)
+                          : sql::Connection::open(settings.local(), account, deadline);
+    if (opened) {
+      const auto dialect = dialect_of(*opened, deadline);
+      if (!dialect) return dialect.error();
+      LocalServer server(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder));
+      server.refusal_ = std::move(refusal);
+      return server;
+    }
+    if (opened.error().code != Errc::permission) return opened.error();
+    if (refusal.empty())
+      refusal = opened.error().what;
+    else
+      others.push_back(account.user);
+  }
+  return Error{Errc::permission,
+               others.empty() ? refusal : fmt::format("{} (also refused: {})", refusal, join(others, ", "))};
+}
+
+sql::Reply LocalServer::ask(const std::string& statement, Deadline deadline) {
+  if (meanwhile_) meanwhile_();
+  return connection_.query(statement, deadline, 10ms, meanwhile_);
+}
+
+Result<void> LocalServer::run(const std::string& statement, Deadline deadline) {
+  const auto answer = ask(statement, deadline);
+  if (!answer) return answer.error();
+  return {};
+}
+
+std::string variable_columns(const Dialect& dialect) {
+  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
+         (dialect.is_mysql()
+              ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
+                "AS relay, @@global.event_scheduler AS events"
+              : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
+                "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
+                "@@global.event_scheduler AS events");
+}
+
+Result<Variables> variables_in(const sql::Table& answer) {
+  const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer.text(0, column)); };
+  const auto read_only = number("ro");
+  if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
+  const auto lists = gtid_lists_in(answer, {"pos", "state", "slave_pos"});
+  if (!lists) return lists.error();
+  const auto executed = GtidSet::parse(answer.text(0, "executed"));
+  if (!executed)
+    return Error{Errc::invalid,
+                 fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer.text(0, "executed"))};
+  const auto& [position, state, replicated] = *lists;
+  return Variables{.read_only = *read_only != 0,
+                   .log_bin = number("log_bin").value_or(0) != 0,
+                   .server_id = number("id").value_or(0),
+                   .binlog_position = position,
+                   .binlog_state = state,
+                   .replicated = replicated,
+                   .logs_updates = number("updates") != 0U,
+                   .events = answer.text(0, "events") == "ON",
+                   .relay_log_index = answer.text(0, "relay"),
+                   .executed = *executed};
+}
+
+Result<Variables> LocalServer::variables(Deadline deadline) {
+  const auto answer = ask("SELECT " + variable_columns(dialect_), deadline);
+  return answer ? variables_in(*answer) : answer.error();
+}
+
+Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
+  const auto answer = ask(std::string(dialect_[Phrase::show_replication]), deadline);
+  if (!answer) return answer.error();
+  return replication(*answer);
+}
+
+Result<std::optional<Replication>> LocalServer::replication(const sql::Table& answer) const {
+  auto found = replication_in(answer, dialect_);
+  if (!found || !*found || (*found)->host != proxy_host) return found;
+  Replication& status = **found;
+  if (const auto route = routes_.at(status.port); route && is_alive(route->process))
+    std::tie(status.proxy_port, status.host, status.port) = std::tuple(route->own_port, route->host, route->port);
+  return found;
+}
+
+Result<std::optional<Replication>> replication_in(const sql::Table& all, const Dialect& dialect) {
+  if (all.rows.empty()) return std::optional<Replication>{};
+  const std::string_view name = dialect.is_mysql() ? "Channel_Name" : "Connection_name";
+  std::size_t row = all.rows.size() - 1;
+  while (row > 0 && !all.text(row, name).empty()) --row;
+  const sql::Table answer{.columns = all.columns, .rows = {all.rows[row]}};
+  const auto text = [&](std::string_view column) { return answer.text(0, column); };
+  const auto said = [&](Phrase column) { return answer.text(0, dialect[column]); };
+  const auto number = [](const std::string& word) { return parse_int<unsigned>(word).value_or(0); };
+  const auto size = [&](std::string_view column) { return parse_int<std::uint64_t>(text(column)).value_or(0); };
+  const auto received = parse_gtids(dialect.is_mysql() ? "" : said(Phrase::received_gtids));
+  const auto received_set = GtidSet::parse(dialect.is_mysql() ? said(Phrase::received_gtids) : "");
+  if (!received || !received_set) return invalid_cell(answer, dialect[Phrase::received_gtids]);
+  const auto received_to = coordinates_in(answer, dialect, Phrase::primary_log, Phrase::received_to);
+  if (!received_to) return received_to.error();
+  const auto applied_to = coordinates_in(answer, dialect, Phrase::applied_log, Phrase::applied_to);
+  if (!applied_to) return applied_to.error();
+  const auto replicated = gtids_in(answer, "Gtid_Slave_Pos");
+  if (!replicated) return replicated.error();
+  const double period_s = std::strtod(text("Slave_heartbeat_period").c_str(), nullptr);
+  return std::optional(Replication{
+      .name = text(name),
+      .host = said(Phrase::host),
+      .port = number(said(Phrase::port)),
+      .io = io_state(said(Phrase::receiver_runs)),
+      .sql_running = said(Phrase::applier_runs) == "Yes",
+      .by_gtid = follows_by_gtid(dialect, said(Phrase::follows_by)),
+      .io_errno = number(text("Last_IO_Errno")),
+      .sql_errno = number(text("Last_SQL_Errno")),
+      .io_error = text("Last_IO_Error"),
+      .sql_error = text("Last_SQL_Error"),
+      .received = *received,
+      .behind_s = parse_int<long>(said(Phrase::behind)),
+      .received_set = *received_set,
+      .received_to = *received_to,
+      .applied_to = *applied_to,
+      .gap = gap_in(text),
+      .primary_id = number(said(Phrase::primary_id)),
+      .delay_s = number(text("SQL_Delay")),
+      .all_read = said(Phrase::applier_state).find("has read all relay log") != std::string::npos,
+      .primary_uuid = text("Source_UUID"),
+      .relay_log = text("Relay_Log_File"),
+      .relay_bytes = size("Relay_Log_Space") - std::min(size("Relay_Log_Space"), size("Relay_Log_Pos")),
+      .replicated = *replicated,
+      .heartbeats = parse_int<std::uint64_t>(text("Slave_received_heartbeats")).value_or(0),
+      .heartbeat_period = std::chrono::milliseconds(period_s > 0 && period_s < 3600 ? std::lround(period_s * 1000) : 0),
+  });
+}
+
+Result<History> history_in(const sql::Table& answer, std::string_view column) {
+  auto history = parse_history(answer.text(0, column));
+  if (!history || answer.rows.empty()) return invalid_cell(answer, column);
+  return std::move(*history);
+}
+
+Result<History> LocalServer::applied(Deadline deadline) {
+  const auto answer = ask(fmt::format("SELECT {} AS pos", dialect_[Phrase::applied]), deadline);
+  const auto history = answer ? history_in(*answer, "pos") : answer.error();
+  return history ? position_of(*history) : history;
+}
+
+Result<std::vector<std::string>> LocalServer::threads(std::string_view condition, Deadline deadline) {
+  const auto found = ask(fmt::format("SELECT ID FROM {} WHERE {}", dialect_[Phrase::sessions], condition), deadline);
+  if (!found) return found.error();
+  std::vector<std::string> ids;
+  for (std::size_t row = 0; row < found->rows.size(); ++row) ids.push_back(found->text(row, "ID"));
+  return ids;
+}
+
+Result<void> LocalServer::run(Phrase phrase, Deadline deadline) {
+  return dialect_[phrase].empty() ? Result<void>() : run(std::string(dialect_[phrase]), deadline);
+}
+
+Result<unsigned> LocalServer::disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare) {
+  const auto threads = ask(client_threads(dialect_, spare_waiters), deadline);
+  if (!threads) return threads.error();
+  unsigned ended = 0;
+  for (std::size_t row = 0; row < threads->rows.size(); ++row) {
+    const std::string id = threads->text(row, "ID");
+    if (id == std::to_string(also_spare)) continue;
+    if (run("KILL CONNECTION " + id, deadline)) ++ended;  // it is not an error if the client has gone by itself
+  }
+  return ended;
+}
+
+Result<void> LocalServer::make_read_only(const Settings& settings, Deadline deadline, bool spare_waiters) {
+  auto helper = connect(settings, deadline);
+  if (!helper) return helper.error();
+  const Deadline grace = deadline.within(50ms);  // usually the statement needs less than a millisecond
+  const unsigned long ours = connection_.thread_id();
+  const auto push = [&] {
+    if (grace.over()) [[maybe_unused]]
+      const auto ended = helper->disconnect_clients(deadline, spare_waiters, ours);
+  };
+  const auto done = connection_.query(std::string(dialect_[Phrase::set_read_only]), deadline, 20ms, push);
+  if (!done) return done.error();
+  return {};
+}
+
+Result<void> LocalServer::kill_appliers(Deadline deadline) {
+  const auto appliers = threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
+  if (!appliers) return appliers.error();
+  for (const std::string& id : *appliers)
+    [[maybe_unused]] const auto ended = run("KILL " + id, deadline);  // it may have ended already
+  return {};
+}
+
+Result<void> LocalServer::stop_receiver(Deadline deadline) {
+  // A semi-sync receiver that is woken from its wait asks the primary to close its side too, and waits again if the
+  // primary is silent. KILL ends the first wait, and STOP SLAVE the second, if the receiver has got that far; otherwise
+  // STOP SLAVE takes as long as the second wait. In MariaDB 11.8, neither statement wakes a receiver that is
+  // connecting.
+  const auto receivers = threads("COMMAND = 'Slave_IO'", deadline);
+  if (!receivers) return receivers.error();
+  const Deadline second_wait = deadline.within(50ms);
+  bool waits = receivers->empty();  // the receiver has another COMMAND until it has connected once
+  for (const std::string& id : *receivers) {
+    if (!run("KILL " + id, deadline)) continue;  // it has ended by itself
+    const auto still_there = [&] {
+      const auto found = threads("ID = " + id, deadline);
+      return found && !found->empty();
+    };
+    while ((waits = still_there()) && pause_for(2ms, second_wait.at())) {
+    }
+  }
+  if (!waits) return run(Phrase::stop_receiver, deadline);
+  const auto status = replication(deadline);  // only to stop sooner, so it may fail
+  const auto pid = connection_.server_pid();
+  const unsigned proxy = status && *status ? (*status)->proxy_port : 0;
+  const Deadline until = Deadline::in(proxy != 0 ? 0ms : 100ms);  // behind a proxy, it waits for a greeting instead
+  const auto stopped = connection_.query(std::string(dialect_[Phrase::stop_receiver]), deadline, 10ms, [&] {
+    if (meanwhile_) meanwhile_();
+    if (until.over() && pid && status && *status) end_connections(*pid, proxy != 0 ? proxy : (*status)->port);
+  });
+  return stopped ? Result<void>() : stopped.error();
+}
+
+Result<void> LocalServer::set_semi_sync(bool on, Deadline deadline) {
+  const std::string_view name = dialect_[Phrase::semi_sync_source];
+  if (!on) return run(fmt::format("SET GLOBAL {}_enabled=OFF", name), deadline);
+  return run(fmt::format("SET GLOBAL {0}_wait_point='AFTER_SYNC', GLOBAL {1}=ON, GLOBAL {0}_timeout={2}, GLOBAL "
+                         "{0}_enabled=ON",
+                         name, dialect_[Phrase::semi_sync_alone], commit_wait_ms),
+             deadline);
+}
+
+Result<void> LocalServer::set_may_acknowledge(bool may, Deadline deadline) {
+  return run(fmt::format("SET GLOBAL {}_enabled={}", dialect_[Phrase::semi_sync_replica], may ? "ON" : "OFF"),
+             deadline);
+}
+
+Result<std::uint32_t> LocalServer::take_fresh_server_id(Deadline deadline) {
+  const auto known = variables(deadline);
+  if (!known) return known.error();
+  GtidList used = known->history();
+  used.push_back({.domain = 0, .server = known->server_id, .sequence = 0});
+  const std::uint32_t id = fresh_server_id(used, random_bits);
+  if (const auto set = run(fmt::format("SET GLOBAL server_id={}", id), deadline); !set) return set.error();
+  return id;
+}
+
+namespace {
+
+Facts gather_once(const Settings& settings, Deadline bound, std::optional<LocalServer>* keep) {
+  Facts facts{.alive = true};
+  auto server = LocalServer::connect(settings, bound);
+  if (!server) {
+    facts.silence = server.error().what;
+    facts.refused = server.error().code == Errc::permission;
+    facts.full = server.error().code == sql::no_free_connection;
+    return facts;
+  }
+  const auto variables = server->variables(bound);
+  if (!variables) {
+    facts.silence = variables.error().what;
+    return facts;
+  }
+  facts.variables = *variables;
+  if (keep != nullptr && !variables->read_only) keep->emplace(std::move(*server));
+  if (!variables->read_only) return facts;  // the replication status of a primary changes no decision
+  const auto replication = server->replication(bound);
+  facts.replication_known = replication.has_value();
+  if (replication) {
+    facts.replication = *replication;
+  } else {
+    facts.silence = replication.error().what;
+  }
+  if (keep != nullptr) keep->emplace(std::move(*server));
+  return facts;
+}
+
+}  // namespace
+
+Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<LocalServer>* keep) {
+  if (!process_alive) return {};
+  const Deadline bound = deadline.within(settings.sql_timeout);
+  for (int attempts_left = 2;; --attempts_left) {
+    Facts facts = gather_once(settings, bound, keep);
+    const bool settled = facts.silence.empty() || facts.refused || facts.full;
+    if (settled || attempts_left == 0 || !pause_for(20ms, bound.at())) return facts;
+  }
+}
+
+std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline) {
+  const auto prepared = server.run(Phrase::prepare_checks, deadline);
+  const auto ask = [&](const std::string& query, Deadline until) -> Result<Rows> {
+    if (!prepared) return prepared.error();
+    const auto answer = server.ask(query, until);
+    if (!answer) {  // the error quotes the query, which can be longer than a notice
+      const std::string& what = answer.error().what;
+      const std::size_t end = what.find("': ");
+      return Error{answer.error().code, end == std::string::npos ? what : what.substr(end + 3)};
+    }
+    Rows rows;
+    for (const auto& row : answer->rows) {
+      rows.emplace_back();
+      for (const auto& cell : row) rows.back().push_back(cell.value_or(""));
+    }
+    return rows;
+  };
+  return run_checks({ask, server.dialect(), deadline, own_users(settings)}, which);
+}
+
+void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline) {
+  // A query may end half a second after the deadline. With very many tables, the time is too short.
+  for (const Finding& each : run_checks(server, settings, Checks::all, Deadline(deadline.at() - 500ms).within(2s)))
+    call.log().line(each.severity == Severity::unknown ? Level::notice : Level::warning, each.text);
+}
+
+}  // namespace systole::mysql

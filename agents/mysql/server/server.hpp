@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Statements on this node's own server, over its unix socket, each with a deadline. No decisions are made here.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <string>
+#include "agents/mysql/protocol/facts.hpp"
+#include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/server/proxy_route.hpp"
+#include "agents/mysql/server/settings.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+/// Returns the dialect of the connected server. Runs a query if the greeting does not name the product.
+Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline);
+/// Returns the release that the connected server was built from. Its greeting can name an older one, because the option
+/// `version` serves to deceive applications.
+Result<Version> running_version(sql::Connection& connection, Deadline deadline);
+
+class LocalServer {
+ public:
+  /// Logs in as test_user. If the server refuses that account, tries the system user that the server runs as, for which
+  /// MariaDB's installation makes an account with all rights, and then replication_user. Tries again after "Too many
+  /// connections" until the deadline, if `retries`. Errc::permission: the server runs, but refuses all of them; the
+  /// text names test_user first.
+  static Result<LocalServer> connect(const Settings& settings, Deadline deadline, bool retries = true);
+  /// Returns why test_user was refused, if another account was accepted; else "".
+  const std::string& refusal() const { return refusal_; }
+
+  Result<Variables> variables(Deadline deadline);
+  /// Returns nullopt if this server has no primary configured.
+  Result<std::optional<Replication>> replication(Deadline deadline);
+  /// Like replication_in(), but with the primary's address in place of that of a proxy that runs.
+  Result<std::optional<Replication>> replication(const sql::Table& answer) const;
+  /// Returns the position of all that was applied or written here.
+  Result<History> applied(Deadline deadline);
+  /// Returns the ids of the threads that meet a condition on Phrase::sessions.
+  Result<std::vector<std::string>> threads(std::string_view condition, Deadline deadline);
+  Result<void> run(const std::string& statement, Deadline deadline);
+  /// Does nothing if the server needs no such statement.
+  Result<void> run(Phrase phrase, Deadline deadline);
+  sql::Reply ask(const std::string& statement, Deadline deadline);
+  sql::Connection& connection() { return connection_; }
+  /// Has `task` called before each statement, and again and again while one runs. It must not use this connection.
+  void meanwhile(std::function<void()> task) { meanwhile_ = std::move(task); }
+  unsigned long session_id() const { return connection_.thread_id(); }
+  const Dialect& dialect() const { return dialect_; }
+  std::string quoted(std::string_view text) { return connection_.quoted(text); }
+
+  /// Makes the server read-only (MySQL: super_read_only) by the deadline. The statement waits for running ones and
+  /// blocks new ones, so clients that delay it are disconnected. Ending only their query would not do: a commit that
+  /// waits for a replica would be reported as done. Clients that wait for a replica's acknowledgement stay connected if
+  /// `spare_waiters`.
+  Result<void> make_read_only(const Settings& settings, Deadline deadline, bool spare_waiters);
+  /// Ends the connections of all clients except ours and the one with the id `also_spare`; replicas and the server's
+  /// own threads stay, too. Returns their number.
+  Result<unsigned> disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare = 0);
+
+  /// Stops the thread that receives from the primary, at once even if the primary's host is gone: STOP SLAVE alone
+  /// would wait 2 s for it.
+  Result<void> stop_receiver(Deadline deadline);
+  /// Interrupts the threads that apply, for which STOP SLAVE would wait.
+  Result<void> kill_appliers(Deadline deadline);
+  /// Sets whether this replica acknowledges on connections that it makes from now on.
+  Result<void> set_may_acknowledge(bool may, Deadline deadline);
+  /// Turns the source side of semi-sync on or off. On means AFTER_SYNC, and that a commit waits even if no replica is
+  /// connected at that moment.
+  Result<void> set_semi_sync(bool on, Deadline deadline);
+  /// Sets and returns a server_id that occurs in no history known to this server.
+  Result<std::uint32_t> take_fresh_server_id(Deadline deadline);
+
+ private:
+  LocalServer(sql::Connection connection, Dialect dialect, ProxyRoutes routes)
+      : connection_(std::move(connection)), dialect_(dialect), routes_(std::move(routes)) {}
+  sql::Connection connection_;
+  Dialect dialect_;
+  ProxyRoutes routes_;
+  std::string refusal_;
+  std::function<void()> meanwhile_;
+};
+
+/// Returns the GTIDs in a cell of the first row. An answer without a row, or with an invalid list, is an error: an
+/// empty list is part of every history, so it would pass every check.
+Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column);
+/// The same for the GTIDs of either product.
+Result<History> history_in(const sql::Table& answer, std::string_view column);
+
+/// Returns the lists in several columns, or the first error.
+template <std::size_t N>
+Result<std::array<GtidList, N>> gtid_lists_in(const sql::Table& answer, const char* const (&columns)[N]) {
+  std::array<GtidList, N> lists;
+  for (std::size_t i = 0; i < N; ++i) {
+    auto list = gtids_in(answer, columns[i]);
+    if (!list) return list.error();
+    lists[i] = std::move(*list);
+  }
+  return lists;
+}
+
+/// Returns the columns for variables_in(). A caller that needs more adds its own, so that one statement reads all.
+std::string variable_columns(const Dialect& dialect);
+/// Fails if a value that decisions depend on is invalid.
+Result<Variables> variables_in(const sql::Table& answer);
+/// Returns the default connection in an answer to show_replication or show_connections, or else the first one; nullopt
+/// if there is none. Fails if a position is invalid.
+Result<std::optional<Replication>> replication_in(const sql::Table& all, const Dialect& dialect);
+
+/// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
+/// tried again on a new connection, because an administrator or a tool may have killed just the connection.
+Facts gather(const Settings& settings, Deadline deadline, bool process_alive,
+             std::optional<LocalServer>* keep = nullptr);
+
+/// Runs checks over the connection, whose session is changed for them.
+std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline);
+/// Logs the findings of all checks, for `start` and `validate-all`: the agent cannot fix them, and the server can run
+/// with them.
+void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline);
+
+}  // namespace systole::mysql

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// None of the statements here opens a table that a session could lock.
+#include "agents/mysql/server/sessions.hpp"
+
+#include <fmt/format.h>
+
+#include <ctime>
+#include <map>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr Duration calm_check_interval = 100ms, blocked_check_interval = 20ms, check_timeout = 2s;
+/// InnoDB renews its cache of transactions only if no session has read it for 100 ms.
+constexpr Duration transactions_every = 150ms;
+constexpr Duration refusal_lasts = 5s;
+
+std::string is_user(const std::string& user) {
+  std::string digits;
+  for (const char c : user + "@") digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
+  return fmt::format("HEX(USER()) LIKE '{}%'", digits);
+}
+
+Session::Kind kind_of_thread(const std::string& command) {
+  if (command == "Slave_SQL" || command == "Slave_worker") return Session::Kind::applier;
+  return command == "Slave_IO" || command == "Daemon" ? Session::Kind::server : Session::Kind::client;
+}
+
+Session::State state_of_thread(const std::string& command, const std::string& state) {
+  using State = Session::State;
+  if (command == "Killed") return State::killed;
+  if (command == "Sleep") return State::idle;
+  if (state == "Commit" || state == "Waiting for semi-sync ACK from slave") return State::committing;
+  if (state == "Waiting for backup lock" || state.ends_with("global read lock")) return State::for_backup;
+  if (state == "Waiting for table level lock" || state == "Waiting for table flush") return State::for_table;
+  return state == "User lock" || state.ends_with("metadata lock") ? State::for_lock : State::running;
+}
+
+template <class N>
+N number_in(const sql::Table& table, std::size_t row, std::string_view column) {
+  return parse_int<N>(table.text(row, column)).value_or(0);
+}
+
+std::map<SessionId, Session*> by_id(SeenSessions& seen) {
+  std::map<SessionId, Session*> all;
+  for (Session& session : seen.all) all[session.id] = &session;
+  return all;
+}
+
+/// The query's own lock proves that the server reports locks. Without that, or without the privilege, they are unknown.
+Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadline) {
+  const auto locks = server.ask(
+      "SELECT PROCESSLIST_ID AS id, CONCAT_WS(' ', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object, LOCK_TYPE, "
+      "LOCK_STATUS FROM performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = "
+      "OWNER_THREAD_ID",
+      deadline);
+  if (!locks && locks.error().code != Errc::invalid && locks.error().code != Errc::permission) return locks.error();
+  seen.shows_locks = locks && !locks->rows.empty();
+  const auto sessions = by_id(seen);
+  for (std::size_t row = 0; locks && row < locks->rows.size(); ++row)
+    if (const auto owner = sessions.find(number_in<SessionId>(*locks, row, "id")); owner != sessions.end())
+      owner->second->locks.push_back({.object = locks->text(row, "object"),
+                                      .type = locks->text(row, "LOCK_TYPE"),
+                                      .granted = locks->text(row, "LOCK_STATUS") != "PENDING"});
+  return {};
+}
+
+/// Returns init_connect without the part that refuses users.
+std::string without_refusal(const std::string& text, const Dialect& dialect) {
+  const std::string_view last = dialect[Phrase::refuse_end];
+  const std::size_t end = text.find(last);
+  return text.starts_with(dialect[Phrase::refuse_if]) && end != std::string::npos ? text.substr(end + last.size())
+                                                                                  : text;
+}
+
+}  // namespace
+
+Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) {
+  const Dialect& dialect = server.dialect();
+  const auto threads = server.ask(
+      fmt::format("SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
+                  "{} AS replicated, {} AS extra, (SELECT VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = "
+                  "'INNODB_ROW_LOCK_CURRENT_WAITS') AS waits FROM {}",
+                  dialect[Phrase::replicated], dialect[Phrase::extra_connections], dialect[Phrase::global_status],
+                  dialect[Phrase::sessions]),
+      deadline);
+  if (!threads) return threads.error();
+  SeenSessions seen{.read_only = threads->text(0, "ro") == "1",
+                    .row_waits = number_in<unsigned>(*threads, 0, "waits"),
+                    .replicated = threads->text(0, "replicated"),
+                    .connections_max = number_in<unsigned>(*threads, 0, "most"),
+                    .extra_connections_max = number_in<unsigned>(*threads, 0, "extra")};
+  for (std::size_t row = 0; row < threads->rows.size(); ++row) {
+    const std::string command = threads->text(row, "COMMAND");
+    Session session{.id = number_in<SessionId>(*threads, row, "ID"),
+                    .user = threads->text(row, "USER"),
+                    .host = threads->text(row, "HOST"),
+                    .kind = kind_of_thread(command),
+                    .state = state_of_thread(command, threads->text(row, "STATE"))};
+    session.works = session.kind == Session::Kind::applier;
+    session.ours = session.id == server.session_id();
+    session.like_ours = has({settings_.control.user, settings_.user, settings_.replication.user}, session.user);
+    seen.all.push_back(std::move(session));
+  }
+  if (const auto added = read_locks(server, seen, deadline); !added) return added.error();
+  if (const auto added = read_transactions(server, seen, deadline); !added) return added.error();
+  return seen;
+}
+
+Result<void> SessionGuard::read_transactions(LocalServer& server, SeenSessions& seen, Deadline deadline) {
+  if (boot_time() - transactions_at_ >= transactions_every) {
+    auto answer = server.ask(
+        fmt::format(
+            "SELECT own.trx_mysql_thread_id AS id, own.trx_lock_structs AS locks, other.trx_mysql_thread_id AS blocker "
+            "FROM information_schema.INNODB_TRX AS own LEFT JOIN {} LEFT JOIN "
+            "information_schema.INNODB_TRX AS other ON other.trx_id = blocking_trx_id AND other.trx_lock_structs > 0",
+            server.dialect()[Phrase::lock_waits]),
+        deadline);
+    if (!answer) return answer.error();
+    transactions_ = std::move(*answer);
+    transactions_at_ = boot_time();
+  }
+  const auto sessions = by_id(seen);
+  for (std::size_t row = 0; row < transactions_.rows.size(); ++row) {
+    const auto found = sessions.find(number_in<SessionId>(transactions_, row, "id"));
+    if (found == sessions.end()) continue;
+    Session& session = *found->second;
+    session.locks_rows = transactions_.text(row, "locks") != "0";
+    session.reads_snapshot = !session.locks_rows;
+    if (const auto blocker = parse_int<SessionId>(transactions_.text(row, "blocker")))
+      session.row_blockers.push_back(*blocker);
+  }
+  return {};
+}
+
+void SessionGuard::enforce(LocalServer& server, const SeenSessions& seen, Duration grace, Deadline deadline) {
+  const std::vector<Session> ended = blockers_.step(boot_time(), seen, grace);
+  refuse(server, blockers_.barred(boot_time()), deadline);  // first, because their clients reconnect at once
+  end(server, ended, deadline);
+}
+
+void SessionGuard::end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline) {
+  for (const Session& session : sessions)
+    if (server.run(fmt::format("KILL CONNECTION {}", session.id), deadline))  // it may have ended by itself
+      log_.warning("ended {}, which held up {}", to_string(session), work_);
+}
+
+Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadline deadline) {
+  const auto seen = read(server, deadline);
+  if (!seen) return seen.error();
+  end(server, in_the_way_of_writers(*seen), deadline);
+  return write_refusal(server, {}, {}, deadline);  // that of another process may not have expired yet
+}
+
+void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
+  if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
+  std::vector<std::string> tests;
+  for (const std::string& user : users) tests.push_back(is_user(user));
+  if (users != refused_ && !users.empty())
+    log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
+                 work_);
+  if (const auto written = write_refusal(server, join(tests, " OR "), refusal_lasts, deadline); !written)
+    log_.warning("cannot change which users are refused: {}", written.error().what);
+  refused_ = users;
+  renew_refusal_at_ = boot_time() + refusal_lasts / 3;
+}
+
+/// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the
+/// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
+Result<void> SessionGuard::write_refusal(LocalServer& server, const std::string& condition, Duration span,
+                                         Deadline deadline) {
+  const auto present = server.ask("SELECT @@global.init_connect", deadline);
+  if (!present) return present.error();
+  const std::time_t now = std::time(nullptr);
+  const std::string refusal =
+      fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
+                  now + to_ms(span) / 1000, condition, server.dialect()[Phrase::refuse_end]);
+  const std::string text = (condition.empty() ? "" : refusal) + without_refusal(present->value(), server.dialect());
+  if (text == present->value()) return {};
+  return server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline);
+}
+
+Precedence::Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)
+    : server_(server),
+      settings_(settings),
+      guard_(guard),
+      grace_(grace),
+      next_check_(boot_time() + calm_check_interval) {
+  connect();
+  server_.meanwhile([this] { check_sessions(); });
+}
+
+Precedence::~Precedence() {
+  server_.meanwhile({});
+  if (second_) guard_.admit_all(*second_, Deadline::in(check_timeout));
+}
+
+/// If clients have taken all connections, the first one of the agent has taken the reserved one. A limit that is higher
+/// by one makes another reserved connection, and none for the clients.
+void Precedence::connect() {
+  auto opened = LocalServer::connect(settings_, Deadline::in(check_timeout), false);
+  const auto change_limit = [&](int by) {
+    return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
+                       Deadline::in(check_timeout));
+  };
+  if (!opened && opened.error().code == sql::no_free_connection && change_limit(1)) {
+    opened = LocalServer::connect(settings_, Deadline::in(check_timeout));
+    [[maybe_unused]] const auto restored = change_limit(-1);
+  }
+  if (opened) second_.emplace(std::move(*opened));
+}
+
+void Precedence::check_sessions() {
+  if (boot_time() < next_check_) return;
+  const Deadline deadline = Deadline::in(check_timeout);
+  if (!second_)
+    if (auto opened = LocalServer::connect(settings_, deadline, false)) second_.emplace(std::move(*opened));
+  if (second_) {
+    if (auto seen = guard_.read(*second_, deadline)) {
+      for (Session& session : seen->all)
+        if (session.id == server_.session_id()) session.ours = session.works = true;
+      guard_.enforce(*second_, *seen, grace_, deadline);
+    } else {
+      second_.reset();
+    }
+  }
+  next_check_ = boot_time() + (guard_.blockers().holds_up() ? blocked_check_interval : calm_check_interval);
+}
+
+}  // namespace systole::mysql

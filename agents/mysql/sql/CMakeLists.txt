@@ -1,1 +1,0 @@
-systole_library(mysql_sql KIND outer SOURCES connection.cpp USES kit base libmariadb openssl Threads::Threads)

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The record is one nvpair. To change it, cibadmin replaces the element that has the old value, which compares and
+// writes in one step. The nvpair's id contains the resource's name, so that several databases can each have a record.
+#include "agents/mysql/store/cluster_manager.hpp"
+
+#include <fmt/format.h>
+
+#include <ctime>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "agents/kit/manager.hpp"
+#include "common/base/names.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr int no_such = 105, exists = 108;
+constexpr Duration guarded_for = 60s, unguarded_for = 10s;
+
+std::string element(const std::string& resource, const Record& record) {
+  return fmt::format("<nvpair id=\"{}-{}\" name=\"{}\" value=\"{}\"/>", record_properties, resource, resource,
+                     to_string(record));
+}
+
+std::string path_of_set() {
+  return fmt::format("//crm_config/cluster_property_set[@id='{}']", record_properties);
+}
+
+Result<Safeguards> safeguards_of_mode(std::string_view mode) {
+  const Safeguards found{.majority = mode == "majority" || mode == "witness", .fencing = mode == "fencing"};
+  if (found.any() || mode == "none" || mode == "ping") return found;
+  return Error{Errc::invalid, "the cluster manager did not say in which mode it runs"};
+}
+
+}  // namespace
+
+std::string primary_property(std::string_view resource) {
+  return fmt::format("{}_REPL_INFO", resource);
+}
+
+std::string events_property(std::string_view resource) {
+  return fmt::format("{}_events", resource);
+}
+
+ClusterManager::ClusterManager(const Environment& env, Log& log, std::string resource)
+    : env_(env), log_(log), attributes_(env), resource_(std::move(resource)) {}
+
+Result<Record> ClusterManager::record(Time deadline) const {
+  const auto text = attributes_.property(resource_, std::string(record_properties), deadline);
+  if (!text) return text.error().code == Errc::not_found ? Result<Record>(Record{}) : text.error();
+  if (const auto parsed = parse_record(*text)) return *parsed;
+  return Error{Errc::invalid, fmt::format("the property {} of {} is not a valid primary record: '{}'", resource_,
+                                          record_properties, *text)};
+}
+
+Outcome ClusterManager::replace_record(const Record& from, const Record& wanted, Time deadline) const {
+  if (!from.exists()) return create(wanted, deadline);
+  const std::string old = fmt::format("{}/nvpair[@name='{}'][@value='{}']", path_of_set(), resource_, to_string(from));
+  const auto ran =
+      run_program({"cibadmin", "--replace", "--xpath", old, "--xml-text", element(resource_, wanted)}, env_, deadline);
+  if (ran && ran->code == 0) return Outcome::done;
+  if (ran && ran->code == no_such) return Outcome::refused;
+  log_.warning("the primary record could not be written: {}", ran ? trim(ran->err) : ran.error().what);
+  return Outcome::unknown;
+}
+
+Result<std::string> ClusterManager::clients_address(Time deadline) const {
+  const std::string followers = fmt::format(
+      "//rsc_colocation[@with-rsc=//primitive[@id='{}']/ancestor::*/@id][@with-rsc-role='Promoted' or "
+      "@with-rsc-role='Master'][@score='INFINITY' or @score='+INFINITY']/@rsc",
+      resource_);
+  const std::string path = fmt::format(
+      "(//primitive[@type='IPaddr' or @type='IPaddr2'][ancestor-or-self::*/@id={}][not(ancestor-or-self::*/"
+      "meta_attributes/nvpair[@name='target-role'][@value='Stopped' or @value='stopped'])][not(instance_attributes/"
+      "nvpair[@name='network_namespace'])]/instance_attributes/nvpair[@name='ip'])[1]",
+      followers);
+  const auto ran = run_program({"cibadmin", "--query", "--xpath", path}, env_, deadline);
+  if (!ran) return ran.error();
+  if (ran->code == no_such) return std::string{};
+  const auto value = ran->code == 0 ? between(ran->out, " value=\"", "\"") : std::nullopt;
+  if (!value) return Error{Errc::io, fmt::format("cibadmin exited with {}: {}", ran->code, trim(ran->err))};
+  return value->substr(0, value->find('/'));
+}
+
+Result<void> ClusterManager::remove(Time deadline) const {
+  for (const std::string& name : {primary_property(resource_), events_property(resource_)})
+    if (const auto gone = attributes_.delete_property(name, std::string(replication_properties), deadline); !gone)
+      return gone;
+  return attributes_.delete_property(resource_, std::string(record_properties), deadline);
+}
+
+/// Writes the first record. Creating the whole set fails if the set exists, perhaps with records of other databases.
+Outcome ClusterManager::create(const Record& wanted, Time deadline) const {
+  const std::string whole = fmt::format("<cluster_property_set id=\"{}\">{}</cluster_property_set>", record_properties,
+                                        element(resource_, wanted));
+  auto ran = run_program({"cibadmin", "--create", "--scope", "crm_config", "--xml-text", whole}, env_, deadline);
+  if (ran && ran->code == 0) return Outcome::done;
+  if (ran && ran->code == exists) {
+    const auto present = record(deadline);
+    if (present && present->exists()) return Outcome::refused;
+    if (!present && present.error().code != Errc::invalid) return Outcome::unknown;  // a damaged one is replaced
+    ran = run_program({"cibadmin", "--modify", "--allow-create", "--scope", "crm_config", "--xml-text", whole}, env_,
+                      deadline);
+    if (ran && ran->code == 0) return Outcome::done;
+  }
+  log_.warning("the first primary record could not be written: {}", ran ? trim(ran->err) : ran.error().what);
+  return Outcome::unknown;
+}
+
+Result<std::vector<std::string>> ClusterManager::members(Time deadline) const {
+  const auto ran = run_program({"crm_node", "-p"}, env_, deadline);
+  if (!ran) return ran.error();
+  if (ran->code != 0) return Error{Errc::not_connected, fmt::format("crm_node -p: {}", trim(ran->err))};
+  const std::vector<std::string> now = words(ran->out);
+  if (std::exchange(members_, now) != now && !safeguards_.any()) safeguards_until_ = {};
+  return now;
+}
+
+Result<std::map<std::string, Notice>> ClusterManager::notices(Time deadline) const {
+  std::map<std::string, Notice> all;
+  const auto reported = attributes_.everywhere(notice_name(), deadline);
+  if (!reported && reported.error().code == Errc::not_found) return all;
+  if (!reported) return reported.error();
+  for (const auto& [node, text] : *reported)
+    if (auto notice = parse_notice(text)) all[node] = std::move(*notice);
+  return all;
+}
+
+Result<void> ClusterManager::have_probed(const std::string& node, Time deadline) const {
+  return agents::probe_again(env_, resource_, node, deadline);
+}
+
+Result<void> ClusterManager::publish(const Notice& notice, Time deadline) const {
+  return attributes_.set_private(notice_name(), to_string(notice), {}, deadline);
+}
+
+Result<void> ClusterManager::withdraw_notice(Time deadline) const {
+  return attributes_.set_private(notice_name(), "", {}, deadline);
+}
+
+Result<Safeguards> ClusterManager::safeguards(Time deadline) const {
+  if (boot_time() < safeguards_until_) return safeguards_;
+  const auto asked = ask_safeguards(deadline);
+  if (!asked) return asked;
+  safeguards_ = *asked;
+  safeguards_until_ = boot_time() + (asked->any() ? guarded_for : unguarded_for);
+  return asked;
+}
+
+Result<Safeguards> ClusterManager::ask_safeguards(Time deadline) const {
+  if (!agents::crmd_called(env_)) {
+    const auto text = attributes_.property("stonith-enabled", {}, deadline);
+    if (!text && text.error().code != Errc::not_found) return text.error();
+    return Safeguards{.fencing = !text || parse_bool(*text).value_or(true)};  // Pacemaker's default is true
+  }
+  if (const auto given = value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return safeguards_of_mode(given);
+  const auto ran = run_program({"systole", "status", "--json"}, env_, deadline);
+  if (!ran) return ran.error();
+  const auto status = nlohmann::json::parse(ran->out, nullptr, false);
+  const bool has_mode = status.is_object() && status.contains("mode") && status["mode"].is_string();
+  return safeguards_of_mode(has_mode ? status["mode"].get<std::string>() : "");
+}
+
+Result<bool> ClusterManager::fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const {
+  const auto guards = safeguards(deadline);
+  if (!guards) return guards.error();
+  if (!guards->fencing || node.find('\'') != std::string::npos) return false;
+  if (agents::crmd_called(env_)) {
+    const auto fenced = attributes_.everywhere(fenced_attribute, deadline);
+    if (!fenced && fenced.error().code != Errc::not_found) return fenced.error();
+    return fenced && fenced->contains(node);
+  }
+  const Error silent{Errc::not_connected, fmt::format("the cluster did not say whether {} was fenced", node)};
+  const auto state =
+      run_program({"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)},
+                  env_, deadline);
+  if (!state || (state->code != 0 && state->code != no_such)) return silent;
+  if (!is_down(state->out)) return false;
+  Environment utc = env_;
+  utc["TZ"] = "UTC0";
+  // Without --verbose Pacemaker 2.1.5 shows the oldest of several successes as the last one.
+  const auto history = run_program({"stonith_admin", "--history", node, "--verbose", "--output-as=xml"}, utc, deadline);
+  if (!history || history->code != 0) return silent;
+  return was_fenced(history->out, last_seen_s);
+}
+
+std::int64_t ClusterManager::wall_seconds() const {
+  return std::time(nullptr);
+}
+
+Result<std::map<std::string, std::string>> ClusterManager::histories(Time deadline) const {
+  auto all = attributes_.everywhere(resource_ + "-history", deadline);
+  if (!all && all.error().code == Errc::not_found) return std::map<std::string, std::string>{};
+  return all;
+}
+
+/// The attribute is private: a value in the CIB would make the manager recompute the transition that is running.
+Result<void> ClusterManager::publish_history(const History& history, Time deadline) const {
+  return attributes_.set_private(resource_ + "-history", to_string(history), {}, deadline);
+}
+
+Result<void> ClusterManager::set_score(std::optional<int> score, Time deadline) const {
+  return score ? attributes_.set_promotion(Score{*score}, deadline) : attributes_.delete_promotion(deadline);
+}
+
+Result<void> ClusterManager::set_score_of(const std::string& node, int score, Time deadline) const {
+  return attributes_.set_transient("master-" + resource_, std::to_string(score), node, deadline);
+}
+
+/// The manager adds up the fail counts of all operations. This one belongs to none, so no other result changes it. It
+/// expires with the others unless it is removed.
+Result<void> ClusterManager::set_banned(const std::string& node, bool banned, Time deadline) const {
+  const std::string name = fmt::format("fail-count-{}#takeover_0", resource_);
+  if (banned) return attributes_.set_transient(name, "INFINITY", node, deadline);
+  const auto deleted = attributes_.delete_transient(name, node, deadline);
+  return !deleted && deleted.error().code == Errc::not_found ? Result<void>() : deleted;
+}
+
+}  // namespace systole::mysql

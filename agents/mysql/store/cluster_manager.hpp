@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The port Manager for Pacemaker and for crmd, through the command-line tools that both have.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "agents/kit/attributes.hpp"
+#include "agents/mysql/protocol/ports.hpp"
+#include "common/log/log.hpp"
+
+namespace systole::mysql {
+
+/// Returns the name of the property with the primary's address, as the shell agents have it.
+std::string primary_property(std::string_view resource);
+/// Whether scheduled events run on the primary: "on" or "off".
+std::string events_property(std::string_view resource);
+
+class ClusterManager : public Manager {
+ public:
+  /// `env` and `log` must outlive this object.
+  ClusterManager(const Environment& env, Log& log, std::string resource);
+
+  Result<Record> record(Time deadline) const override;
+  Outcome replace_record(const Record& from, const Record& wanted, Time deadline) const override;
+  Result<std::vector<std::string>> members(Time deadline) const override;
+  /// Asking runs a program, so an answer is used for a while. That there are none makes silence count as evidence, so
+  /// this answer expires sooner, and as soon as members() sees a change.
+  Result<Safeguards> safeguards(Time deadline) const override;
+  std::int64_t wall_seconds() const override;
+  Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
+  Result<std::map<std::string, Notice>> notices(Time deadline) const override;
+  Result<std::map<std::string, std::string>> histories(Time deadline) const override;
+  Result<void> publish(const Notice& notice, Time deadline) const override;
+  Result<void> withdraw_notice(Time deadline) const override;
+  Result<void> publish_history(const History& history, Time deadline) const override;
+  Result<void> set_score(std::optional<int> score, Time deadline) const override;
+  Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
+  Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
+  Result<void> have_probed(const std::string& node, Time deadline) const override;
+
+  /// Returns the address of an IPaddr or IPaddr2 resource that must run where the database is promoted; "": none.
+  Result<std::string> clients_address(Time deadline) const;
+  /// Removes the record and the properties above, when the cluster no longer has the database.
+  Result<void> remove(Time deadline) const;
+
+ private:
+  Result<Safeguards> ask_safeguards(Time deadline) const;
+  Outcome create(const Record& wanted, Time deadline) const;
+  std::string notice_name() const { return notice_attribute(resource_); }
+
+  const Environment& env_;
+  Log& log_;
+  agents::Attributes attributes_;
+  std::string resource_;
+  mutable Safeguards safeguards_;
+  mutable Time safeguards_until_{};
+  mutable std::vector<std::string> members_;  // the last answer
+};
+
+}  // namespace systole::mysql

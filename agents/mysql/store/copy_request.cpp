@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/store/copy_request.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "agents/mysql/protocol/sync_coordinator.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
+#include "common/base/text.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr std::size_t name_bytes_max = 255;
+constexpr Duration answers_timeout = 5s;
+
+bool is_name(std::string_view text) {
+  return !text.empty() && text.size() <= name_bytes_max && text.front() != '-' &&
+         std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f && c != '\'' && c != '"' && c != '\\'; });
+}
+
+}  // namespace
+
+std::string to_text(const CopyRequest& request) {
+  return fmt::format("{} {} {} {}", request.donor, request.host, request.port, request.half);
+}
+
+std::optional<CopyRequest> parse_copy_request(std::string_view text) {
+  const auto parts = words(text);
+  if (parts.size() != 4 || !std::ranges::all_of(parts, is_name)) return std::nullopt;
+  const auto port = parse_int<std::uint16_t>(parts[2]);
+  if (!port || *port == 0) return std::nullopt;
+  return CopyRequest{.donor = parts[0], .host = parts[1], .port = *port, .half = parts[3]};
+}
+
+std::string copy_request_name(std::string_view resource) {
+  return fmt::format("{}-copy", resource);
+}
+
+std::string copy_answer_name(std::string_view resource) {
+  return fmt::format("{}-copy-answer", resource);
+}
+
+Result<void> publish_first_request(const agents::Attributes& attributes, std::string_view resource,
+                                   const std::string& request, Time deadline) {
+  const Notice waiting{.kind = Notice::Kind::down, .wants_copy = true};
+  const std::string notice = request.empty() ? std::string{} : to_string(waiting);
+  // Publish the request first: the donor looks for it as soon as it reads the notice.
+  if (const auto set = attributes.set_private(copy_request_name(resource), request, {}, deadline); !set) return set;
+  return attributes.set_private(notice_attribute(resource), notice, {}, deadline);
+}
+
+std::vector<std::string> published_answers(const agents::Attributes& attributes, std::string_view resource) {
+  std::vector<std::string> texts;
+  if (const auto all = attributes.everywhere(copy_answer_name(resource), boot_time() + answers_timeout))
+    for (const auto& [node, text] : *all) texts.push_back(text);
+  return texts;
+}
+
+std::string answer_text(std::string_view asking, std::string_view giving) {
+  return fmt::format("{} {}", asking, giving);
+}
+
+std::optional<std::string> half_in_answer(std::string_view text, std::string_view asking) {
+  const auto parts = words(text);
+  return parts.size() == 2 && parts[0] == asking ? std::optional(parts[1]) : std::nullopt;
+}
+
+}  // namespace systole::mysql

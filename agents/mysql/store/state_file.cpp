@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/store/state_file.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <ctime>
+#include <nlohmann/json.hpp>
+
+#include "agents/kit/shared_file.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/local_time.hpp"
+
+namespace systole::mysql {
+namespace {
+
+/// A field can be added without a new version: one that is missing has its default, and an unknown one is ignored.
+constexpr int state_version = 1;
+constexpr Duration other_writer_timeout = 500ms;
+
+}  // namespace
+
+NLOHMANN_JSON_SERIALIZE_ENUM(SyncState, {{SyncState::replica, "replica"},
+                                         {SyncState::in_sync, "in sync"},
+                                         {SyncState::solo, "solo"},
+                                         {SyncState::joining, "joining"},
+                                         {SyncState::sync, "sync"},
+                                         {SyncState::stalled, "stalled"},
+                                         {SyncState::outdated, "outdated"}})
+NLOHMANN_JSON_SERIALIZE_ENUM(Durability, {{Durability::lossless, "lossless"}, {Durability::crash_safe, "crash-safe"}})
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Record, epoch, sequence, primary, in_sync, primary_id, in_sync_id,
+                                                rewinds)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(HelperState, state, record, durability, since, complaint, undone,
+                                                replaced, disk_hangs, version)
+NLOHMANN_JSON_SERIALIZE_ENUM(RepairProgress::Kind, {{RepairProgress::Kind::none, "none"},
+                                                    {RepairProgress::Kind::rejoining, "rejoining"},
+                                                    {RepairProgress::Kind::copying, "copying"},
+                                                    {RepairProgress::Kind::awaits_donor, "awaits donor"},
+                                                    {RepairProgress::Kind::awaits_decision, "awaits decision"},
+                                                    {RepairProgress::Kind::blocked, "blocked"},
+                                                    {RepairProgress::Kind::failed, "failed"}})
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairProgress, kind, text, since, obstacle)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Repairs, request, progress)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(CopySeries, count, last_s, epoch)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Memo, readable, published, sent_s, primary, primary_host, writable,
+                                                events, copies)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Layout, source, options)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeState::Sighting, member_s, fenced)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, repairs, memo, layout, members, comparison, failure,
+                                                port_is_closed)
+
+std::string to_text(const State& state) {
+  nlohmann::json all = state;
+  all["version"] = state_version;
+  return all.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+}
+
+State parse_state(std::string_view text) {
+  try {
+    const auto all = nlohmann::json::parse(text);
+    return all.at("version") == state_version ? all.get<State>() : State{};
+  } catch (const nlohmann::json::exception&) {
+    return {};
+  }
+}
+
+StateFile::StateFile(const agents::Paths& paths, std::string_view resource)
+    : base_(fmt::format("{}/systole-mysql-{}.", paths.state, resource)) {}
+
+Result<State> StateFile::read() const {
+  const auto text = read_file(beside("state"));
+  if (text) return parse_state(*text);
+  return text.error().code == Errc::not_found ? Result<State>(State{}) : text.error();
+}
+
+State StateFile::read_or_empty() const {
+  auto state = read();
+  return state ? std::move(*state) : State{};
+}
+
+Result<void> StateFile::change(const std::function<void(State&)>& change) const {
+  if (const auto made = is_folder(folder_of(base_)) ? Result<void>() : make_folder(folder_of(base_)); !made)
+    return made;
+  return agents::change_file(beside("state"), false, boot_time() + other_writer_timeout, [&](const auto& text) {
+    State state = text ? parse_state(*text) : State{};
+    change(state);
+    return std::optional(to_text(state));
+  });
+}
+
+Result<void> StateFile::remove() const {
+  for (const std::string& path : {beside("state"), beside("lock")})
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
+  return {};
+}
+
+std::optional<HelperState> StateFile::helper() const {
+  const auto process = find_background(beside("helper.pid"));
+  if (!process || is_suspended(*process)) return std::nullopt;
+  return read_or_empty().helper;
+}
+
+std::string local_timestamp() {
+  return local_time(std::time(nullptr), "%Y-%m-%d %H:%M:%S");
+}
+
+}  // namespace systole::mysql

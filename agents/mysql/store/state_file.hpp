@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The state file: what the processes of one database on this node tell each other, and what must outlast them. It is
+// one of the four stores (docs/database-controller.md). It is on /run, and the loss of any part of it is safe.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agents/kit/values.hpp"
+#include "agents/mysql/policy/copy_limits.hpp"
+#include "agents/mysql/protocol/ports.hpp"
+
+namespace systole::mysql {
+
+/// Increase this when helpers must be new enough to work together, for example after a change of the record's format.
+/// The monitor then replaces those that were launched before an upgrade.
+inline constexpr int helper_version = 5;
+
+struct HelperState {
+  SyncState state = SyncState::replica;
+  Record record = {};
+  Durability durability = Durability::lossless;
+  std::string since = {};      // local date and time
+  std::string complaint = {};  // the last error logged in this state; "": none
+  std::string undone = {};     // the last setting that was changed while the server ran, and was set back
+  std::string replaced = {};   // folder of a replaced database that an administrator should look at
+  bool disk_hangs = false;
+  int version = 0;  // its helper_version; 0: unknown
+  bool operator==(const HelperState&) const = default;
+};
+
+/// The values that were sent to the cluster last, and the address of the primary.
+struct Memo {
+  std::string readable = {};
+  std::string published = {};                   // this node's address, as sent in primary_property()
+  std::int64_t sent_s = 0;                      // when all values were last sent, in seconds since boot
+  std::string primary = {}, primary_host = {};  // the node that this server was last told to follow, and its address
+  std::string writable = {};                    // identity of the server process last seen as writable; "": none
+  std::string events = {};  // whether events run, since the promotion: "on", "off", or "" if unknown
+  CopySeries copies = {};
+};
+
+/// Where the server that was started last keeps its files.
+struct Layout {
+  std::string source = {};  // the binary and the configuration file that have said so; "": unknown
+  std::vector<std::string> options = {};
+};
+
+struct State {
+  HelperState helper = {};
+  Repairs repairs = {};
+  Memo memo = {};
+  Layout layout = {};
+  NodeState::Sightings members = {};
+  std::string comparison = {};  // a copy of the manifest's, for commands that do not know the datadir
+  std::string failure = {};     // of a start or a promotion that has continued in the background
+  bool port_is_closed = false;  // to clients, as another node has last found it
+};
+std::string to_text(const State& state);
+/// Returns an empty state if the text is damaged or of another version.
+State parse_state(std::string_view text);
+
+class StateFile {
+ public:
+  /// `resource` is the name without a clone's instance number.
+  StateFile(const agents::Paths& paths, std::string_view resource);
+
+  /// Returns an empty state if there is no file.
+  Result<State> read() const;
+  /// Also returns an empty state if the file cannot be read.
+  State read_or_empty() const;
+  /// Applies the change to the present state. It fails if another process takes longer than a moment with its own.
+  Result<void> change(const std::function<void(State&)>& change) const;
+  Result<void> remove() const;
+
+  /// nullopt: no helper runs.
+  std::optional<HelperState> helper() const;
+
+  /// Returns the name of a file beside this one, such as "helper.pid".
+  std::string beside(std::string_view kind) const { return base_ + std::string(kind); }
+
+ private:
+  std::string base_;
+};
+
+/// Returns the local date and time for display, such as 2026-11-29 14:05:59.
+std::string local_timestamp();
+
+}  // namespace systole::mysql
