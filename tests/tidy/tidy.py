@@ -56,6 +56,12 @@ STARTS_PROCESS = {  # the name that the ADR uses → the calls
     "run_program": r"\brun_program\b",
     "Child": r"(?<![\w.>])Child\b",
 }
+DATABASE, RUNNER = ("agents/mysql", "agents/ocf/mysql", "tools/mysql"), "agents/mysql/jobs/runner.cpp"
+# What agents/mysql/server offers to change replication or the role. The ports have a Lock in their signatures.
+CHANGES_SERVER = re.compile(
+    r"\bPhrase::(?:start_\w+|stop_(?:receiver|applier|both)|change_primary|set_writable|reset_log)|"
+    r"[.>](?:stop_receiver|stop_replication|kill_appliers|set_may_acknowledge|set_semi_sync|take_fresh_server_id|"
+    r"acknowledge|repair_history|follow|drain|rejoin|adopt_copy)(?=\()")
 IMPURE = [
     (re.compile(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\("), "sleeps"),
     (re.compile(r"\bsystem\s*\("), "starts a shell"),
@@ -273,6 +279,18 @@ def check_owners(name, text):
         yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: changes an owner by path: use fchown()"
 
 
+def check_database(name, text):
+    """One runner starts the database's jobs, and only the holder of the instance's lock changes a server (ADR 67)."""
+    if not is_below(name, DATABASE):
+        return
+    if name != RUNNER and (match := re.search(r"\blaunch_resident\b", text)):
+        yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: starts a process: add a job to job_table instead"
+    for kind, header, first, _, begin, end in scopes(text) if not is_below(name, ("agents/mysql/server",)) else ():
+        change = CHANGES_SERVER.search(text, begin, end) if kind == "function" else None
+        if change and not re.search(r"\bLock&|\b\w+_lock\(", header + text[begin:end]):
+            yield f"{name}:{first}: {change[0].lstrip('.>')} changes the server: the function needs the instance's Lock"
+
+
 def check_skips(name, text):
     for match in re.finditer(r"\bGTEST_SKIP\s*\(\s*\)\s*(<<)?", text):
         if not match.group(1):
@@ -352,6 +370,7 @@ def check_source(name, raw):
     yield from check_skips(name, text)
     yield from check_shared_folders(name, raw)
     yield from check_owners(name, text)
+    yield from check_database(name, text)
 
 
 def check_language(name, raw):

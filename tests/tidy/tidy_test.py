@@ -28,6 +28,15 @@ class Rules(unittest.TestCase):
         self.holds("// " + "x" * 117 + "\n")
         self.holds("// " + "é" * 117 + "\n")  # columns, not bytes
 
+    def test_a_change_of_a_server_without_the_lock(self):
+        name = "tools/mysql/a.cpp"
+        self.breaks("needs the instance's Lock", "void f() { server.run(Phrase::start_both); }\n", name=name)
+        self.holds("void f(const Lock&) { server.run(Phrase::start_both); }\n", name=name)
+        self.holds("void f() { server.stop_receiver(); }\n", name="agents/mysql/server/a.cpp")
+
+    def test_a_job_that_bypasses_the_runner(self):
+        self.breaks("job_table", "void f() { launch_resident(); }\n", name="agents/mysql/helper/a.cpp")
+
     def test_a_function_over_70_lines(self):
         long = "int f(int a) {\n" + "  ++a;\n" * 69 + "}\n"
         self.breaks("a function of 71 lines", "namespace n {\n" + long + "}\n")

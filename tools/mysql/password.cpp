@@ -159,6 +159,8 @@ Result<void> renew_receiver(const Renewal& it) {
     if (!now) return now.error();
     if (!now->request.wants_reconnect) return {};
   }
+  const auto withdrawn = state.change_repairs([](mysql::Repairs& all) { all.request.wants_reconnect = false; });
+  if (!withdrawn) return withdrawn;
   return Error{Errc::timeout, "the replica has not reconnected with the new password: see 'systole mysql status'"};
 }
 

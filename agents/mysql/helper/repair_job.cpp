@@ -46,6 +46,7 @@ PrimaryAddress LocalRepairPort::reach(const std::string& node) {
 }
 
 Result<std::string> LocalRepairPort::roll_back(const Lock&, const std::string& primary, const Progress& progress) {
+  refresh_accounts(settings_, instance_.call.params());
   const auto outcome =
       flavor_of(settings_.product)
           .rejoin(settings_, reach(primary), {.place = instance_.cluster.receipts(), .notify = progress},
@@ -93,8 +94,8 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
   return reseed_.emplace(settings_, source, instance_.cluster.receipts(), call.log()).fetch(Deadline::in(step_timeout));
 }
 
-Result<void> LocalRepairPort::adopt_copy(const Lock&, bool disposable) {
-  if (const auto ready = reseed_.value().make_ready(disposable, Deadline::in(step_timeout)); !ready) return ready;
+Result<void> LocalRepairPort::adopt_copy(const Lock& lock, bool disposable) {
+  if (const auto ready = reseed_.value().make_ready(lock, disposable, Deadline::in(step_timeout)); !ready) return ready;
   instance_.call.log().notice("the copy is ready: stopping the server, which will be restarted with it");
   // A clean shutdown could end the session that shuts the writers out before it ends theirs.
   const auto killed = instance_.server.kill();

@@ -104,7 +104,7 @@ std::optional<bool> instrumented_by(const std::vector<std::string>& configured) 
 }
 
 /// Sets the positions of a database that was copied from another node to where the copy was made. Can be repeated.
-Result<void> adopt_copy(LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
+Result<void> adopt_copy(const Lock&, LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
   const auto state = copied_at(settings);
   if (!state) return state.error();
   if (!*state) return {};
@@ -256,7 +256,7 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   });
 }
 
-Reply SqlServer::make_ready(const Lock&, Time until) {
+Reply SqlServer::make_ready(const Lock& lock, Time until) {
   const Deadline deadline(until);
   if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
   const auto connected = connection(until);
@@ -282,7 +282,7 @@ Reply SqlServer::make_ready(const Lock&, Time until) {
   if (!variables->read_only)  // it was not started by this agent
     if (const auto closed = server.make_read_only(settings_, deadline, false); !closed)
       return failure("the server is running, but cannot be made read-only: " + closed.error().what);
-  if (const auto adopted = adopt_copy(server, settings_, deadline, call_.log()); !adopted)
+  if (const auto adopted = adopt_copy(lock, server, settings_, deadline, call_.log()); !adopted)
     return failure(adopted.error().what);
   if (const auto id = server.take_fresh_server_id(deadline); !id) return failure(id.error().what);
   if (const auto reported = announce_tls(settings_, server, cluster_, deadline); !reported)

@@ -14,7 +14,7 @@ namespace {
 constexpr Duration recipient_timeout = 10min, progress_every = 1s, donor_silence_max = 30s;
 constexpr unsigned first_clone_mismatch = 3864, last_clone_mismatch = 3872;  // version, system, plugins, settings
 
-struct Donor {
+struct DonorServer {
   sql::Connection connection;
   std::uint64_t bytes = 0;
   std::string plugins;               // their libraries, as for --plugin-load-add
@@ -22,7 +22,7 @@ struct Donor {
 };
 
 /// A clone has the definitions of all tables, but only InnoDB's rows.
-Result<Donor> ask_donor(const Settings& settings, const CopySource& from, Deadline deadline) {
+Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, Deadline deadline) {
   auto donor =
       sql::Connection::open(settings.peer(from.primary.host, from.primary.port), settings.replication, deadline);
   if (!donor) return donor.error();
@@ -52,10 +52,10 @@ Result<Donor> ask_donor(const Settings& settings, const CopySource& from, Deadli
   std::vector<std::string> options;
   for (const std::string_view name : {"character-set-server", "collation-server", "character-set-filesystem"})
     options.push_back(fmt::format("--{}={}", name, facts->text(0, name)));
-  return Donor{.connection = std::move(*donor),
-               .bytes = parse_int<std::uint64_t>(facts->text(0, "bytes")).value_or(0),
-               .plugins = facts->text(0, "libraries"),
-               .options = std::move(options)};
+  return DonorServer{.connection = std::move(*donor),
+                     .bytes = parse_int<std::uint64_t>(facts->text(0, "bytes")).value_or(0),
+                     .plugins = facts->text(0, "libraries"),
+                     .options = std::move(options)};
 }
 
 Result<sql::Connection> log_in(const std::string& socket, Deadline deadline) {
@@ -65,7 +65,7 @@ Result<sql::Connection> log_in(const std::string& socket, Deadline deadline) {
 
 /// The recipient must have the donor's plugins and settings, but neither its memory nor the files of this node's
 /// server. Its root has no password, because only the server's user can reach its socket.
-Result<PrivateServer> start_recipient(const std::string& home, const Settings& settings, const Donor& donor,
+Result<PrivateServer> start_recipient(const std::string& home, const Settings& settings, const DonorServer& donor,
                                       Deadline deadline) {
   std::vector<std::string> options{
       "--skip-log-bin",     "--innodb-buffer-pool-size=128M", "--relay-log=relay",    "--relay-log-index=relay.index",
@@ -86,7 +86,7 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
       {.folder = home, .datadir = home + "/data", .options = options, .answers = answers, .timeout = deadline.left()});
 }
 
-Result<void> receive(const std::string& home, const Settings& settings, const CopySource& from, Donor& donor,
+Result<void> receive(const std::string& home, const Settings& settings, const CopySource& from, DonorServer& donor,
                      Deadline deadline) {
   auto recipient = start_recipient(home, settings, donor, deadline.within(recipient_timeout));
   if (!recipient) return recipient.error();

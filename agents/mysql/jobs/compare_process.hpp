@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The process that compares a replica with its primary (see comparison.hpp). It only reads, and takes no lock that a
-// writer waits for.
+// The process that compares a replica with its primary (see comparison.hpp). It changes no data.
 #pragma once
 
 #include "agents/kit/agent.hpp"

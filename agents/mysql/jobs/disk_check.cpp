@@ -63,7 +63,7 @@ int check(const std::vector<std::string>& folders, bool writes) {
   return std::ranges::all_of(folders, has_enough) ? 0 : scarce;
 }
 
-constexpr std::uint64_t room_to_spare = 16ULL << 20;         // for transactions in memory, and for new ones
+constexpr std::uint64_t room_for_commits = 16ULL << 20;      // for transactions in memory, and for new ones
 constexpr const char* cache_folder = "#binlog_cache_files";  // beside the binary log, since MariaDB 11.7
 
 }  // namespace
@@ -142,7 +142,7 @@ std::uint64_t unwritten_bytes(pid_t server) {
 bool has_room_again(pid_t server, const std::string& log) {
   struct statvfs room {};
   if (::statvfs(folder_of(log).c_str(), &room) != 0) return false;
-  return static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize >= unwritten_bytes(server) + room_to_spare;
+  return static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize >= unwritten_bytes(server) + room_for_commits;
 }
 
 }  // namespace systole::mysql

@@ -37,7 +37,7 @@ bool is_within(const std::string& folder, const std::string& datadir) {
 }  // namespace
 
 /// read_only does not stop accounts with all privileges, but a global read lock does.
-Result<void> Reseed::shut_writers_out(Deadline deadline) {
+Result<void> Reseed::shut_writers_out(const Lock&, Deadline deadline) {
   auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
   {
@@ -53,8 +53,8 @@ Result<void> Reseed::shut_writers_out(Deadline deadline) {
 }
 
 /// Saves what this database has and the primary does not have in receipts, then sets the mark that says so.
-Result<void> Reseed::keep_surplus(Deadline deadline) {
-  if (auto shut = shut_writers_out(deadline.within(lock_timeout)); !shut) return shut;
+Result<void> Reseed::keep_surplus(const Lock& lock, Deadline deadline) {
+  if (auto shut = shut_writers_out(lock, deadline.within(lock_timeout)); !shut) return shut;
   std::optional<LocalServer>& server = locker_;
   const auto asked = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
   if (!asked) return asked.error();
@@ -89,12 +89,12 @@ Result<void> Reseed::keep_surplus(Deadline deadline) {
   return places_.mark_as_kept(kept);
 }
 
-Result<void> Reseed::make_ready(bool disposable, Deadline deadline) {
+Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline deadline) {
   // If two databases differ without a trace in the logs, only a person can say which one is right.
   const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
   const Result<void> kept = !differs            ? differs.error()
                             : !differs->empty() ? Result<void>(Error{Errc::refused, *differs})
-                                                : keep_surplus(deadline);
+                                                : keep_surplus(lock, deadline);
   if (!kept)
     log_.warning(
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "

@@ -29,13 +29,13 @@ class Reseed {
   /// Gives the fetched copy the name under which the next start uses it. Before, it archives what only the running
   /// database has. No session can write there from then on, as long as this object exists, so the caller must kill the
   /// server first. `disposable`: see is_disposable().
-  Result<void> make_ready(bool disposable, Deadline deadline);
+  Result<void> make_ready(const Lock& lock, bool disposable, Deadline deadline);
 
  private:
   Result<void> check_server(Deadline deadline);
   Result<void> prepare(const GtidList& position, Deadline deadline) const;
-  Result<void> shut_writers_out(Deadline deadline);
-  Result<void> keep_surplus(Deadline deadline);
+  Result<void> shut_writers_out(const Lock& lock, Deadline deadline);
+  Result<void> keep_surplus(const Lock& lock, Deadline deadline);
 
   const Settings& settings_;
   CopyPlaces places_;

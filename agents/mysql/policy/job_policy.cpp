@@ -53,10 +53,7 @@ void JobPolicy::watch(InstanceState state) {
     it_.warn_unless(end_jobs(it_, {spec.job}), fmt::format("the background process '{}'", spec.name));
     // The other jobs are started whenever they are missing. A new proxy comes with a new connection.
     if (why && spec.job == Job::repair) request_repair(it_);
-    if (why && spec.job == Job::proxy)
-      it_.warn_unless(
-          it_.state.change_repairs([](Repairs& all) { all.request.is_due = all.request.wants_reconnect = true; }),
-          "a new proxy cannot be requested");
+    if (why && spec.job == Job::proxy) request_reconnect(it_);
   }
 }
 

@@ -13,13 +13,14 @@ Verdict verdict_of(OcfCode code, std::string reason) {
   return {.code = static_cast<int>(code), .reason = std::move(reason)};
 }
 
-Verdict with_progress(Verdict verdict, const RepairProgress& progress) {
+Verdict with_progress(Verdict verdict, const RepairProgress& progress, bool awaits_copy) {
   using enum RepairProgress::Kind;
   if (verdict.readable && !progress.is_under_way()) return verdict;  // any result of the last repair is outdated
   switch (progress.kind) {
     case none:
       // The repair has yet to find out whether a rollback or a copy helps.
-      if (verdict.may_have_diverged && verdict.code != 0) return verdict_of(OcfCode::degraded, verdict.reason);
+      if (awaits_copy || (verdict.may_have_diverged && verdict.code != 0))
+        return verdict_of(OcfCode::degraded, verdict.reason);
       return verdict;
     case rejoining:
       return verdict_of(OcfCode::degraded, fmt::format("rejoining: {} (since {})", progress.text, progress.since));
@@ -52,7 +53,8 @@ Verdict monitor_instance(const Instance& it, Facts facts, const Limits& limits) 
   const auto repairs = it.state.repairs();
   if (verdict.repair != Repair::none || verdict.may_have_diverged || (repairs && repairs->is_open()))
     request_repair(it);
-  return with_progress(std::move(verdict), repairs ? repairs->progress : RepairProgress{});
+  return with_progress(std::move(verdict), repairs ? repairs->progress : RepairProgress{},
+                       it.rejoins && !facts.why_incomplete.empty());
 }
 
 }  // namespace systole::mysql

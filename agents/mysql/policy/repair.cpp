@@ -16,7 +16,7 @@ namespace systole::mysql {
 
 namespace {
 
-using Kind = RepairProgress::Kind;
+using Step = RepairProgress::Kind;
 
 constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
 constexpr Duration follow_timeout = 60s, peer_timeout = 2s, catch_up_timeout = 2s;
@@ -33,40 +33,45 @@ class RepairJob {
     if (!before) return it_.warn("the state of the repair: " + before.error().what);
     progress_ = before->progress;
     primary_ = operations::primary_to_follow(it_, it_.within(tool_timeout));
-    check_copy_request(before->request);
+    request_ = before->request;
+    check_copy_request();
 
     Facts facts = port_.facts(primary_, it_.within(it_.sql_timeout));
     if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return;
     const auto lacks = it_.manifest.why_incomplete();
-    if (!lacks) return;
+    if (!lacks) return it_.warn("replication is not repaired: " + lacks.error().what);
     facts.why_incomplete = *lacks;
     const Verdict verdict = judge(facts, {});
 
     if (cause == RepairCause::requested && !progress_.is_under_way())
-      if (const auto restored = restore_replication(facts, verdict, before->request.wants_reconnect)) {
-        if (*restored) return conclude(Kind::none, "");
+      if (const auto restored = restore_replication(facts, verdict)) {
+        if (*restored) return conclude(Step::none, "");
         return handle_failure(facts, restored->error());
       }
     if (verdict.may_have_diverged) return handle_divergence(facts, verdict.reason);
     if (progress_.is_under_way()) return handle_divergence(facts, progress_.text);
-    if (wants_copy()) return handle_divergence(facts, std::string(requested));
-    if (verdict.readable) conclude(Kind::none, "");
-    if (cause == RepairCause::written_to) handle_divergence(facts, "clients wrote to this replica");
+    if (request_.wants_copy) return handle_divergence(facts, std::string(requested));
+    if (verdict.readable) conclude(Step::none, "");
+    if (cause != RepairCause::stuck && it_.rejoins) handle_divergence(facts, "clients wrote to this replica");
   }
 
  private:
   /// A database without a known fault counts as incomplete from now on, so it can no longer take over. Therefore the
   /// primary must answer now; its report can be older than its failure.
-  void check_copy_request(const RepairRequest& request) {
-    if (!request.wants_copy || request.reason.empty()) return;
+  void check_copy_request() {
+    if (!request_.wants_copy || request_.reason.empty()) return;
     if (const auto lacks = it_.manifest.why_incomplete(); lacks && !lacks->empty()) return;
     auto accepted = port_.check_room();
     if (accepted) accepted = check_primary_serves();
-    if (accepted) accepted = it_.manifest.mark_incomplete(request.reason);
+    if (accepted) accepted = it_.manifest.mark_incomplete(request_.reason);
     if (accepted) return;
     probe("request for a copy refused");
-    it_.warn(fmt::format("{}, which was refused: {}", request.reason, accepted.error().what));
-    change([&](Repairs& all) { all.request = {.refusal = accepted.error().what}; });
+    it_.warn(fmt::format("{}, which was refused: {}", request_.reason, accepted.error().what));
+    request_.wants_copy = false;
+    change([&](Repairs& all) {
+      all.request.wants_copy = false;
+      all.request.refusal = accepted.error().what;
+    });
   }
 
   Result<void> check_primary_serves() {
@@ -78,15 +83,15 @@ class RepairJob {
   }
 
   /// Makes the repair that keeps all data as it is. Returns nullopt if none is needed or possible.
-  std::optional<Result<void>> restore_replication(const Facts& facts, const Verdict& verdict, bool wants_reconnect) {
+  std::optional<Result<void>> restore_replication(const Facts& facts, const Verdict& verdict) {
     const bool is_sound = !verdict.may_have_diverged;
     if (verdict.repair == Repair::follow) {
       if (facts.replication && facts.replication->delay_s > 0)
         it_.warn("MASTER_DELAY is set, and would delay a failover: removing it");
-      return follow([](const Lock&) { return Result<void>(); });
+      return follow();
     }
     if (is_sound && verdict.repair != Repair::none) return start_thread(verdict.repair);
-    if (is_sound && wants_reconnect && !primary_.empty()) return reconnect();
+    if (is_sound && request_.wants_reconnect && facts.replication) return reconnect(*facts.replication);
     return std::nullopt;
   }
 
@@ -100,52 +105,70 @@ class RepairJob {
   }
 
   /// Setting replication up deletes the relay log. Nothing is wrong with this one, and it may hold the only second copy
-  /// of acknowledged writes, so it must be applied first.
-  Result<void> reconnect() {
+  /// of acknowledged writes, so it must be applied first. Writers wait meanwhile.
+  Result<void> reconnect(const Replication& replication) {
+    if (replication.behind_s.value_or(0) > 1)
+      return Error{Errc::timeout, "the replica is behind, and reconnects later"};
     if (const auto serves = check_primary_serves(); !serves) return serves;
     probe("reconnect");
-    return follow([&](const Lock& lock) -> Result<void> {
+    const auto followed = follow([&](const Lock& lock) -> Result<void> {
       const auto drained = it_.server.drain(lock, it_.within(it_.sql_timeout));
       return drained ? Result<void>() : drained.error();
     });
+    if (followed) return followed;
+    if (judge(port_.facts(primary_, it_.within(it_.sql_timeout)), {}).repair == Repair::start_io)
+      it_.warn_unless(start_thread(Repair::start_io), "the receiver");
+    return followed;
   }
 
   /// Calls `prepare`, and then follows the primary without releasing the lock in between.
-  Result<void> follow(const std::function<Result<void>(const Lock&)>& prepare) {
+  Result<void> follow(const std::function<Result<void>(const Lock&)>& prepare = {}) {
     const auto position = [&]() -> Result<History> {
       const auto lock = await_lock(it_, it_.within(follow_timeout));
       if (!lock) return lock.error();
-      if (const auto prepared = prepare(*lock); !prepared) return prepared.error();
+      if (const auto prepared = prepare ? prepare(*lock) : Result<void>(); !prepared) return prepared.error();
       return operations::follow(it_, *lock, primary_, it_.within(follow_timeout));
     }();
     if (!position) return position.error();
-    change([](Repairs& all) { all.request.wants_reconnect = false; });
+    if (request_.wants_reconnect) change([](Repairs& all) { all.request.wants_reconnect = false; });
     operations::catch_up(it_, *position, it_.within(catch_up_timeout));
     return {};
   }
 
   void handle_failure(const Facts& facts, const Error& error) {
     if (error.code == errc::diverged) return handle_divergence(facts, error.what);
-    if (error.code == Errc::protocol || error.code == Errc::corrupt) return conclude(Kind::blocked, error.what);
+    if (error.code == Errc::protocol || error.code == Errc::corrupt) return conclude(Step::blocked, error.what);
     it_.warn("replication has not been repaired yet: " + error.what);
   }
 
   void handle_divergence(const Facts& facts, const std::string& cause) {
-    if (primary_.empty() || (progress_.kind == Kind::awaits_decision && !wants_copy())) return;
-    const auto find = [&] { return operations::find_remedy(it_, primary_, wants_copy(), it_.within(it_.sql_timeout)); };
+    if (primary_.empty() || (progress_.kind == Step::awaits_decision && !request_.wants_copy)) return;
+    const auto find = [&] {
+      return operations::find_remedy(it_, primary_, request_.wants_copy, it_.within(it_.sql_timeout));
+    };
     auto remedy = find();
+    if (remedy && *remedy == Remedy::none && has_rolled_back(facts)) {
+      const auto followed = follow();
+      return followed ? conclude(Step::none, "") : it_.warn("not rejoined yet: " + followed.error().what);
+    }
     if (remedy && *remedy == Remedy::none && cannot_continue(facts)) {
       // Remember the difference: if the transaction is skipped, replication runs again and no longer shows it.
       const auto marked = it_.manifest.mark_incomplete(cause);
       remedy = marked ? find() : marked.error();
     }
     if (!remedy) return it_.inform("cannot compare this database with the primary's yet: " + remedy.error().what);
-    if (*remedy == Remedy::person) return conclude(Kind::failed, cause);
-    // An interrupted rejoin may have got as far as this: nothing is left to undo, and replication is still stopped.
-    if (*remedy == Remedy::none && !progress_.is_under_way()) return;
+    if (*remedy == Remedy::person) return conclude(Step::failed, cause);
+    if (*remedy == Remedy::none) return conclude(Step::none, "");
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
-    if (!progress_.is_under_way()) publish(Kind::rejoining, cause.substr(0, cause.find(". ")));
+    if (!progress_.is_under_way()) publish(Step::rejoining, cause.substr(0, cause.find(". ")));
     rejoin();
+  }
+
+  /// Returns whether a rejoin was interrupted just before it followed. The threads still show their old errors then.
+  bool has_rolled_back(const Facts& facts) const {
+    const auto& threads = facts.replication;
+    const bool is_stopped = !threads || (threads->io == IoThread::stopped && !threads->sql_running);
+    return is_stopped && it_.manifest.must_follow() && facts.why_incomplete.empty();
   }
 
   /// Returns whether the applier has found other data than the primary had, or the primary cannot send what this
@@ -171,13 +194,13 @@ class RepairJob {
       std::string why_copy = why_copy_is_needed();
       const auto followed = why_copy.empty() ? roll_back(why_copy) : Result<void>();
       if (!why_copy.empty()) return replace(why_copy);
-      if (followed) return conclude(Kind::none, "");
+      if (followed) return conclude(Step::none, "");
       if (std::exchange(complaint, followed.error().what) != followed.error().what) {
         it_.warn("not rejoined yet: " + complaint);
         complaint_since = it_.host.time();
       }
       progress_.obstacle = it_.host.time() - complaint_since < short_obstacle ? std::string{} : complaint;
-      publish(Kind::rejoining, "waiting: " + complaint);
+      publish(Step::rejoining, "waiting: " + complaint);
     }
   }
 
@@ -192,7 +215,7 @@ class RepairJob {
     if (const auto found = find_primary(); !found) return found;
     return follow([&](const Lock& lock) -> Result<void> {
       const auto obstacle =
-          port_.roll_back(lock, primary_, [&](const std::string& step) { publish(Kind::rejoining, step); });
+          port_.roll_back(lock, primary_, [&](const std::string& step) { publish(Step::rejoining, step); });
       if (!obstacle) return obstacle.error();
       why_copy = *obstacle;
       return why_copy.empty() ? Result<void>() : Error{errc::diverged, why_copy};
@@ -208,15 +231,15 @@ class RepairJob {
   void replace(const std::string& why) {
     it_.host.say(Say::Level::error, "this node needs a new copy of the primary: " + why);
     if (const std::string obstacle = why_copy_needs_person(copy_facts()); !obstacle.empty())
-      return conclude(Kind::awaits_decision, fmt::format("{} ({})", why, obstacle));
-    publish(Kind::copying, why);
+      return conclude(Step::awaits_decision, fmt::format("{} ({})", why, obstacle));
+    publish(Step::copying, why);
     for (Duration pause = first_pause;; rest(pause)) {
       await_turn(why);
       const auto copied = copy();
       if (copied) return;
       it_.warn("no copy yet: " + copied.error().what);
       progress_.obstacle = copied.error().what;
-      publish(Kind::copying, fmt::format("{}; no copy yet: {}", why, progress_.obstacle));
+      publish(Step::copying, fmt::format("{}; no copy yet: {}", why, progress_.obstacle));
     }
   }
 
@@ -226,7 +249,7 @@ class RepairJob {
       const std::string text = fmt::format("{}. The copy is needed because {}", wait, why);
       if (std::exchange(progress_.obstacle, text) == text) continue;
       it_.host.say(Say::Level::error, text);
-      publish(Kind::copying, text + ". 'systole mysql reseed' starts it now");
+      publish(Step::copying, text + ". 'systole mysql reseed' starts it now");
     }
   }
 
@@ -235,12 +258,12 @@ class RepairJob {
     const bool disposable = is_disposable(copy_facts());
     if (const auto found = find_primary(); !found) return found;
     const auto fetched = port_.fetch_copy(
-        primary_, [&](const std::string& step) { publish(Kind::awaits_donor, step); },
+        primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); },
         [&] { progress_.obstacle.clear(); });
     if (!fetched) return fetched;
     const auto lock = await_lock(it_, it_.within(follow_timeout));
     if (!lock) return lock.error();
-    publish(Kind::copying, "the copy is ready; the server will be started with it");
+    publish(Step::copying, "the copy is ready; the server will be started with it");
     return port_.adopt_copy(*lock, disposable);
   }
 
@@ -265,15 +288,15 @@ class RepairJob {
     pause = std::min<Duration>(pause * 2, last_pause);
   }
 
-  void publish(Kind kind, const std::string& text) {
+  void publish(Step kind, const std::string& text) {
     progress_.kind = kind;
     progress_.text = text;
     change([&](Repairs& all) { all.progress = progress_; });
   }
 
-  void conclude(Kind kind, const std::string& text) {
+  void conclude(Step kind, const std::string& text) {
     if (progress_.kind == kind && progress_.text == text) return;
-    if (kind == Kind::blocked || kind == Kind::failed) it_.host.say(Say::Level::error, text);
+    if (kind == Step::blocked || kind == Step::failed) it_.host.say(Say::Level::error, text);
     progress_ = {};
     publish(kind, text);
   }
@@ -285,6 +308,7 @@ class RepairJob {
   const Instance& it_;
   RepairPort& port_;
   std::string primary_;
+  RepairRequest request_;  // when this job began, and only as far as it was accepted
   RepairProgress progress_;
 };
 

@@ -16,8 +16,8 @@ enum class RepairCause {
   /// A monitor, an operation or a command has asked. Only then is replication restarted, because an administrator may
   /// stop it during maintenance, when no monitor runs.
   requested,
-  written_to,  // clients may have written to this replica, so it is compared with the primary even if it replicates
-  stuck,       // replication does not work, perhaps because of errant transactions
+  written_to,  // clients may have written to this replica
+  stuck,       // replication does not work; in the other cases, the histories are compared even if it does
 };
 
 /// What only repairs need of the machine, beside the ports of the Instance.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What may run beside a server in each state of its instance, and the lock for changing that server (ADR 66).
+// What may run beside a server in each state of its instance, and the lock for changing that server (ADR 67).
 #pragma once
 
 #include <array>

@@ -41,6 +41,11 @@ Result<Lock> await_lock(const Instance& it, Time deadline) {
     if (auto lock = it.host.try_lock(); lock || !it.host.pause(lock_pause, deadline)) return lock;
 }
 
+void request_reconnect(const Instance& it) {
+  it.warn_unless(it.state.change_repairs([](Repairs& all) { all.request.is_due = all.request.wants_reconnect = true; }),
+                 "the helper cannot be asked to set replication up");
+}
+
 void request_repair(const Instance& it) {
   it.warn_unless(it.state.change_repairs([](Repairs& all) { all.request.is_due = true; }),
                  "the helper cannot be asked to repair replication");

@@ -20,5 +20,7 @@ Result<Lock> await_lock(const Instance& it, Time deadline);
 
 /// Has the helper start the job `repair`. A failure is only logged, because the next monitor asks again.
 void request_repair(const Instance& it);
+/// The same, but replication is set up again even if it seems to work.
+void request_reconnect(const Instance& it);
 
 }  // namespace systole::mysql

@@ -192,11 +192,13 @@ void publish_down(const Instance& it, Time deadline) {
     it.inform(reported.error().what);
 }
 
-void give_up_place(const Instance& it, WhenToLeave when, Time deadline) {
+void give_up_place(const Instance& it, WhenToLeave when, Time deadline,
+                   const std::function<bool(const std::string& primary)>& confirms) {
   const auto record = it.manager.record(deadline);
   if (!record || record->in_sync != it.self()) return;
   const auto primary = serving_primary(it.manager, *record, deadline);
   if (!primary || (when == WhenToLeave::commits_wait && !primary->stalled)) return;
+  if (confirms && !confirms(record->primary)) return;
   probe(when == WhenToLeave::commits_wait ? "renounced by a probe" : "renounced at stop");
   const Record without = with_in_sync(*record, "");
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.

@@ -36,11 +36,9 @@ bool may_acknowledge_alone(const Instance& it, Time deadline) {
 }
 
 /// The primary's notice outlives its machine by the deadtime. A replica that left the record then could not take over.
-bool may_have_to_take_over(const Instance& it, Time deadline) {
-  const auto own = it.state.read();
-  if (!own || own->in_sync != it.self()) return false;
-  const auto primary = it.server.ask_peer(own->primary, deadline);
-  return !primary || !primary->writable;
+bool is_serving(const Instance& it, const std::string& primary, Time deadline) {
+  const auto peer = it.server.ask_peer(primary, it.within(2s, deadline));
+  return peer ? peer->writable : peer.error().code == Errc::too_big || peer.error().code == Errc::permission;
 }
 
 /// The helper has ended, and a shutdown can take minutes. Meanwhile the notice must not show a primary.
@@ -67,8 +65,9 @@ Reply stop(const Instance& it, const Request& request) {
   if (!lock) it.warn("stopping the server without the lock: " + lock.error().what);
   bool kills = false;
   if (const auto runs = it.server.is_running(); !runs || *runs) {
-    if (!may_have_to_take_over(it, early(it, 2s, deadline)))
-      give_up_place(it, WhenToLeave::primary_serves, early(it, tool_timeout, deadline));
+    const Time soon = early(it, tool_timeout, deadline);
+    give_up_place(it, WhenToLeave::primary_serves, soon,
+                  [&](const std::string& primary) { return is_serving(it, primary, soon); });
     kills = may_have_waiting_commits(it, deadline) || may_acknowledge_alone(it, deadline);
     if (!kills) withdraw_role(it, early(it, 1s, deadline));
   }

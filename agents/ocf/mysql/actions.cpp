@@ -168,7 +168,7 @@ OcfCode MysqlAgent::notify(Call& call) {
     operations::prepare_promotion(here.ports(), request);
   } else if (const auto promoted = call.meta().notify_nodes("promote");
              !promoted.empty() && !has(promoted, here.cluster.self())) {
-    request_repair(here.ports());  // the cluster starts the clients' address only after this action
+    request_reconnect(here.ports());  // the cluster starts the clients' address only after this action
   }
   return OcfCode::ok;
 }

@@ -145,6 +145,7 @@ void handle_opened(LocalInstance& here, const ServerProcess& process, std::optio
   if (!closed) here.call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
   here.call.log().warning("{}", opened_replica_closed);
+  request_repair(here.ports());  // which finds what clients have written
   facts = gather(here.settings, deadline, true, &server);
 }
 

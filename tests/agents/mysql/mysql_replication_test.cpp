@@ -6,11 +6,13 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <csignal>
 #include <fstream>
 
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/base/text.hpp"
+#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
@@ -120,6 +122,51 @@ TEST(MysqlReplication, is_repaired_after_a_monitor) {
     EXPECT_TRUE(has_all(rig, "n2", std::to_string(rows))) << damage;
     EXPECT_EQ(rig.call("n2", "monitor").code, 0) << damage;
   }
+}
+
+TEST(MysqlReplication, gets_a_new_proxy_for_a_frozen_or_dead_one) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  const std::string pid_file = StateFile(agents::paths_from(rig.environment("n2", "")), "db").beside("proxy.pid");
+  int rows = 0;
+  for (const int signal : {SIGSTOP, SIGKILL}) {  // no monitor runs
+    ASSERT_TRUE(eventually([&] { return find_background(pid_file).has_value(); }));
+    const ProcessId proxy = find_background(pid_file).value();
+    ASSERT_TRUE(kill_process(proxy, signal));
+    EXPECT_TRUE(eventually([&] { return find_background(pid_file).value_or(proxy) != proxy; })) << signal;
+    EXPECT_FALSE(is_alive(proxy));
+    ASSERT_EQ(rig.sql("n1", fmt::format("INSERT INTO d.t VALUES ({})", ++rows)), "");
+    EXPECT_TRUE(has_all(rig, "n2", std::to_string(rows)));
+    EXPECT_TRUE(rig.has_in_sync("n2"));
+  }
+}
+
+TEST(MysqlReplication, keeps_every_write_while_it_reconnects_under_load) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  const StateFile state(agents::paths_from(rig.environment("n2", "")), "db");
+  Writer writer(rig, "n1", 1);
+  for (int round = 0; round < 5; ++round) {
+    ASSERT_TRUE(state.change([](State& all) { all.repairs.request = {.is_due = true, .wants_reconnect = true}; }));
+    ASSERT_TRUE(
+        eventually([&] { return rig.call("n2", "monitor").code == 0 && !state.read().value().repairs.is_open(); }));
+  }
+  writer.stop();
+  EXPECT_TRUE(has_all(rig, "n2", std::to_string(writer.acknowledged().size())));
+  EXPECT_EQ(rig.log("n2").find("has discarded transactions"), std::string::npos);
+}
+
+TEST(MysqlReplication, is_not_replaced_on_request_while_the_primary_is_silent) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n1");  // its notice stays, as until the cluster notices a power failure
+  rig.kill_server("n1");
+  const StateFile state(agents::paths_from(rig.environment("n2", "")), "db");
+  ASSERT_TRUE(
+      state.change([](State& all) { all.repairs.request = {.is_due = true, .wants_copy = true, .reason = "asked"}; }));
+  EXPECT_TRUE(eventually([&] { return !state.read().value().repairs.request.refusal.empty(); }));
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  EXPECT_EQ(rig.record().in_sync, "n2") << "a stop must not give up the place either";
 }
 
 TEST(MysqlReplication, does_not_stop_a_primary_whose_replica_dies) {

@@ -61,7 +61,7 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   if (meta_of(run, "notify_type") == "pre") {
     operations::prepare_promotion(ports_, request);
   } else if (!promoted.empty() && !has(promoted, here().name)) {
-    request_repair(ports_);
+    request_reconnect(ports_);
   }
   return {};
 }
