@@ -395,16 +395,15 @@ Exit status: 0 if no finding is serious. 1 if one is. 2 if something could not b
 
 ## systole mysql switch [RESOURCE]
 
-Performs a planned switchover: the replica that is in sync becomes the primary. Run it on the primary's node. If a check fails, for
+Performs a planned switchover: the replica that is in sync becomes the primary. If a check fails, for
 example because a transaction has been running for a long time, the command changes nothing. It returns when the new primary has a replica
-in sync.
+in sync. Ctrl-C withdraws the request; if the command is killed, the cluster finishes it.
 
 *--to* _NODE_
 	The node that shall become the primary. It must be in sync. Default: the node of the replica in sync.
 
 *--yes*
-	Skip the checks for long transactions, for the replica's delay, and for a newer release series on the replica. The command then works
-	on any node.
+	Skip the checks for long transactions, for the replica's delay, and for a newer release series on the replica.
 
 ## systole mysql force [RESOURCE]
 
@@ -528,9 +527,10 @@ that it does not need. Then run the command on each replica's node. The last one
 
 ## systole mysql restart [RESOURCE]
 
-Restarts all servers of the database, for example after a change of _my.cnf_. Run it on the primary's node. The
-command restarts the replica, waits until it is in sync, makes it the primary, and then restarts the former primary. Clients notice only
-the switchover. The command refuses to start if no replica is in sync, or if an upgrade to a new release series has begun.
+Restarts all servers of the database, for example after a change of _my.cnf_. The
+cluster restarts the replica, waits until it is in sync, makes it the primary, and then restarts the former primary. Clients notice only
+the switchover. The command refuses to start if no replica is in sync, or if an upgrade to a new release series has begun. Ctrl-C
+withdraws the request; if the command is killed, the cluster finishes it.
 
 *--yes*
 	Skip the same checks as *systole mysql switch --yes*.

@@ -11,6 +11,7 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
@@ -184,7 +185,7 @@ std::string who_has_all(const MysqlView& view) {
 /// Says why the other nodes cannot take over, and what to do.
 std::string obstacles(const MysqlView& view) {
   std::string text;
-  for (const mysql::Obstacle& each : obstacles_to_takeover(view)) {
+  for (const mysql::Obstacle& each : mysql::obstacles_to_takeover(facts_of(view), view.resource)) {
     text += fmt::format("\n  {}", each.why);
     if (!each.advice.empty()) text += fmt::format("\n  What to do: {}", each.advice);
   }
@@ -417,6 +418,8 @@ std::string mysql_status_text(const MysqlView& view) {
   for (const auto& [node, notice] : view.notices)
     text += fmt::format("  {:<12} {}{}\n", node, view.cut_off && node != view.self ? "last known as: " : "",
                         notice_words(notice));
+  for (const auto& [node, notice] : view.notices)
+    if (!notice.request.empty()) text += fmt::format("  {:<12} {}\n", "request", notice.request);
   if (const std::string versions = mysql::versions_in_words(mysql::releases_of(facts_of(view))); !versions.empty())
     text += fmt::format("  {:<12} {}\n", "version", versions);
   if (const auto durability = mysql::durability_of(facts_of(view)))

@@ -107,7 +107,7 @@ int mysql_join_again(SetupOptions options);
 int mysql_leave(const SetupOptions& options);
 /// Changes the replication password. Called on the primary first, then on each replica.
 int mysql_password(const SetupOptions& options);
-/// Called on the primary, after a change of the servers' configuration or programs.
+/// Called after a change of the servers' configuration or programs.
 int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
 
 }  // namespace systole::tools

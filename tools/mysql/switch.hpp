@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole mysql switch` performs a planned switchover of an ocf:systole:mysql database. It changes nothing unless all
-// checks succeed. Then it tells the cluster manager where to promote the database, and always clears that constraint at
-// the end: the database stays where it is, or returns to a node where it can be promoted. Works with Systole's manager
-// and with Pacemaker.
+// `systole mysql switch` requests a planned switchover of an ocf:systole:mysql database, and reports how it went. Works
+// with Systole's manager and with Pacemaker.
 #pragma once
 
 #include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
-
-/// Returns why the other nodes cannot take over. A pure function.
-std::vector<mysql::Obstacle> obstacles_to_takeover(const MysqlView& view);
 
 /// Returns the new primary's node. The error says what prevents a switchover. A pure function.
 Result<std::string> switch_target(const MysqlView& view, const std::string& wanted);
@@ -33,6 +28,11 @@ Result<std::string> clone_of(const std::string& resource);
 
 /// Polls until `reached` returns true for a view that could be read. Returns false after Ctrl-C or at the deadline.
 bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached);
+
+/// Returns why the cluster's configuration would prevent or undo a switchover to the target.
+Result<void> check_configuration(const MysqlView& view, const std::string& target, bool skips_checks);
+/// Clears the constraints of `systole move`, which would keep the primary where it is.
+void clear_moves(const std::string& resource);
 
 /// Returns exit code 1 if the switchover failed or is not complete; the last line then says where the primary is.
 int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view);

@@ -49,12 +49,13 @@ class Helper {
     if (!monitors_) call_.log().info("the helper answers no monitors: {}", monitors_.error().what);
     for (;;) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
-      const SeenServer seen = sample(wait_for_next_sample());
+      SeenServer seen = sample(wait_for_next_sample());
       const InstanceState state = state_of(seen);
       const bool is_new = std::exchange(state_, state) != state;
       if (is_new) since_ = boot_time();
 
-      keep_record_true(seen);  // first, because writers may be waiting
+      requests_.step(seen);
+      keep_record_true(seen);  // early, because writers may be waiting
       jobs_.step(state, sync_.record());
       switch (state) {
         case InstanceState::stopped:
@@ -126,6 +127,7 @@ class Helper {
     seen.closed_ports = clients_.closed_ports();
     seen.canary = clients_.report();
     seen.metrics = publisher_.metrics();
+    seen.pid = process_.pid();
     return seen;
   }
 
@@ -234,6 +236,8 @@ class Helper {
   const SyncCoordinator& sync_ = supervisor_.sync();
   LocalRepairPort repair_port_{instance_, settings_};
   JobPolicy jobs_{instance_.ports(), repair_port_};
+  LocalSwitchoverCheck switchover_check_{instance_};
+  RequestPolicy requests_{instance_.ports(), switchover_check_};
   Donor donor_{call_, settings_, instance_.cluster.self()};
 
   HelperLog log_{call_};

@@ -95,12 +95,7 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
 }
 
 Result<void> LocalRepairPort::adopt_copy(const Lock& lock, bool disposable) {
-  if (const auto ready = reseed_.value().make_ready(lock, disposable, Deadline::in(step_timeout)); !ready) return ready;
-  instance_.call.log().notice("the copy is ready: stopping the server, which will be restarted with it");
-  // A clean shutdown could end the session that shuts the writers out before it ends theirs.
-  const auto killed = instance_.server.kill();
-  if (!killed) reseed_.reset();
-  return killed;
+  return reseed_.value().make_ready(lock, disposable, Deadline::in(step_timeout));
 }
 
 }  // namespace systole::mysql

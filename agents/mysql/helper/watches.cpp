@@ -8,6 +8,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/instance/server_tls.hpp"
+#include "agents/mysql/jobs/preflight.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/same_data.hpp"
@@ -187,6 +188,22 @@ void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
   const bool answers = supervisor_.ask(primary).has_value();
   stalled_since_ = answers && !is_rejoining ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
   next_question_ = boot_time() + question_again;
+}
+
+std::optional<std::string> LocalSwitchoverCheck::poll(const std::string& target) {
+  constexpr std::string_view finished = "=";  // a message must not be empty
+  if (!worker_.is_launched()) {
+    const std::string host = instance_.cluster.address_of(target);
+    instance_.cluster.learn_missing_tls({host});
+    worker_.launch([&](const Worker::Channel& channel) {
+      channel.send(std::string(finished) + objection_to_switchover(instance_.settings, host, Deadline::in(30s)));
+    });
+    if (worker_.is_launched()) return std::nullopt;
+  }
+  const auto message = worker_.channel().poll();
+  if (!message) return std::nullopt;
+  worker_.end();
+  return message->empty() ? "the check's process has failed" : message->substr(finished.size());
 }
 
 void AddressWatch::step(const std::vector<std::string>& members) {

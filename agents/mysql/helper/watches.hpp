@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "agents/mysql/helper/instance.hpp"
+#include "agents/mysql/jobs/worker.hpp"
+#include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/protocol/supervisor.hpp"
 #include "common/os/clock.hpp"
 
@@ -115,6 +117,18 @@ class ReplicationProbe {
   std::optional<Time> unheard_since_;
   std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing
   Time next_question_{}, next_login_{};
+};
+
+/// Runs objection_to_switchover() in a child process, because it waits for the replica.
+class LocalSwitchoverCheck final : public SwitchoverCheck {
+ public:
+  explicit LocalSwitchoverCheck(LocalInstance& instance) : instance_(instance) {}
+  std::optional<std::string> poll(const std::string& target) override;
+  void cancel() override { worker_.end(); }
+
+ private:
+  LocalInstance& instance_;
+  Worker worker_;
 };
 
 /// Publishes another address if this machine has lost its own. It waits first, because an interface can be down for a

@@ -4,5 +4,5 @@ systole_library(mysql_copy_files KIND outer
   USES mysql_server tls_channel Threads::Threads)
 systole_library(mysql_jobs KIND outer
   SOURCES check_watch.cpp clone.cpp compare_process.cpp copy_channel.cpp copy_taker.cpp disk_check.cpp donor.cpp
-          proxy.cpp reseed.cpp runner.cpp visitor.cpp warm_up.cpp worker.cpp
+          preflight.cpp proxy.cpp reseed.cpp runner.cpp visitor.cpp warm_up.cpp worker.cpp
   USES mysql_copy_files mysql_replication tls)

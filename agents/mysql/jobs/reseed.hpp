@@ -27,8 +27,8 @@ class Reseed {
   /// another server series). After any other error, try again.
   Result<void> fetch(Deadline deadline);
   /// Gives the fetched copy the name under which the next start uses it. Before, it archives what only the running
-  /// database has. No session can write there from then on, as long as this object exists, so the caller must kill the
-  /// server first. `disposable`: see is_disposable().
+  /// database has. No session can write there from then on, as long as this object exists, so the server must be
+  /// killed first. `disposable`: see is_disposable().
   Result<void> make_ready(const Lock& lock, bool disposable, Deadline deadline);
 
  private:

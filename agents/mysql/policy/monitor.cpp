@@ -26,6 +26,7 @@ Verdict with_progress(Verdict verdict, const RepairProgress& progress, bool awai
       return verdict_of(OcfCode::degraded, fmt::format("rejoining: {} (since {})", progress.text, progress.since));
     case copying:
     case awaits_donor:
+    case awaits_stop:
     case awaits_decision:
       return verdict_of(OcfCode::degraded, fmt::format("this node needs a new copy of the primary: {} (since {})",
                                                        progress.text, progress.since));

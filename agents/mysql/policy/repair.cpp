@@ -19,7 +19,7 @@ namespace {
 using Step = RepairProgress::Kind;
 
 constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
-constexpr Duration follow_timeout = 60s, peer_timeout = 2s, catch_up_timeout = 2s;
+constexpr Duration follow_timeout = 60s, peer_timeout = 2s, catch_up_timeout = 2s, stop_timeout = 5s;
 // The first attempts of a rejoin fail while the new primary is being promoted, which needs no attention.
 constexpr Duration short_obstacle = 5s;
 constexpr std::string_view requested = "an administrator requested it";
@@ -253,7 +253,6 @@ class RepairJob {
     }
   }
 
-  /// Only the operation start launches servers, so this ends the server, and the manager starts it again.
   Result<void> copy() {
     const bool disposable = is_disposable(copy_facts());
     if (const auto found = find_primary(); !found) return found;
@@ -263,8 +262,20 @@ class RepairJob {
     if (!fetched) return fetched;
     const auto lock = await_lock(it_, it_.within(follow_timeout));
     if (!lock) return lock.error();
-    publish(Step::copying, "the copy is ready; the server will be started with it");
-    return port_.adopt_copy(*lock, disposable);
+    publish(Step::copying, "the copy is complete; archiving what only this database has");
+    if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted;
+    return restart();
+  }
+
+  /// Only the operation start launches servers, so the manager must restart the instance. Its stop ends this job. If
+  /// that does not come, the server is killed, which the manager counts as a failure.
+  Result<void> restart() {
+    it_.note("the copy is ready: the server will be restarted with it");
+    publish(Step::awaits_stop, "the copy is ready; the server will be started with it");
+    const auto banned = it_.manager.set_banned(it_.self(), true, it_.within(tool_timeout));
+    it_.warn_unless(banned, "the restart");
+    if (banned) it_.host.pause(stop_timeout, never);
+    return it_.server.kill();
   }
 
   CopyFacts copy_facts() {

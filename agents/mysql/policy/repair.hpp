@@ -43,8 +43,8 @@ class RepairPort {
   /// Receives a copy beside the running server. `begins` is called when the donor starts to send.
   virtual Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                                   const std::function<void()>& begins) = 0;
-  /// Shuts all writers out, archives what the donor does not have, and kills the server, whose next start uses the
-  /// fetched copy. For `disposable`, see is_disposable().
+  /// Archives what the donor does not have, and has the next start use the fetched copy. No session can write from then
+  /// on, until this process ends. For `disposable`, see is_disposable().
   virtual Result<void> adopt_copy(const Lock& lock, bool disposable) = 0;
 };
 

@@ -105,6 +105,7 @@ struct Facts {
 
 // All promotion scores of a database, see promotion_score(). The cluster promotes the node with the highest one.
 
+inline constexpr int score_successor = 1'000'000;  // INFINITY: during a planned switchover
 inline constexpr int score_promoted = 1000;
 inline constexpr int score_preferred = 500;  // has received more than the node that was about to be promoted
 inline constexpr int score_replica = 100;

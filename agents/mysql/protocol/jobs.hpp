@@ -118,6 +118,7 @@ struct RepairProgress {
     rejoining,        // errant transactions are being rolled back
     copying,          // a new copy is needed, and the job waits before it asks for one, or is completing it
     awaits_donor,     // it has asked for that copy
+    awaits_stop,      // the copy is ready, and a session of the job keeps all writers out of the old database
     awaits_decision,  // a new copy is needed, but only a person may begin it
     blocked,          // the server cannot follow, and neither waiting nor a restart helps
     failed,           // it has diverged, and the agent is not allowed to repair that
@@ -128,10 +129,9 @@ struct RepairProgress {
   std::string obstacle = {};  // why the last attempts failed; "" as soon as a copy arrives
   bool operator==(const RepairProgress&) const = default;
 
-  bool is_under_way() const { return kind == Kind::rejoining || kind == Kind::copying || kind == Kind::awaits_donor; }
-  bool needs_copy() const {
-    return kind == Kind::copying || kind == Kind::awaits_donor || kind == Kind::awaits_decision;
-  }
+  bool is_copying() const { return kind == Kind::copying || kind == Kind::awaits_donor || kind == Kind::awaits_stop; }
+  bool is_under_way() const { return kind == Kind::rejoining || is_copying(); }
+  bool needs_copy() const { return kind == Kind::awaits_decision || is_copying(); }
 };
 
 struct Repairs {

@@ -57,6 +57,9 @@ void for_plain_fields(AnyNotice& notice, Field field) {
   field("since", notice.metrics.since_s);
   field("lag", notice.metrics.lag_s);
   field("expires", notice.metrics.expires_s);
+  field("pid", notice.pid);
+  field("request", notice.request);
+  field("successor", notice.successor);
 }
 
 std::string as_word(std::string text) {

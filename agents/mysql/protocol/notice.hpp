@@ -103,6 +103,9 @@ struct Notice {
   CanaryReport canary = {};
   std::optional<Fault> fault = {};  // of this server, or of the one that is to be brought in sync
   Metrics metrics = {};
+  int pid = 0;                 // of its server, which shows a restart
+  std::string request = {};    // the open request that this node carries out, in words
+  std::string successor = {};  // primary: the replica that is to ask for its promotion
   bool operator==(const Notice&) const = default;
 };
 /// Returns the name of the attribute.

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/jobs.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
@@ -203,10 +204,16 @@ class Manager {
   /// Sets the promotion score of this node; nullopt deletes it.
   virtual Result<void> set_score(std::optional<int> score, Time deadline) const = 0;
   virtual Result<void> set_score_of(const std::string& node, int score, Time deadline) const = 0;
-  /// Keeps the instance away from the node for a while, or lets it run there again.
+  /// Keeps the instance away from the node for a while, or lets it run there again. The stop of a replica lifts the
+  /// ban, so for a replica it is a restart that does not count as a failure.
   virtual Result<void> set_banned(const std::string& node, bool banned, Time deadline) const = 0;
   /// Has the stopped instance on that node probed.
   virtual Result<void> have_probed(const std::string& node, Time deadline) const = 0;
+
+  /// Returns the request that is filed on the node; nullopt: none.
+  virtual Result<std::optional<AdminRequest>> admin_request(const std::string& node, Time deadline) const = 0;
+  virtual Result<void> store_admin_request(const std::string& node, const std::optional<AdminRequest>& request,
+                                           Time deadline) const = 0;
 };
 
 /// What this node keeps beside the database.

@@ -259,8 +259,13 @@ Result<Remedy> find_remedy(const Instance& it, const std::string& node, bool wan
   if (!lacks) return lacks.error();
   // An incomplete database can follow as it is, and needs the operator's confirmation for a promotion anyway.
   if (!lacks->empty()) return it.rejoins ? Remedy::rejoin : Remedy::none;
-  if (!wants_copy && !it.manifest.is_rejoining() && it.manifest.why_copy_is_needed().empty()) {
-    const auto relation = it.server.relation_to(node, it.within(answer_timeout, deadline));
+  if (!it.manifest.is_rejoining() && it.manifest.why_copy_is_needed().empty()) {
+    // Only a server that was promoted is the measure. That node may have returned with an old or an empty disk.
+    const auto peer = it.server.ask_peer(node, it.within(answer_timeout, deadline));
+    if (!peer) return peer.error();
+    if (!peer->writable) return Error{Errc::not_connected, node + " is read-only, so it is not a primary (yet)"};
+    const auto relation =
+        wants_copy ? Relation::ahead : it.server.relation_to(node, it.within(answer_timeout, deadline));
     if (!relation) return relation.error();
     if (*relation != Relation::ahead) return *relation == Relation::subset ? Remedy::none : Remedy::person;
   }

@@ -51,6 +51,25 @@ void withdraw_role(const Instance& it, Time deadline) {
   it.warn_unless(it.manager.publish(notice, deadline), "the status may still show this node as the primary");
 }
 
+/// The repair's session keeps writers out of a database whose archive is complete, so the server must end first. A
+/// clean shutdown could end that session before theirs.
+void end_replaced_server(const Instance& it, Time deadline) {
+  const auto repairs = it.state.repairs();
+  if (!repairs || repairs->progress.kind != RepairProgress::Kind::awaits_stop) return;
+  it.warn_unless(it.host.kill_jobs({Job::helper}), "the resident helper");  // it would report a failure
+  if (!it.server.kill()) return;
+  probe("stop for a new copy");
+  for (auto runs = it.server.is_running(); (!runs || *runs) && it.host.pause(5ms, deadline);)
+    runs = it.server.is_running();
+}
+
+/// See Manager::set_banned(). A primary's ban lasts until its replica has taken over.
+void end_ban(const Instance& it, Time deadline) {
+  if (const auto own = it.state.read(); own && own->exists() && own->primary != it.self())
+    it.warn_unless(it.manager.set_banned(it.self(), false, it.within(tool_timeout, deadline)),
+                   "the database may be started here only later");
+}
+
 bool can_take_over(const DatabaseFacts& facts) {
   const auto replica = facts.notices.find(facts.record.in_sync);
   return replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica &&
@@ -61,6 +80,7 @@ bool can_take_over(const DatabaseFacts& facts) {
 
 Reply stop(const Instance& it, const Request& request) {
   const Time deadline = request.deadline;
+  end_replaced_server(it, early(it, 2s, deadline));
   const auto lock = seize_lock(it, InstanceState::stopping, early(it, 1s, deadline));
   if (!lock) it.warn("stopping the server without the lock: " + lock.error().what);
   bool kills = false;
@@ -74,6 +94,7 @@ Reply stop(const Instance& it, const Request& request) {
   if (const auto ended = it.server.shut_down(kills, deadline); !ended) return failure(ended.error().what);
   withdraw_score(it, deadline);
   publish_down(it, deadline);
+  end_ban(it, deadline);
   return {};
 }
 

@@ -45,7 +45,7 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
   give_up_takeover(seen);
-  if (outcomes_.cluster && seen.answers && seen.writable) let_former_primaries_return(*outcomes_.cluster);
+  if (outcomes_.cluster && seen.answers && seen.writable) let_stopped_nodes_return(*outcomes_.cluster);
   return std::exchange(outcomes_, {});
 }
 
@@ -63,12 +63,13 @@ void Supervisor::give_up_takeover(const SeenServer& seen) {
        record.primary + " may run the database again only later");
 }
 
-/// The promotion may not have reached a node that has stepped aside for it, and nothing else ends that ban for certain.
-void Supervisor::let_former_primaries_return(const SeenCluster& cluster) {
+/// A node that has stepped aside for a promotion, or was stopped for a restart, may still be banned. Nothing else ends
+/// that for certain.
+void Supervisor::let_stopped_nodes_return(const SeenCluster& cluster) {
   if (it_.host.time() < next_return_) return;
   next_return_ = it_.within(return_again);
   for (const auto& [node, notice] : cluster.notices)
-    if (notice.kind == Notice::Kind::down && notice.epoch < sync_.record().epoch && has(cluster.members, node))
+    if (notice.kind == Notice::Kind::down && has(cluster.members, node))
       done(it_.manager.set_banned(node, false, quickly()), node + " may run the database again only later");
 }
 
@@ -233,7 +234,8 @@ void Supervisor::publish_score(const std::string& why_incomplete, bool gives_way
   facts.must_follow = !sync_.leads() && it_.manifest.must_follow();
   facts.why_incomplete = why_incomplete;
   // Without any score, a constraint from a manual move could win, and the primary would be demoted in vain.
-  const int score = gives_way ? score_never : promotion_score(facts).value_or(score_never);
+  const int earned = gives_way ? score_never : promotion_score(facts).value_or(score_never);
+  const int score = earned == score_replica && sync_.is_successor() ? score_successor : earned;
   if (score != score_never && sync_.would_promotion_wait()) return;  // see operations::postpone_promotion()
   if (it_.host.time() < next_score_ && (!score_ || *score_ == score)) return;
   const auto sent = it_.manager.set_score(score, soon());

@@ -60,7 +60,7 @@ class Supervisor {
   Answer with_lock(const std::string& what, const std::function<Result<void>(const Lock&)>& change);
   Answer done(const Result<void>& result, const std::string& what);
   void give_up_takeover(const SeenServer& seen);
-  void let_former_primaries_return(const SeenCluster& cluster);
+  void let_stopped_nodes_return(const SeenCluster& cluster);
   bool alone_acknowledges(const std::string& node);
   Time quickly() const { return it_.within(it_.rules.ack_timeout); }
   Time soon() const { return it_.within(tool_timeout); }

@@ -102,6 +102,12 @@ bool SyncCoordinator::would_promotion_wait() const {
          });
 }
 
+bool SyncCoordinator::is_successor() const {
+  const Notice* const primary = notice_of(record().primary);
+  return state() == SyncState::in_sync && primary != nullptr && primary->successor == rules_.self &&
+         primary->epoch == record().epoch && is_member(record().primary);
+}
+
 // ---- Events ---------------------------------------------------------------------------------------------------------
 
 void SyncCoordinator::on(Time now, const SeenServer& seen, Effects& out) {
@@ -465,8 +471,10 @@ void SyncCoordinator::agree_on_record(Effects& out) {
 /// The cluster is asked only after a look at the server. The interval begins with the answer, because reading may take
 /// longer than the interval.
 void SyncCoordinator::read(Time now, Effects& out) {
-  const bool urgent = stalled_since_ || server_.longest_wait >= rules_.ack_timeout / 2 || unheard_since_ ||
-                      (broken_since_ && record().in_sync == rules_.self);
+  const Notice* const primary = notice_of(record().primary);
+  const bool awaits_turn = !leads() && primary != nullptr && !primary->request.empty();
+  const bool urgent = awaits_turn || stalled_since_ || server_.longest_wait >= rules_.ack_timeout / 2 ||
+                      unheard_since_ || (broken_since_ && record().in_sync == rules_.self);
   if (urgent && read_at_) next_read_ = std::min(next_read_, *read_at_ + rules_.read_stalled);
   if (reading_ || writing_ || now < next_read_) return;
   reading_ = true;
@@ -534,6 +542,9 @@ Notice SyncCoordinator::notice() const {
   notice.release = server_.release;
   if (server_.fault) notice.fault = Fault{server_.fault->kind, words_for_fault(server_.fault->text)};
   notice.metrics = server_.metrics;
+  notice.pid = server_.pid;
+  notice.request = words_for_notice(server_.request);
+  notice.successor = server_.successor;
   return notice;
 }
 

@@ -65,6 +65,8 @@ struct SeenServer {
   Release release = {};
   std::optional<Fault> fault = {};
   Metrics metrics = {};
+  int pid = 0;
+  std::string request = {}, successor = {};
 };
 
 /// The state of the cluster when it was last read.
@@ -219,6 +221,8 @@ class SyncCoordinator {
   bool is_draining() const { return is_draining_ && record().primary != rules_.self; }
   /// Returns whether a promotion would have to wait for that, or for the start of a node that may have more.
   bool would_promotion_wait() const;
+  /// Returns whether the primary wants to hand its role over to this replica.
+  bool is_successor() const;
 
  private:
   using Effects = std::vector<SyncEffect>;

@@ -270,7 +270,6 @@ std::vector<Action> actions() {
       {.name = "demote", .timeout = "120s"},
       {.name = "notify", .timeout = "90s"},
       {.name = "watch", .timeout = "20s"},
-      {.name = "preflight", .timeout = "20s"},
       {.name = "copy", .timeout = "24h"},
       {.name = "upgrade", .timeout = "24h"},
       {.name = "validate-all", .timeout = "5s"},

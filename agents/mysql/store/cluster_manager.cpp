@@ -135,6 +135,17 @@ Result<void> ClusterManager::have_probed(const std::string& node, Time deadline)
   return agents::probe_again(env_, resource_, node, deadline);
 }
 
+Result<std::optional<AdminRequest>> ClusterManager::admin_request(const std::string& node, Time deadline) const {
+  const auto text = attributes_.transient(request_attribute(resource_), node, deadline);
+  if (!text && text.error().code != Errc::not_found) return text.error();
+  return text ? parse_admin_request(*text) : std::nullopt;
+}
+
+Result<void> ClusterManager::store_admin_request(const std::string& node, const std::optional<AdminRequest>& request,
+                                                 Time deadline) const {
+  return attributes_.set_private(request_attribute(resource_), request ? to_string(*request) : "", node, deadline);
+}
+
 Result<void> ClusterManager::publish(const Notice& notice, Time deadline) const {
   return attributes_.set_private(notice_name(), to_string(notice), {}, deadline);
 }

@@ -38,6 +38,7 @@ NLOHMANN_JSON_SERIALIZE_ENUM(RepairProgress::Kind, {{RepairProgress::Kind::none,
                                                     {RepairProgress::Kind::rejoining, "rejoining"},
                                                     {RepairProgress::Kind::copying, "copying"},
                                                     {RepairProgress::Kind::awaits_donor, "awaits donor"},
+                                                    {RepairProgress::Kind::awaits_stop, "awaits stop"},
                                                     {RepairProgress::Kind::awaits_decision, "awaits decision"},
                                                     {RepairProgress::Kind::blocked, "blocked"},
                                                     {RepairProgress::Kind::failed, "failed"}})

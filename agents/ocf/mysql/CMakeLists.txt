@@ -1,5 +1,5 @@
 systole_library(agent_mysql KIND outer
-  SOURCES actions.cpp first_copy.cpp layout.cpp monitor.cpp preflight.cpp start_watch.cpp validate.cpp
+  SOURCES actions.cpp first_copy.cpp layout.cpp monitor.cpp start_watch.cpp validate.cpp
   USES mysql_helper)
 
 # For firewalls, AppArmor and SELinux: docs/firewalls-and-selinux.md.

@@ -315,7 +315,6 @@ OcfCode MysqlAgent::monitor(Call& call) {
 // signal has stopped the server. A server that runs but does not answer may only be busy; that is for the monitor.
 
 OcfCode MysqlAgent::extra(Call& call) {
-  if (call.action() == "preflight") return preflight(call);
   if (call.action() == "upgrade") return upgrade(call);
   return call.action() == "copy" ? copy(call) : watch(call);
 }

@@ -30,14 +30,13 @@ class MysqlAgent : public agents::Agent {
   OcfCode promote(agents::Call& call) override;
   OcfCode demote(agents::Call& call) override;
   OcfCode notify(agents::Call& call) override;
-  OcfCode extra(agents::Call& call) override;  // watch, preflight, copy, upgrade
+  OcfCode extra(agents::Call& call) override;  // watch, copy, upgrade
 
  protected:
   Program program_;  // set by fallbacks() and validate()
 
  private:
   OcfCode watch(agents::Call& call);
-  OcfCode preflight(agents::Call& call);
   OcfCode copy(agents::Call& call);
   OcfCode upgrade(agents::Call& call);
   static int await_repair(agents::Call& call, bool disk_hung);

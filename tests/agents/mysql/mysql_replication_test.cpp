@@ -9,6 +9,7 @@
 #include <csignal>
 #include <fstream>
 
+#include "agents/mysql/jobs/preflight.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/base/text.hpp"
@@ -265,15 +266,15 @@ TEST(MysqlReplication, has_the_rows_that_a_temporary_table_provided) {
   EXPECT_EQ(rig.slave("n2", "Slave_SQL_Running"), "Yes") << rig.slave("n2", "Last_SQL_Error");
 }
 
+std::string objection(Rig& rig) {
+  return objection_to_switchover(settings_on(rig, "n1"), rig.address("n2"), Deadline::in(wait_timeout));
+}
+
 TEST(MysqlPreflight, of_a_healthy_pair_has_nothing_against_a_switch_over) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
-  const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
-  EXPECT_EQ(asked.code, 0) << asked.err;
-  const Answer replica = rig.call("n2", "preflight");
-  EXPECT_EQ(replica.code, 1);
-  EXPECT_NE(replica.err.find("not the primary"), std::string::npos) << replica.err;
+  EXPECT_EQ(objection(rig), "");
 }
 
 TEST(MysqlPreflight, names_long_transactions_and_a_replica_that_does_not_apply) {
@@ -286,9 +287,8 @@ TEST(MysqlPreflight, names_long_transactions_and_a_replica_that_does_not_apply) 
   ASSERT_TRUE(client) << client.error().what;
   for (const char* const statement : {"BEGIN", "SELECT k FROM d.t FOR UPDATE", "DO SLEEP(5)"})
     ASSERT_TRUE(client->query(statement, Deadline::in(wait_timeout))) << statement;
-  const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
-  EXPECT_EQ(asked.code, 1);
-  EXPECT_TRUE(tests::has_facts(asked.err, {"1 running", "lacks 1"}));
+  const std::string found = objection(rig);
+  EXPECT_TRUE(tests::has_facts(found, {"1 running", "lacks 1"}));
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "0") << "it was only a question";
 }
 
@@ -305,8 +305,7 @@ TEST(MysqlPreflight, waits_for_a_replica_that_is_catching_up) {
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (0)"), "");
   for (int k = 0; k < 10; ++k)
     ASSERT_EQ(rig.sql("n1", "SET STATEMENT binlog_format=STATEMENT FOR UPDATE d.t SET k = d.slow(k) + 1"), "");
-  const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
-  EXPECT_EQ(asked.code, 0) << asked.err;
+  EXPECT_EQ(objection(rig), "");
   EXPECT_EQ(rig.sql("n2", "SELECT k FROM d.t"), "10");
 }
 
@@ -314,9 +313,8 @@ TEST(MysqlPreflight, names_a_replica_with_transactions_of_its_own) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "CREATE DATABASE errant"), "");
-  const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
-  EXPECT_EQ(asked.code, 1);
-  EXPECT_NE(asked.err.find("never had"), std::string::npos) << asked.err;
+  const std::string found = objection(rig);
+  EXPECT_NE(found.find("never had"), std::string::npos) << found;
 }
 
 }  // namespace

@@ -80,3 +80,5 @@ add_test(NAME lossless_unflushed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(lossless_unflushed PROPERTIES COST 300 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_slow COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/slow_test.py ${product})
 set_tests_properties(lossless_slow PROPERTIES COST 300 LABELS full TIMEOUT 3600)
+add_test(NAME lossless_requests COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/requests_test.py ${product})
+set_tests_properties(lossless_requests PROPERTIES COST 300 LABELS full TIMEOUT 3600)

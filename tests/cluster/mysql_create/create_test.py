@@ -282,14 +282,11 @@ class CreateAndJoin(PairTest, Scenarios):
     @given("a pair", leaves="n2 is the primary")
     def test_rolling_restart_under_load_loses_no_write(self):
         before = self.servers()
-        code, said = self.systole("n2", "restart")
-        self.assertEqual(code, 1, said)
-        self.assertIn("run it on n1", said)
         with self.pair.paced():
-            code, said = self.systole("n1", "restart")
+            code, said = self.systole("n2", "restart")  # on the replica, whose own server stops first
         self.assertEqual(code, 0, said)
         self.assertIn("n2 is the primary now", said)
-        self.assertNotIn("restart-on", self.pair.cib())
+        self.assertNotIn("fail-count", self.pair.cib())
         for node, server in self.servers().items():
             self.assertNotEqual(server, before[node], node)
         now = time.monotonic()

@@ -225,7 +225,6 @@
 <action name="demote" timeout="120s"/>
 <action name="notify" timeout="90s"/>
 <action name="watch" timeout="20s"/>
-<action name="preflight" timeout="20s"/>
 <action name="copy" timeout="24h"/>
 <action name="upgrade" timeout="24h"/>
 <action name="validate-all" timeout="5s"/>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What administrators do to the cluster, and what they and clients do to a server behind the cluster's back.
 #include <fmt/format.h>
+#include <algorithm>
 
 #include "tests/sim/database/process.hpp"
 
@@ -9,7 +10,12 @@ namespace systole::sim_database {
 void World::administer() {
   const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
   Node& here = node(n);
-  switch (dice_.below(10)) {
+  switch (dice_.below(13)) {
+    case 10:
+      return file_request(n, mysql::AdminRequest::Kind::switchover);
+    case 11:
+    case 12:
+      return file_request(n, mysql::AdminRequest::Kind::restart);
     case 0:
     case 1:
       move_to(n);
@@ -60,6 +66,28 @@ void World::move_to(int n) {
 void World::end_move() {
   if (cluster_.has_constraint(move_constraint))
     cluster_.ask(0, wire::ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = "//rsc_location"}});
+}
+
+std::map<std::string, mysql::AdminRequest> World::requests(int n) {
+  std::map<std::string, mysql::AdminRequest> all;
+  for (const auto& [name, text] : cluster_.attribute(n, mysql::request_attribute(resource)))
+    if (const auto request = mysql::parse_admin_request(text)) all[name] = *request;
+  return all;
+}
+
+/// The command on this node makes none of its own checks, and is killed at once.
+void World::file_request(int n, mysql::AdminRequest::Kind kind) {
+  const Record record = cluster_.record(n);
+  if (!node(n).up || !record.exists()) return;
+  if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); })) return;
+  const mysql::AdminRequest request{.kind = kind,
+                                    .by = "root@" + node(n).name + ":1",
+                                    .epoch = record.epoch,
+                                    .since_s = to_ms(now_.time_since_epoch()) / 1000,
+                                    .skips_checks = dice_.chance(1, 2)};
+  note_statement(n, kind == mysql::AdminRequest::Kind::restart ? "restart" : "switch");
+  cluster_.ask(
+      n, wire::ipc::SetAttribute{mysql::request_attribute(resource), record.primary, to_string(request), {}, true});
 }
 
 /// `systole mysql reseed --yes`, whatever the command's own checks would say.

@@ -176,6 +176,24 @@ Result<void> Process::have_probed(const std::string& node, Time deadline) const 
   return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
 }
 
+Result<std::optional<mysql::AdminRequest>> Process::admin_request(const std::string& node, Time deadline) const {
+  auto all = everywhere("admin_request", mysql::request_attribute(resource), deadline);
+  if (!all) return all.error();
+  return mysql::parse_admin_request((*all)[node]);
+}
+
+Result<void> Process::store_admin_request(const std::string& node, const std::optional<mysql::AdminRequest>& request,
+                                          Time deadline) const {
+  return tell("store_admin_request",
+              ipc::SetAttribute{mysql::request_attribute(resource), node, request ? to_string(*request) : "", {}, true},
+              deadline);
+}
+
+std::optional<std::string> Process::poll(const std::string&) {
+  if (world_.dice_.chance(1, 2)) return std::nullopt;
+  return world_.storming_ && world_.dice_.chance(1, 8) ? "a transaction is too long" : "";
+}
+
 Result<Record> Process::read() const {
   return call(Port::disk, "read", never, [&] { return Result<Record>(here().own); });
 }

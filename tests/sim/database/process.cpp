@@ -138,6 +138,7 @@ void Process::supervise() {
   const std::uint64_t life = database().life;
   mysql::Supervisor supervisor(ports_, database().identity, here().own);
   mysql::JobPolicy jobs(ports_, *this);
+  mysql::RequestPolicy requests(ports_, *this);
   for (;; sleep(100ms)) {
     const bool alive = database().alive && database().life == life;
     if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
@@ -146,6 +147,8 @@ void Process::supervise() {
         alive ? sample(ports_.within(ports_.rules.ack_timeout)) : mysql::SeenServer{.alive = false};
     if (seen.answers) here().checks += 1;
     if (!seen.writable) seen.why_incomplete = database().why_incomplete;
+    seen.pid = static_cast<int>(life) + 1;
+    requests.step(seen);
     supervisor.step(seen);
     supervisor.publish_score(seen.why_incomplete, false);
     jobs.step(state_of(seen), supervisor.sync().record());

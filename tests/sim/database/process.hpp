@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/protocol/operations.hpp"
 #include "tests/sim/database/fiber.hpp"
 #include "tests/sim/database/world.hpp"
@@ -20,7 +21,8 @@ class Process final : public std::enable_shared_from_this<Process>,
                       mysql::NodeState,
                       mysql::Manifest,
                       mysql::Host,
-                      mysql::RepairPort {
+                      mysql::RepairPort,
+                      mysql::SwitchoverCheck {
  public:
   using GtidList = mysql::GtidList;
   using Lock = mysql::Lock;
@@ -147,6 +149,9 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
   Result<void> have_probed(const std::string& node, Time deadline) const override;
+  Result<std::optional<mysql::AdminRequest>> admin_request(const std::string& node, Time deadline) const override;
+  Result<void> store_admin_request(const std::string& node, const std::optional<mysql::AdminRequest>& request,
+                                   Time deadline) const override;
 
   // mysql::NodeState
   Result<Record> read() const override;
@@ -181,6 +186,10 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<Lock> try_lock() override;
   Result<mysql::JobStatus> job_status(mysql::Job job) override;
   Result<void> kill_jobs(const std::vector<mysql::Job>& jobs) override;
+
+  // mysql::SwitchoverCheck
+  std::optional<std::string> poll(const std::string& target) override;
+  void cancel() override {}
 
   // mysql::RepairPort; repair_port.cpp
   Result<void> start_job(mysql::RepairCause cause) override;

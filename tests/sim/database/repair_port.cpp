@@ -79,7 +79,6 @@ Result<void> Process::adopt_copy(const Lock&, bool) {
     if (!database().read_only && !database().is_opened)
       world_.fail(here().name + " replaces a primary's database", false);
     database().ready_copy = fetched_;
-    world_.kill_server(n_);
   });
 }
 

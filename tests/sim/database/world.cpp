@@ -346,6 +346,11 @@ std::string World::why_unsettled() {
     if (changes_role(each) || !cluster_.is_available(each)) return "a node does not come to rest";
   if (!cluster_.attribute(n, controller::disk_attribute).empty()) return "a disk counts as failed";
   if (cluster_.has_constraint(move_constraint)) return "a move cannot be cleared";
+  if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); }))
+    return "a request is open";
+  if (!cluster_.attribute(n, "fail-count-db#takeover_0").empty()) return "a ban is left";
+  if (parse_int<int>(cluster_.attribute(n, score_attribute)[record.in_sync]) == mysql::score_successor)
+    return "the score for a switchover is left";
   return "";
 }
 

@@ -278,6 +278,8 @@ class World {
   void unblock(int n);
   void move_to(int n);
   void end_move();
+  void file_request(int n, mysql::AdminRequest::Kind kind);
+  std::map<std::string, mysql::AdminRequest> requests(int n);
   void request_copy(int n);
   void request_reconnect(int n);
   void connect_outsider(int n);

@@ -1,38 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The action preflight.
+#include "agents/mysql/jobs/preflight.hpp"
+
 #include <fmt/format.h>
 
-#include <set>
 #include <utility>
 
-#include "agents/ocf/mysql/mysql_agent.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
 
-using agents::Call;
-
 namespace {
 
 constexpr int long_transaction_s = 3;
 constexpr Duration apply_timeout = 3s, catch_up_timeout = 10s, close_behind = 200ms;
-
-/// Returns the addresses of the other live instances as the cluster knows them, or of all connected replicas if the
-/// resource gets no notifications.
-std::set<std::string> find_replicas(LocalServer& server, const Call& call, Cluster& cluster, Deadline deadline) {
-  std::set<std::string> hosts;
-  for (const std::string& node : cluster.live_others()) hosts.insert(cluster.address_of(node));
-  if (!hosts.empty() || call.meta().has_notify()) return hosts;
-  const auto threads = server.ask(
-      fmt::format("SELECT HOST FROM {} WHERE COMMAND = 'Binlog Dump'", server.dialect()[Phrase::sessions]), deadline);
-  if (!threads) return hosts;
-  for (std::size_t row = 0; row < threads->rows.size(); ++row) {
-    const std::string host = threads->text(row, "HOST");
-    hosts.insert(host.substr(0, host.rfind(':')));
-  }
-  return hosts;
-}
 
 /// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none.
 std::string long_transactions(LocalServer& server, Deadline deadline) {
@@ -79,7 +61,7 @@ std::string behind(LocalServer& server, const std::string& host, const Settings&
 }
 
 /// Lets the replica catch up while clients can still write. Otherwise they would wait for its whole backlog.
-std::string catch_up(LocalServer& server, const std::string& host, const Settings& settings, Deadline deadline) {
+std::string let_catch_up(LocalServer& server, const std::string& host, const Settings& settings, Deadline deadline) {
   for (;;) {
     const Time begin = boot_time();
     const auto committed = server.applied(Deadline::in(settings.sql_timeout));
@@ -94,28 +76,13 @@ std::string catch_up(LocalServer& server, const std::string& host, const Setting
 
 }  // namespace
 
-/// The preflight action runs on the primary before a planned switchover; `systole mysql switch` calls it. It checks
-/// that the switchover would be short and would not interrupt long transactions. It changes nothing.
-OcfCode MysqlAgent::preflight(Call& call) {
-  const Settings settings = settings_of(call);
-  const Deadline deadline(call.deadline());
+std::string objection_to_switchover(const Settings& settings, const std::string& host, Deadline deadline) {
   auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
-  if (!server) return call.explain(OcfCode::error, server.error().what);
-  const auto variables = server->variables(deadline.within(settings.sql_timeout));
-  if (!variables) return call.explain(OcfCode::error, variables.error().what);
-  if (variables->read_only) return call.fail(OcfCode::error, "this server is not the primary");
-  std::vector<std::string> faults;
-  if (std::string found = long_transactions(*server, deadline.within(settings.sql_timeout)); !found.empty())
-    faults.push_back(std::move(found));
-  Cluster cluster(call, settings);
-  const auto hosts = find_replicas(*server, call, cluster, deadline.within(settings.sql_timeout));
-  cluster.learn_missing_tls(hosts);
-  if (hosts.empty()) faults.emplace_back("no replica is connected");
-  const Deadline until = deadline.within(catch_up_timeout);
-  for (const std::string& host : hosts)
-    if (std::string found = catch_up(*server, host, settings, until); !found.empty())
-      faults.push_back(std::move(found));
-  return faults.empty() ? OcfCode::ok : call.explain(OcfCode::error, systole::join(faults, "; "));
+  if (!server) return server.error().what;
+  std::vector faults{long_transactions(*server, deadline.within(settings.sql_timeout)),
+                     let_catch_up(*server, host, settings, deadline.within(catch_up_timeout))};
+  std::erase(faults, "");
+  return join(faults, "; ");
 }
 
 }  // namespace systole::mysql

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/requests.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "common/base/probe.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+using Stage = AdminRequest::Stage;
+
+constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, stray_request_read_every = 30s;
+constexpr Duration ban_again = 10s;
+constexpr std::int64_t result_kept_s = 30;
+
+std::int64_t timeout_s(Stage stage) {
+  switch (stage) {
+    case Stage::filed:
+      return 300;  // the command's node has set the time, and its clock may differ
+    case Stage::waiting:
+      return 10;  // right after a switchover, or while a replica reconnects, obstacles soon disappear
+    case Stage::restarting:
+      return 780;
+    case Stage::checking:
+    case Stage::switching:
+    case Stage::following:
+      return 60;
+    case Stage::done:
+    case Stage::failed:
+      break;
+  }
+  return 0;
+}
+
+const Notice* notice_from(const DatabaseFacts& facts, const std::string& node) {
+  const auto found = facts.notices.find(node);
+  return found == facts.notices.end() ? nullptr : &found->second;
+}
+
+bool is_replicating(const DatabaseFacts& facts, const std::string& node) {
+  const Notice* const notice = notice_from(facts, node);
+  return notice != nullptr && notice->kind == Notice::Kind::replica && notice->streams;
+}
+
+class RequestSteps {
+ public:
+  RequestSteps(AdminRequest request, const RequestFacts& facts) : request_(std::move(request)), facts_(facts) {}
+
+  AdminRequest next() {
+    if (!request_.is_open()) return request_;
+    if (const std::string why = why_void(); !why.empty()) return fail(why);
+    switch (request_.stage) {
+      case Stage::filed:
+        return is_overdue() ? fail("it was filed more than 5 minutes ago, or the nodes' clocks differ")
+                            : enter(Stage::waiting, request_.node);
+      case Stage::waiting:
+        return begin_next_step();
+      case Stage::restarting:
+        return await_restart();
+      case Stage::checking:
+        return await_check();
+      case Stage::switching:
+        return await_promotion();
+      case Stage::following:
+        return is_redundant() && is_replicating(database_, facts_.self)
+                   ? restart(facts_.self)
+                   : wait(facts_.self + " does not follow the new primary, and was not restarted");
+      case Stage::done:
+      case Stage::failed:
+        break;
+    }
+    return request_;
+  }
+
+ private:
+  /// Roles may change between any two steps. The request allows only the one change that it makes.
+  std::string why_void() const {
+    const bool is_mine = record_.primary == facts_.self;
+    const bool has_switched = request_.stage == Stage::following ||
+                              (request_.stage == Stage::restarting && request_.node == facts_.self) ||
+                              (request_.stage == Stage::switching && record_.primary == request_.node);
+    if (has_switched ? !is_mine : is_mine && record_.epoch == request_.epoch) return {};
+    return fmt::format("{} was promoted meanwhile", record_.primary);
+  }
+
+  AdminRequest begin_next_step() {
+    const auto target = switch_target(database_, "", request_.node);
+    if (!target) return wait(target.error().what);
+    if (*target == facts_.self) return enter(Stage::done);
+    if (request_.kind == AdminRequest::Kind::restart)
+      for (const auto& [node, notice] : database_.notices)
+        if (notice.kind == Notice::Kind::replica && node != facts_.self && !has(request_.restarted, node))
+          return restart(node);
+    return enter(request_.skips_checks ? Stage::switching : Stage::checking, *target);
+  }
+
+  AdminRequest restart(const std::string& node) {
+    request_.pid = database_.notices.at(node).pid;
+    return enter(Stage::restarting, node);
+  }
+
+  /// Only another process proves a restart. A node that reports nothing may still run the old one.
+  AdminRequest await_restart() {
+    const std::string node = request_.node;
+    const Notice* const notice = notice_from(database_, node);
+    if (notice == nullptr) return wait(node + " does not report");
+    if (notice->pid == request_.pid) return wait(node + " was not stopped");
+    if (!is_replicating(database_, node) || !is_redundant()) return wait(node + " does not replicate again");
+    request_.restarted.push_back(node);
+    return enter(node == facts_.self ? Stage::done : Stage::waiting);
+  }
+
+  AdminRequest await_check() {
+    if (!facts_.objection) return wait("the check of the servers has not ended");
+    if (!facts_.objection->empty()) return fail(*facts_.objection + " (--yes skips this check)");
+    request_.skips_checks = true;
+    const auto target = switch_target(database_, "", request_.node);
+    return enter(target ? Stage::switching : Stage::waiting, request_.node);
+  }
+
+  AdminRequest await_promotion() {
+    if (record_.primary == facts_.self)
+      return record_.in_sync == request_.node ? wait(request_.node + " was not promoted")
+                                              : fail(request_.node + " is no longer in sync");
+    const Notice* const notice = notice_from(database_, request_.node);
+    if (notice == nullptr || notice->kind != Notice::Kind::primary) return wait(request_.node + " was not promoted");
+    return enter(request_.kind == AdminRequest::Kind::restart ? Stage::following : Stage::done, request_.node);
+  }
+
+  bool is_redundant() const { return switch_target(database_, "", "").has_value(); }
+  bool is_overdue() const { return facts_.now_s - request_.since_s > timeout_s(request_.stage); }
+
+  AdminRequest wait(const std::string& why) { return is_overdue() ? fail(why) : request_; }
+
+  AdminRequest fail(const std::string& why) {
+    request_.why = why;
+    return enter(Stage::failed, request_.node);
+  }
+
+  AdminRequest enter(Stage stage, std::string node = {}) {
+    request_.stage = stage;
+    request_.node = std::move(node);
+    request_.since_s = facts_.now_s;
+    return request_;
+  }
+
+  AdminRequest request_;
+  const RequestFacts& facts_;
+  const DatabaseFacts& database_ = facts_.database;
+  const Record& record_ = database_.record;
+};
+
+}  // namespace
+
+std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::string_view resource) {
+  std::vector<Obstacle> all;
+  bool alone = true;
+  for (const auto& [node, notice] : facts.notices) {
+    if (node == facts.record.primary) continue;
+    alone = false;
+    if (auto obstacle = obstacle_to_takeover(facts, resource, node)) all.push_back(std::move(*obstacle));
+  }
+  const std::string& in_sync = facts.record.in_sync;
+  if (alone && !in_sync.empty())
+    all.push_back({fmt::format("{} does not respond", in_sync), "'systole status' says what to check there"});
+  else if (alone)
+    all.push_back({fmt::format("no other node with a copy of {} is in the cluster now",
+                               resource.empty() ? "the database" : resource),
+                   fmt::format("'systole status' says which node is missing. To add a copy on another database "
+                               "server, run 'systole mysql join {}' there",
+                               resource)});
+  return all;
+}
+
+Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view resource, const std::string& wanted) {
+  const Record& record = facts.record;
+  const auto refusal = [](std::string why) { return Error{Errc::refused, std::move(why)}; };
+  if (!record.exists()) return Error{Errc::not_found, "no instance has been promoted yet"};
+  const Notice* const primary = notice_from(facts, record.primary);
+  if (primary == nullptr || primary->kind != Notice::Kind::primary)
+    return refusal(record.primary + " should be the primary, but is not working as one now");
+  if (wanted == record.primary) return wanted;
+  if (record.in_sync.empty()) {
+    std::string why = fmt::format("no replica is in sync: only {} has every acknowledged write", record.primary);
+    for (const Obstacle& each : obstacles_to_takeover(facts, resource)) why += "; " + each.why;
+    return refusal(why);
+  }
+  if (!wanted.empty() && wanted != record.in_sync)
+    return refusal(fmt::format("{} is not in sync, {} is", wanted, record.in_sync));
+  if (primary->stalled) return refusal(fmt::format("writers are waiting for {}: repair it first", record.in_sync));
+  if (const auto obstacle = obstacle_to_takeover(facts, resource, record.in_sync)) return refusal(obstacle->why);
+  if (!is_replicating(facts, record.in_sync))
+    return refusal(record.in_sync + " does not receive the primary's changes, or cannot apply them");
+  return record.in_sync;
+}
+
+AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
+  return RequestSteps(std::move(request), facts).next();
+}
+
+void RequestPolicy::step(SeenServer& seen) {
+  // A command files its request on the primary, unless the roles change at that moment.
+  const Duration every = is_open()       ? open_request_read_every
+                         : seen.writable ? request_read_every
+                                         : stray_request_read_every;
+  const bool is_due = !read_at_ || it_.host.time() - *read_at_ >= (is_known_ ? every : request_read_every);
+  if (is_due && seen.longest_wait < it_.rules.ack_timeout / 4) {  // else releasing the commits is more urgent
+    advance();
+    read_at_ = it_.host.time();
+  }
+  if (!is_open()) return;
+  seen.request = request_words(*request_);
+  if (request_->stage == Stage::switching) seen.successor = request_->node;
+}
+
+void RequestPolicy::advance() {
+  const Time deadline = it_.within(it_.rules.ack_timeout);
+  const auto stored = it_.manager.admin_request(it_.self(), deadline);
+  if (!stored) return;
+  is_known_ = true;
+  request_ = *stored;
+  if (!request_ || request_->stage != Stage::checking) check_.cancel();
+  if (!is_open()) {
+    if (request_ && std::abs(it_.manager.wall_seconds() - request_->since_s) > result_kept_s)
+      it_.warn_unless(it_.manager.store_admin_request(it_.self(), std::nullopt, deadline), "the finished request");
+    return;
+  }
+
+  const auto record = it_.manager.record(deadline);
+  const auto notices = it_.manager.notices(deadline);
+  if (!record || !notices) return;
+  RequestFacts facts{.self = it_.self(), .database = {*record, *notices}, .now_s = it_.manager.wall_seconds()};
+  if (request_->stage == Stage::checking) facts.objection = check_.poll(request_->node);
+  AdminRequest next = next_step(*request_, facts);
+  if (next.stage == Stage::waiting) next = next_step(next, facts);
+  const bool is_new = next != *request_;
+  // The stage is stored first: a restart of this node ends its helper, and the next one must not repeat it.
+  if (is_new && !it_.manager.store_admin_request(it_.self(), next, deadline)) return;
+  request_ = next;
+  if (is_new) {
+    it_.note("request: " + request_words(next));
+    if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
+    if (next.stage == Stage::checking) check_.poll(next.node);
+  }
+  if (next.stage == Stage::restarting) restart(next, facts.database, is_new);
+}
+
+/// Bans the node, and again now and then while its old server runs, because the last attempt may have failed.
+void RequestPolicy::restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new) {
+  const Notice* const notice = notice_from(facts, request.node);
+  if (notice == nullptr || notice->kind != Notice::Kind::replica || notice->pid != request.pid) return;
+  if (!is_new && it_.host.time() < next_ban_) return;
+  next_ban_ = it_.within(ban_again);
+  probe(request.node == it_.self() ? "restart of the former primary" : "restart of a replica");
+  it_.warn_unless(it_.manager.set_banned(request.node, true, it_.within(tool_timeout)),
+                  "the restart of " + request.node);
+}
+
+}  // namespace systole::mysql

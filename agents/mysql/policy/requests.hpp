@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Carries out an administrator's request (admin_request.hpp). Whether it may begin, and what comes next, is a function
+// of the request and of what the nodes report now, so a new helper continues it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agents/mysql/protocol/admin_request.hpp"
+#include "agents/mysql/protocol/ports.hpp"
+
+namespace systole::mysql {
+
+/// Returns why the nodes other than the primary's cannot take over.
+std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::string_view resource);
+
+/// Returns the node that can become the primary now: `wanted`, or any if that is "". The error says why none can. This
+/// is also the condition for a step that takes a replica out of service.
+Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view resource, const std::string& wanted);
+
+struct RequestFacts {
+  std::string self;  // the node that has the request
+  DatabaseFacts database;
+  std::int64_t now_s = 0;
+  /// In Stage::checking: why a switchover would disturb clients now; "": it would not; nullopt: not known yet.
+  std::optional<std::string> objection = {};
+};
+
+/// Returns the request in its next stage, or as it is.
+AdminRequest next_step(AdminRequest request, const RequestFacts& facts);
+
+/// Checks whether a switchover would be short, and would end no long transaction.
+class SwitchoverCheck {
+ public:
+  virtual ~SwitchoverCheck() = default;
+  /// Begins the check unless it is running, and does not wait. Returns RequestFacts::objection, and is then complete.
+  virtual std::optional<std::string> poll(const std::string& target) = 0;
+  virtual void cancel() = 0;
+};
+
+/// The helper's part: it reads the request of its node, stores each new stage, and does what that needs.
+class RequestPolicy {
+ public:
+  /// Both must outlive this object.
+  RequestPolicy(const Instance& it, SwitchoverCheck& check) : it_(it), check_(check) {}
+
+  /// Call this before each step of the Supervisor. It adds to the sample what the notice must say of the request.
+  void step(SeenServer& seen);
+
+ private:
+  void advance();
+  void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
+  bool is_open() const { return request_ && request_->is_open(); }
+
+  const Instance& it_;
+  SwitchoverCheck& check_;
+  bool is_known_ = false;                // the request was read at least once
+  std::optional<AdminRequest> request_;  // a closed one stays for a while, so that its command can read the result
+  std::optional<Time> read_at_;
+  Time next_ban_{};
+};
+
+}  // namespace systole::mysql

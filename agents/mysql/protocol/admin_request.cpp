@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/protocol/admin_request.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "agents/mysql/protocol/notice.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+// In the order of the enumerations.
+constexpr std::array<std::string_view, 2> request_kinds{"switch", "restart"};
+constexpr std::array<std::string_view, 8> request_stages{"filed",     "waiting",   "restarting", "checking",
+                                                         "switching", "following", "done",       "failed"};
+constexpr std::string_view no_word = "-";
+constexpr std::size_t request_fields = 9;
+
+template <class Enum>
+std::optional<Enum> value_named(std::span<const std::string_view> names, std::string_view name) {
+  const auto found = std::ranges::find(names, name);
+  return found == names.end() ? std::nullopt : std::optional(static_cast<Enum>(found - names.begin()));
+}
+
+std::string_view as_field(std::string_view text) {
+  return text.empty() ? no_word : text;
+}
+
+}  // namespace
+
+std::string request_attribute(std::string_view resource) {
+  return fmt::format("{}-request", resource);
+}
+
+std::string to_string(const AdminRequest& request) {
+  return std::string(
+      trim(fmt::format("{} {} {} {} {} {} {} {} {} {}", request_kinds.at(static_cast<std::size_t>(request.kind)),
+                       request_stages.at(static_cast<std::size_t>(request.stage)), as_field(request.by), request.epoch,
+                       request.since_s, request.skips_checks ? "unchecked" : "checked", as_field(request.node),
+                       request.pid, as_field(join(request.restarted, ",")), words_for_notice(request.why))));
+}
+
+std::optional<AdminRequest> parse_admin_request(std::string_view text) {
+  const std::vector<std::string> all = words(text);
+  if (all.size() < request_fields) return std::nullopt;
+  const auto kind = value_named<AdminRequest::Kind>(request_kinds, all[0]);
+  const auto stage = value_named<AdminRequest::Stage>(request_stages, all[1]);
+  const auto epoch = parse_int<std::uint64_t>(all[3]);
+  const auto since_s = parse_int<std::uint32_t>(all[4]);
+  const auto pid = parse_int<int>(all[7]);
+  if (!kind || !stage || !epoch || !since_s || !pid) return std::nullopt;
+  return AdminRequest{.kind = *kind,
+                      .stage = *stage,
+                      .by = all[2] == no_word ? "" : all[2],
+                      .epoch = *epoch,
+                      .since_s = *since_s,
+                      .skips_checks = all[5] == "unchecked",
+                      .node = all[6] == no_word ? "" : all[6],
+                      .pid = *pid,
+                      .restarted = all[8] == no_word ? std::vector<std::string>{} : split(all[8], ','),
+                      .why = join(std::vector(all.begin() + request_fields, all.end()), " ")};
+}
+
+std::string request_words(const AdminRequest& request) {
+  using enum AdminRequest::Stage;
+  const std::string_view stage = request_stages.at(static_cast<std::size_t>(request.stage));
+  return fmt::format("{} by {}: {}{}", request_kinds.at(static_cast<std::size_t>(request.kind)),
+                     request.by.substr(0, request.by.rfind(':')), stage,
+                     request.stage == restarting  ? " " + request.node
+                     : request.stage == switching ? " to " + request.node
+                     : request.stage == failed    ? ", because " + request.why
+                                                  : "");
+}
+
+}  // namespace systole::mysql

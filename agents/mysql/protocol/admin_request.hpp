@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What an administrator asks of a database (ADR 68). A command files the request on the node of the primary, as the
+// private attribute RESOURCE-request, and that node's helper carries it out. It disappears with that node.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace systole::mysql {
+
+struct AdminRequest {
+  enum class Kind {
+    switchover,  // the in-sync replica becomes the primary
+    restart,     // each replica is restarted, then there is a switchover, and then the former primary is restarted
+  };
+  enum class Stage {
+    filed,       // no helper has seen it yet
+    waiting,     // until the cluster can bear the next step
+    restarting,  // `node`, until it is in sync again
+    checking,    // whether a switchover would disturb clients for longer than usual
+    switching,   // to `node`
+    following,   // until the former primary is a replica in sync
+    done,
+    failed,
+  };
+  Kind kind = Kind::switchover;
+  Stage stage = Stage::filed;
+  std::string by = {};       // who has asked, as one word that differs for each request: "root@n1:4711"
+  std::uint64_t epoch = 0;   // of the primary record when it was filed; any other promotion voids the request
+  std::int64_t since_s = 0;  // when the stage began, in seconds since 1970
+  bool skips_checks = false;
+  std::string node = {};                    // see Stage; before that, the wanted primary, or "" for any
+  int pid = 0;                              // of the server that is being restarted
+  std::vector<std::string> restarted = {};  // the nodes whose restart is complete
+  std::string why = {};                     // it has failed
+  bool operator==(const AdminRequest&) const = default;
+
+  bool is_open() const { return stage != Stage::done && stage != Stage::failed; }
+};
+
+/// Returns the name of the attribute.
+std::string request_attribute(std::string_view resource);
+/// The text has no quotes, which the cluster's tools would not return as they are.
+std::string to_string(const AdminRequest& request);
+/// nullopt: the text is empty, or not a request that this version knows.
+std::optional<AdminRequest> parse_admin_request(std::string_view text);
+/// For the status: "restart by root@n1: restarting n2".
+std::string request_words(const AdminRequest& request);
+
+}  // namespace systole::mysql

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/requests.hpp"
+
+#include <gtest/gtest.h>
+
+namespace systole::mysql {
+namespace {
+
+class AdminRequests : public testing::Test {
+ protected:
+  using Stage = AdminRequest::Stage;
+
+  /// Takes a step with this record and these notices. "": the node reports nothing.
+  Stage step(const char* record, const char* n1, const char* n2) {
+    facts.database = {.record = parse_record(record).value()};
+    for (const auto& [node, text] : {std::pair{"n1", n1}, {"n2", n2}})
+      if (const auto notice = parse_notice(text)) facts.database.notices[node] = *notice;
+    request = next_step(request, facts);
+    EXPECT_EQ(parse_admin_request(to_string(request)), request);
+    return request.stage;
+  }
+  Stage step_while_healthy() { return step(before, "primary 3.1 pid=1", "replica 3.1 streams pid=2"); }
+  void advance_to(Stage stage) {
+    for (int steps = 0; steps < 3 && request.stage != stage; ++steps) step_while_healthy();
+    ASSERT_EQ(request.stage, stage) << request.why;
+  }
+
+  static constexpr const char *before = "e=3 q=1 p=n1 s=n2", *after = "e=4 q=1 p=n2 s=n1";
+  AdminRequest request{.by = "root@n2:7", .epoch = 3, .since_s = 1000};
+  RequestFacts facts{.self = "n1", .database = {}, .now_s = 1000};
+};
+
+TEST_F(AdminRequests, switch_only_after_the_check_has_passed) {
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));
+  EXPECT_EQ(step_while_healthy(), Stage::checking);
+  facts.objection = "";
+  EXPECT_EQ(step_while_healthy(), Stage::switching);
+  EXPECT_EQ(request.node, "n2");
+  EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 3.1", "replica 4.0"), Stage::switching) << "n2 is not writable yet";
+  EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 3.1", "primary 4.0"), Stage::done);
+}
+
+TEST_F(AdminRequests, fail_with_the_objection_of_the_check) {
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));
+  facts.objection = "a long transaction";
+  EXPECT_EQ(step_while_healthy(), Stage::failed);
+  EXPECT_TRUE(request.why.starts_with("a long transaction"));
+}
+
+TEST_F(AdminRequests, restart_each_server_once_and_one_at_a_time) {
+  request.kind = AdminRequest::Kind::restart;
+  request.skips_checks = true;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::restarting));
+  EXPECT_EQ(step_while_healthy(), Stage::restarting) << "the old server still runs";
+  EXPECT_EQ(step(before, "primary 3.1 pid=1", ""), Stage::restarting) << "silence proves no restart";
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 pid=1", "replica 3.2 streams pid=3"), Stage::restarting);
+  EXPECT_EQ(step(before, "primary 3.1 pid=1", "replica 3.1 streams pid=3"), Stage::waiting);
+  EXPECT_EQ(step(before, "primary 3.1 pid=1", "replica 3.1 streams pid=3"), Stage::switching);
+  EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 4.0 pid=1", "primary 4.0 pid=3"), Stage::following);
+  EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 4.0 streams pid=1", "primary 4.0 pid=3"), Stage::following);
+  EXPECT_EQ(step(after, "replica 4.1 streams pid=1", "primary 4.1 pid=3"), Stage::restarting);
+  EXPECT_EQ(request.node, "n1");
+  EXPECT_EQ(step(after, "replica 4.1 streams pid=4", "primary 4.1 pid=3"), Stage::done);
+}
+
+TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2", "replica 3.2 streams"), Stage::waiting);
+  facts.now_s += 11;
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2", "replica 3.2 streams"), Stage::failed);
+}
+
+TEST_F(AdminRequests, are_voided_by_any_promotion_of_another_cause) {
+  const AdminRequest filed = request;
+  for (const Stage stage : {Stage::filed, Stage::waiting, Stage::restarting, Stage::checking, Stage::switching})
+    for (const char* const record : {"e=4 q=1 p=n1 s=n2", "e=4 q=1 p=n3 s=n2"}) {
+      request = filed;
+      request.stage = stage;
+      request.node = "n2";
+      EXPECT_EQ(step(record, "primary 4.1", "replica 4.1 streams"), Stage::failed) << to_string(request);
+    }
+}
+
+TEST_F(AdminRequests, do_not_begin_long_after_they_were_filed) {
+  facts.now_s += 301;
+  EXPECT_EQ(step_while_healthy(), Stage::failed);
+}
+
+TEST_F(AdminRequests, of_another_version_or_damaged_are_none) {
+  for (const char* const text : {"", "switch", "dance filed a 3 1 checked - 0 -", "switch filed a x 1 checked - 0 -"})
+    EXPECT_EQ(parse_admin_request(text), std::nullopt) << text;
+}
+
+}  // namespace
+}  // namespace systole::mysql

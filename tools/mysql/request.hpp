@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A command's side of a request (admin_request.hpp): it files the request, and watches it. If the command is killed,
+// the cluster continues without it.
+#pragma once
+
+#include <string>
+
+#include "agents/mysql/store/cluster_manager.hpp"
+#include "tools/mysql/commands.hpp"
+
+namespace systole::tools {
+
+class FiledRequest {
+ public:
+  /// The request's `by`, `epoch` and `since_s` are set here.
+  FiledRequest(const MysqlView& view, mysql::AdminRequest request);
+
+  /// Errc::exists: another request is open.
+  Result<void> file(const MysqlView& view);
+  /// Returns the request as it was last read. One that has disappeared, or that no helper takes up, has failed.
+  const mysql::AdminRequest& poll();
+  /// Ends the request if it is open. A step that the cluster has begun is still completed.
+  Result<void> withdraw();
+
+ private:
+  void fail(std::string why);
+
+  const Environment env_ = process_environment();
+  Log log_;
+  const mysql::ClusterManager manager_;
+  const std::string owner_;  // the node that has it
+  mysql::AdminRequest request_;
+  Time filed_at_{};
+};
+
+}  // namespace systole::tools
