@@ -199,8 +199,8 @@ class Judge {
   bool has_no_server(const std::string& id, const std::string& node) const {
     const auto database = now_.databases.find(id);
     if (database == now_.databases.end()) return false;
-    const auto reported = database->second.notices.find(node);
-    return reported == database->second.notices.end() || reported->second.kind == mysql::Notice::Kind::down;
+    const auto reported = database->second.reports.find(node);
+    return reported == database->second.reports.end() || reported->second.kind == mysql::Report::Kind::down;
   }
 
   /// Returns true on a machine that replaced another one: its server runs with a database of its own.
@@ -215,8 +215,8 @@ class Judge {
   bool is_receiving_copy(const std::string& id, const std::string& node) const {
     const auto database = now_.databases.find(id);
     if (database == now_.databases.end()) return false;
-    const auto reported = database->second.notices.find(node);
-    return reported != database->second.notices.end() && reported->second.wants_copy;
+    const auto reported = database->second.reports.find(node);
+    return reported != database->second.reports.end() && reported->second.wants_copy;
   }
 
   static std::string how_to_join(const std::string& id, const std::string& node) {

@@ -116,11 +116,11 @@ Finding not_promoted(const Situation& situation, const std::string& id) {
   const std::string node = wire::node_under_way(situation.cluster.under_way, "promote", id);
   if (const auto database = situation.databases.find(id); node.empty() && database != situation.databases.end())
     for (const std::string& holder : mysql::holders(database->second))
-      if (const auto notice = database->second.notices.find(holder);
-          notice != database->second.notices.end() && !notice->second.progress.empty())
+      if (const auto report = database->second.reports.find(holder);
+          report != database->second.reports.end() && !report->second.progress.empty())
         return {Kind::not_promoted, holder, id,
                 fmt::format("{} is not promoted yet, because {} {}; no action is needed", id, holder,
-                            notice->second.progress)};
+                            report->second.progress)};
   return {Kind::not_promoted, node, id,
           node.empty() ? fmt::format("{} is promoted nowhere", id)
                        : fmt::format("{} is being promoted on {}, so no action is needed for it", id, node)};
@@ -194,10 +194,10 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
   const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
   if (resource == view.resources.end() || resource->promoted_running == 0) return;
   const std::string& primary = facts.record.primary;
-  const auto reported = facts.notices.find(primary);
-  const auto kind = reported == facts.notices.end() ? mysql::Notice::Kind::down : reported->second.kind;
-  if (kind == mysql::Notice::Kind::primary) return;
-  if (!resource->managed && kind == mysql::Notice::Kind::down)
+  const auto reported = facts.reports.find(primary);
+  const auto kind = reported == facts.reports.end() ? mysql::Report::Kind::down : reported->second.kind;
+  if (kind == mysql::Report::Kind::primary) return;
+  if (!resource->managed && kind == mysql::Report::Kind::down)
     view.findings.add(
         {Kind::server_ended, primary, id,
          fmt::format("the server of {} on {} has ended, and the cluster does not restart it now", id, primary)});
@@ -214,9 +214,9 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
 void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
   for (const auto& [id, facts] : situation.databases) {
     const std::string &primary = facts.record.primary, &in_sync = facts.record.in_sync;
-    const auto reported = facts.notices.find(primary);
+    const auto reported = facts.reports.find(primary);
     const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
-    if (reported == facts.notices.end() || reported->second.kind != mysql::Notice::Kind::primary ||
+    if (reported == facts.reports.end() || reported->second.kind != mysql::Report::Kind::primary ||
         resource == view.resources.end() || resource->promoted_running == 0)
       continue;
     DatabaseView database{.resource = id, .primary = primary, .copies = {primary}, .summary = {}, .risk = {}};
@@ -224,8 +224,8 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     if (has_second) database.copies.push_back(in_sync);
     // since_s is when the record last changed. That is not the time to show if its replica has failed since then.
     const bool record_is_current = has_second || in_sync.empty();
-    if (const auto notice = facts.notices.find(primary); notice != facts.notices.end() && record_is_current)
-      database.since_s = notice->second.metrics.since_s;
+    if (const auto report = facts.reports.find(primary); report != facts.reports.end() && record_is_current)
+      database.since_s = report->second.metrics.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
     const bool stops = !resource->managed || cannot_be_fenced(situation, primary) ||
@@ -235,7 +235,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
                                 : stops     ? "the service stops, but no acknowledged write is lost"
                                             : in_sync + " takes over with every acknowledged write");
     if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
-    if (has_second && !stops) database.failover_s = facts.notices.at(in_sync).failover_s;
+    if (has_second && !stops) database.failover_s = facts.reports.at(in_sync).failover_s;
     if (database.failover_s > 0) database.risk += fmt::format(", in about {} s", database.failover_s);
     database.versions = mysql::versions_in_words(mysql::releases_of(facts));
     const auto durability = mysql::durability_of(facts);
@@ -460,7 +460,7 @@ void add_complaints(const Situation& situation, Findings& findings) {
     const auto database = situation.databases.find(each.resource);
     const bool explained =
         database != situation.databases.end() && database->second.record.primary != each.node &&
-        (each.cause == Cause::not_joined || (database->second.notices.contains(each.node) &&
+        (each.cause == Cause::not_joined || (database->second.reports.contains(each.node) &&
                                              mysql::obstacle_to_takeover(database->second, each.resource, each.node)));
     if (!explained) findings.add({Kind::agent_warning, each.node, each.resource, each.text});
   }
@@ -647,8 +647,8 @@ void judge_database(const std::string& resource, const mysql::DatabaseFacts& fac
   const std::string &primary = facts.record.primary, &in_sync = facts.record.in_sync;
   for (const std::string& each : mysql::warnings_of(facts, resource))
     findings.add({Kind::database_warning, "", resource, fmt::format("{}: {}", resource, each)});
-  if (const auto notice = facts.notices.find(primary);
-      notice != facts.notices.end() && notice->second.stalled && !in_sync.empty())
+  if (const auto report = facts.reports.find(primary);
+      report != facts.reports.end() && report->second.stalled && !in_sync.empty())
     findings.add({Kind::writes_blocked,
                   primary,
                   resource,
@@ -699,7 +699,7 @@ std::string unread_nodes(const config::ClusterConf& file, const ipc::ClusterInfo
 std::vector<CertificateView> certificates_in(const Situation& now) {
   std::vector<CertificateView> all;
   for (const auto& [resource, facts] : now.databases)
-    for (const auto& [node, notice] : facts.notices) all.push_back({node, resource, notice.metrics.expires_s});
+    for (const auto& [node, report] : facts.reports) all.push_back({node, resource, report.metrics.expires_s});
   for (const auto& [node, value] : now.web) all.push_back({node, "", parse_int<std::int64_t>(value).value_or(0)});
   std::erase_if(all, [](const CertificateView& each) { return each.expires_s <= 0; });
   return all;

@@ -439,10 +439,10 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
     if (!node.online) cib::forget_results(node);
   situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
-    const auto notices = reported(daemon, mysql::notice_attribute(resource));
-    if (!notices) return notices.error();
-    for (const auto& [node, text] : *notices)
-      if (const auto notice = mysql::parse_notice(text)) facts.notices[node] = *notice;
+    const auto reports = reported(daemon, mysql::report_attribute(resource));
+    if (!reports) return reports.error();
+    for (const auto& [node, text] : *reports)
+      if (const auto report = mysql::parse_report(text)) facts.reports[node] = *report;
   }
   if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
     if (auto web = reported(daemon, web_attribute)) situation.web = std::move(*web);

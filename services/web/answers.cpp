@@ -37,13 +37,13 @@ const char* name_of(health::Health health) {
   return "";
 }
 
-const char* name_of(mysql::Notice::Kind kind) {
+const char* name_of(mysql::Report::Kind kind) {
   switch (kind) {
-    case mysql::Notice::Kind::primary:
+    case mysql::Report::Kind::primary:
       return "primary";
-    case mysql::Notice::Kind::replica:
+    case mysql::Report::Kind::replica:
       return "replica";
-    case mysql::Notice::Kind::down:
+    case mysql::Report::Kind::down:
       return "down";
   }
   return "";
@@ -66,15 +66,15 @@ Json databases_json(const health::Situation& situation, Loads loads) {
   Json all = Json::array();
   for (const auto& [resource, facts] : situation.databases) {
     Json nodes = Json::array();
-    for (const auto& [node, notice] : facts.notices)
+    for (const auto& [node, report] : facts.reports)
       nodes.push_back({{"node", node},
-                       {"kind", name_of(notice.kind)},
-                       {"streams", notice.streams},
-                       {"lag_s", value_or_null(known_lag_s(notice))},
+                       {"kind", name_of(report.kind)},
+                       {"streams", report.streams},
+                       {"lag_s", value_or_null(known_lag_s(report))},
                        {"writes_per_s", value_or_null(loads[{resource, node}].writes_per_s)},
                        {"disk", disk_json(loads[{resource, node}].disk)},
-                       {"disk_nearly_full", notice.disk_nearly_full},
-                       {"stalled", notice.stalled}});
+                       {"disk_nearly_full", report.disk_nearly_full},
+                       {"stalled", report.stalled}});
     all.push_back({{"resource", resource},
                    {"primary", facts.record.primary},
                    {"in_sync", facts.record.in_sync},

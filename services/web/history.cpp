@@ -25,8 +25,8 @@ bool History::add(const health::Situation& now, const Loads& loads, std::int64_t
   for (auto& [name, series] : all_) std::erase_if(series.points, is_out);
   std::erase_if(all_, [](const auto& each) { return each.second.points.empty(); });
   for (const auto& [resource, facts] : now.databases)
-    for (const auto& [node, notice] : facts.notices)
-      if (const auto lag = known_lag_s(notice); lag && !now.cluster.leader.empty())
+    for (const auto& [node, report] : facts.reports)
+      if (const auto lag = known_lag_s(report); lag && !now.cluster.leader.empty())
         add(fmt::format("{}: replication lag", resource), "s", now_ms, static_cast<double>(*lag));
   for (const auto& [place, load] : loads) {
     if (load.writes_per_s) add(fmt::format("{}: writes", place.first), "/s", now_ms, *load.writes_per_s);

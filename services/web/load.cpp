@@ -107,9 +107,9 @@ Loads read_loads(DaemonLink& daemon, const health::Situation& now) {
   return loads;
 }
 
-std::optional<std::int64_t> known_lag_s(const mysql::Notice& notice) {
-  if (notice.kind != mysql::Notice::Kind::replica || (!notice.streams && notice.metrics.lag_s == 0)) return {};
-  return notice.metrics.lag_s;
+std::optional<std::int64_t> known_lag_s(const mysql::Report& report) {
+  if (report.kind != mysql::Report::Kind::replica || (!report.streams && report.metrics.lag_s == 0)) return {};
+  return report.metrics.lag_s;
 }
 
 std::optional<double> WriteMeter::sample(Time now, std::optional<mysql::History> position) {

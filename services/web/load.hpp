@@ -35,7 +35,7 @@ void publish_load(DaemonLink& daemon, const std::string& resource, const Load& l
 Loads read_loads(DaemonLink& daemon, const health::Situation& now);
 
 /// A replica that receives nothing reports no lag, although it may be far behind. That gives nullopt.
-std::optional<std::int64_t> known_lag_s(const mysql::Notice& notice);
+std::optional<std::int64_t> known_lag_s(const mysql::Report& report);
 
 /// Counts the transactions that a primary has logged between two samples.
 class WriteMeter {

@@ -84,20 +84,20 @@ void add_cluster(const health::StatusView& view, Gauges& to) {
 }
 
 void add_databases(const health::Situation& situation, Gauges& to) {
-  using Kind = mysql::Notice::Kind;
+  using Kind = mysql::Report::Kind;
   for (const auto& [resource, facts] : situation.databases)
-    for (const auto& [node, notice] : facts.notices) {
+    for (const auto& [node, report] : facts.reports) {
       const Labels labels{{"resource", resource}, {"node", node}};
-      to.set("systole_database_primary", "1: the database on this node is the primary", notice.kind == Kind::primary,
+      to.set("systole_database_primary", "1: the database on this node is the primary", report.kind == Kind::primary,
              labels);
       to.set("systole_database_in_sync", "1: this replica has every acknowledged write", facts.record.in_sync == node,
              labels);
-      if (notice.kind == Kind::replica)
+      if (report.kind == Kind::replica)
         to.set("systole_database_lag_seconds", "How far this replica is behind",
                static_cast<double>(mysql::lag_of(facts, node)), labels);
-      if (notice.kind == Kind::primary)
+      if (report.kind == Kind::primary)
         to.set("systole_database_writes_wait", "1: commits wait for a replica that does not acknowledge them",
-               notice.stalled, labels);
+               report.stalled, labels);
     }
 }
 

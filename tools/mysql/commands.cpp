@@ -85,21 +85,21 @@ Result<std::string> resource_of(const MysqlOptions& options) {
   return Error{Errc::invalid, fmt::format("there are several databases; name one of them: {}", join(*names, ", "))};
 }
 
-std::string notice_words(const mysql::Notice& notice) {
-  switch (notice.kind) {
-    case mysql::Notice::Kind::down:
-      return notice.wants_copy ? "no server yet, waiting for its first copy" : "no server";
-    case mysql::Notice::Kind::replica:
-      if (!notice.why_incomplete.empty())
-        return fmt::format("replica, INCOMPLETE COPY of the primary: {}", notice.why_incomplete);
-      if (notice.behind_s > 0) return fmt::format("replica, at least {} s behind", notice.behind_s);
-      if (!notice.streams) return "replica, replication is not confirmed at the moment";
-      return notice.compared == 0
+std::string report_words(const mysql::Report& report) {
+  switch (report.kind) {
+    case mysql::Report::Kind::down:
+      return report.wants_copy ? "no server yet, waiting for its first copy" : "no server";
+    case mysql::Report::Kind::replica:
+      if (!report.why_incomplete.empty())
+        return fmt::format("replica, INCOMPLETE COPY of the primary: {}", report.why_incomplete);
+      if (report.behind_s > 0) return fmt::format("replica, at least {} s behind", report.behind_s);
+      if (!report.streams) return "replica, replication is not confirmed at the moment";
+      return report.compared == 0
                  ? "replica, replication runs"
                  : fmt::format("replica, replication runs; a full comparison {} ago found no differences",
-                               mysql::age_words(std::time(nullptr) - notice.compared));
-    case mysql::Notice::Kind::primary:
-      return notice.stalled ? "primary, WRITES ARE BLOCKED until its replica acknowledges" : "primary";
+                               mysql::age_words(std::time(nullptr) - report.compared));
+    case mysql::Report::Kind::primary:
+      return report.stalled ? "primary, WRITES ARE BLOCKED until its replica acknowledges" : "primary";
   }
   return "";
 }
@@ -134,9 +134,9 @@ std::string who_has_all(const MysqlView& view) {
   const mysql::Record& record = view.record;
   const std::vector<std::string> all = mysql::holders(facts_of(view));
   for (const std::string& node : all)
-    if (const mysql::Notice* const notice = view.notice_of(node);
-        notice != nullptr && !notice->progress.empty() && judge_promotion(view, node).granted())
-      return fmt::format("NO PRIMARY yet: {} {}. No action is needed.", node, notice->progress);
+    if (const mysql::Report* const report = view.report_of(node);
+        report != nullptr && !report->progress.empty() && judge_promotion(view, node).granted())
+      return fmt::format("NO PRIMARY yet: {} {}. No action is needed.", node, report->progress);
   if (all.empty())
     return fmt::format(
         "NO PRIMARY: no known database has every acknowledged write. The database on {} is not the one in the "
@@ -144,7 +144,7 @@ std::string who_has_all(const MysqlView& view) {
         record.in_sync.empty() ? record.primary : record.primary + " or " + record.in_sync);
   std::vector<std::string> online;
   for (const std::string& node : all)
-    if (view.notices.contains(node) || has(view.cluster.members, node)) online.push_back(node);
+    if (view.reports.contains(node) || has(view.cluster.members, node)) online.push_back(node);
   const std::vector<std::string> named = online;
   std::erase_if(online, [&](const std::string& node) { return !judge_promotion(view, node).granted(); });
   if (online.empty() && named.size() > 1)
@@ -177,7 +177,7 @@ std::string who_has_all(const MysqlView& view) {
       "force' "
       "on the node that should become the primary.{3}",
       all[0], others, all.size() > 1 ? fmt::format(", or {}", all[1]) : "",
-      has(all, view.self) || !view.notices.contains(view.self)
+      has(all, view.self) || !view.reports.contains(view.self)
           ? ""
           : fmt::format(" {} may lack acknowledged writes: here that is the last resort.", view.self));
 }
@@ -215,12 +215,12 @@ std::string sentence(const MysqlView& view) {
     return fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",
                        record.primary, obstacles(view));
   const auto has_lost = [](const auto& reported) { return reported.second.receipts == mysql::Receipts::lost; };
-  if (std::ranges::any_of(view.notices, has_lost))
+  if (std::ranges::any_of(view.reports, has_lost))
     return fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view));
   if (const auto obstacle = mysql::obstacle_to_takeover(facts_of(view), view.resource, record.in_sync))
     return fmt::format("Every acknowledged write is on {} and on {}, but {} cannot take over:{}", record.primary,
                        record.in_sync, record.in_sync, obstacles(view));
-  const unsigned behind = view.notices.at(record.in_sync).behind_s;  // without a notice, there is an obstacle
+  const unsigned behind = view.reports.at(record.in_sync).behind_s;  // without a report, there is an obstacle
   return fmt::format(
       "Every acknowledged write is on {} and on {}{}{}.", record.primary, record.in_sync,
       mysql::uncovered_tables(facts_of(view)).empty() ? "" : " (InnoDB tables only)",
@@ -370,8 +370,8 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   const Time deadline = boot_time() + tool_timeout;
   const auto shared = manager.record(deadline);
   if (!shared) return shared.error();
-  const auto notices = manager.notices(deadline);
-  if (!notices) return notices.error();
+  const auto reports = manager.reports(deadline);
+  if (!reports) return reports.error();
   auto own = mysql::OwnCopy(paths, resource).read();
   if (!own && own.error().code == Errc::corrupt && own_record == OwnRecord::replaceable) own = mysql::Record{};
   if (!own) return own.error();
@@ -381,7 +381,7 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
                  .record = mysql::newer(*shared, *own),
                  .shared = *shared,
                  .own = *own,
-                 .notices = *notices};
+                 .reports = *reports};
   if (!is_primary(view)) {
     const auto maintenance = is_in_maintenance(env, deadline);
     if (!maintenance) return maintenance.error();
@@ -398,15 +398,15 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
 }
 
 mysql::DatabaseFacts facts_of(const MysqlView& view) {
-  return {.record = view.record, .notices = view.notices};
+  return {.record = view.record, .reports = view.reports};
 }
 
 bool is_primary(const MysqlView& view) {
-  return view.reports(view.record.primary, mysql::Notice::Kind::primary);
+  return view.says(view.record.primary, mysql::Report::Kind::primary);
 }
 
 bool is_stalled(const MysqlView& view) {
-  return view.reports(view.record.primary, &mysql::Notice::stalled) && !view.record.in_sync.empty();
+  return view.says(view.record.primary, &mysql::Report::stalled) && !view.record.in_sync.empty();
 }
 
 std::string mysql_status_text(const MysqlView& view) {
@@ -415,11 +415,11 @@ std::string mysql_status_text(const MysqlView& view) {
                       view.record.exists() ? mysql::record_words(view.record) : "none");
   if (mysql::is_newer(view.own, view.shared))
     text += fmt::format("  {:<12} this node's copy: {}\n", "", mysql::record_words(view.own));
-  for (const auto& [node, notice] : view.notices)
+  for (const auto& [node, report] : view.reports)
     text += fmt::format("  {:<12} {}{}\n", node, view.cut_off && node != view.self ? "last known as: " : "",
-                        notice_words(notice));
-  for (const auto& [node, notice] : view.notices)
-    if (!notice.request.empty()) text += fmt::format("  {:<12} {}\n", "request", notice.request);
+                        report_words(report));
+  for (const auto& [node, report] : view.reports)
+    if (!report.request.empty()) text += fmt::format("  {:<12} {}\n", "request", report.request);
   if (const std::string versions = mysql::versions_in_words(mysql::releases_of(facts_of(view))); !versions.empty())
     text += fmt::format("  {:<12} {}\n", "version", versions);
   if (const auto durability = mysql::durability_of(facts_of(view)))
@@ -470,7 +470,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
         "acknowledged after that backup are lost{}.",
         view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
   const std::string other = mysql::other_node({.self = view.self, .shared = view.shared, .own = view.own});
-  const bool alive = !view.cut_off && view.reports(other, has_server);
+  const bool alive = !view.cut_off && view.says(other, has_server);
   if (alive && !is_stalled(view))
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",
@@ -499,7 +499,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
                              "start another node or the witness. 'systole status' names them",
                              view.self)};
   // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
-  if (view.own.exists() && !view.reports(view.self, mysql::Notice::Kind::primary))
+  if (view.own.exists() && !view.says(view.self, mysql::Report::Kind::primary))
     return fmt::format(
         "{} has the authoritative data, but is not promoted. With this command, it is promoted as it is.", view.self);
   if (view.own.exists())

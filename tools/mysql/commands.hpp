@@ -73,7 +73,7 @@ struct MysqlView {
   mysql::Record record = {};  // the newer one of `shared` and `own`
   mysql::Record shared = {};  // the cluster's copy
   mysql::Record own = {};
-  std::map<std::string, mysql::Notice> notices = {};
+  std::map<std::string, mysql::Report> reports = {};
   mysql::SeenCluster cluster = {};  // as the agent sees it; set by `status` and `force` if no primary serves
   std::optional<mysql::HelperState> helper = {};          // of this node
   mysql::RepairProgress repair = {};                      // of this node
@@ -83,23 +83,23 @@ struct MysqlView {
   bool cut_off = false;                                   // set by `status`: knowledge of other nodes may be outdated
 
   /// Returns nullptr if the node has published nothing. That says nothing about its server.
-  const mysql::Notice* notice_of(const std::string& node) const {
-    const auto found = notices.find(node);
-    return found == notices.end() ? nullptr : &found->second;
+  const mysql::Report* report_of(const std::string& node) const {
+    const auto found = reports.find(node);
+    return found == reports.end() ? nullptr : &found->second;
   }
-  /// Returns whether the node has published a notice for which `test` is true.
-  bool reports(const std::string& node, const std::function<bool(const mysql::Notice&)>& test) const {
-    return notice_of(node) != nullptr && test(*notice_of(node));
+  /// Returns whether the node has published a report for which `test` is true.
+  bool says(const std::string& node, const std::function<bool(const mysql::Report&)>& test) const {
+    return report_of(node) != nullptr && test(*report_of(node));
   }
-  bool reports(const std::string& node, mysql::Notice::Kind kind) const {
-    return notice_of(node) != nullptr && notice_of(node)->kind == kind;
+  bool says(const std::string& node, mysql::Report::Kind kind) const {
+    return report_of(node) != nullptr && report_of(node)->kind == kind;
   }
   bool is_replicating(const std::string& node) const {
-    return reports(node, mysql::Notice::Kind::replica) && notice_of(node)->streams;
+    return says(node, mysql::Report::Kind::replica) && report_of(node)->streams;
   }
   /// Returns why the node says that its database is incomplete; "" if it does not say so.
   std::string why_incomplete(const std::string& node) const {
-    return notice_of(node) == nullptr ? std::string{} : notice_of(node)->why_incomplete;
+    return report_of(node) == nullptr ? std::string{} : report_of(node)->why_incomplete;
   }
 };
 
@@ -116,8 +116,8 @@ enum class OwnRecord { required, replaceable };
 Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log,
                                  OwnRecord own_record = OwnRecord::required);
 mysql::DatabaseFacts facts_of(const MysqlView& view);
-inline bool has_server(const mysql::Notice& notice) {
-  return notice.kind != mysql::Notice::Kind::down;
+inline bool has_server(const mysql::Report& report) {
+  return report.kind != mysql::Report::Kind::down;
 }
 /// Returns whether the recorded primary says that it is the primary.
 bool is_primary(const MysqlView& view);

@@ -33,7 +33,7 @@ std::vector<std::string> other_copies(const ClusterSeen& cluster) {
   return nodes;
 }
 
-/// The primary's notice outlives its machine by the deadtime, so its server is asked.
+/// The primary's report outlives its machine by the deadtime, so its server is asked.
 Result<void> check_primary_serves(const Leaving& it) {
   auto login = login_at(it.cluster.view.record.primary, it.names, it.server);
   if (!login) return login.error();
@@ -59,7 +59,7 @@ void check_others(Leaving& it) {
                                     view.record.primary, serves.error().what));
   if (it.faults.empty()) return;
   for (const std::string& node : other_copies(it.cluster))
-    if (!view.notices.contains(node))
+    if (!view.reports.contains(node))
       it.faults.push_back(fmt::format(
           "{0} has a copy, too, but does not report: switch it on. If it is gone for good, remove it from the cluster "
           "first, with '{1} {0}'",

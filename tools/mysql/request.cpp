@@ -26,13 +26,13 @@ Time tool_deadline() {
 FiledRequest::FiledRequest(const MysqlView& view, mysql::AdminRequest request)
     : manager_(env_, log_, view.resource), owner_(view.record.primary), request_(std::move(request)) {
   const std::string user = join(words(value_or(env_, "SUDO_USER", "root")), "_");
-  request_.by = mysql::words_for_notice(fmt::format("{}@{}:{}", user, view.self, ::getpid()));
+  request_.by = mysql::words_for_report(fmt::format("{}@{}:{}", user, view.self, ::getpid()));
   request_.epoch = view.record.epoch;
   request_.since_s = manager_.wall_seconds();
 }
 
 Result<void> FiledRequest::file(const MysqlView& view) {
-  for (const auto& [node, notice] : view.notices) {
+  for (const auto& [node, report] : view.reports) {
     const auto other = manager_.admin_request(node, tool_deadline());
     if (!other) return other.error();
     if (*other && (*other)->is_open())

@@ -19,8 +19,8 @@ constexpr Duration answer_timeout = 10s;
 
 /// Whether the agent has found that this database cannot follow the primary.
 bool needs_copy(const MysqlView& view) {
-  const bool cannot_apply = view.reports(
-      view.self, [](const mysql::Notice& own) { return own.fault && own.fault->kind == mysql::Fault::Kind::applier; });
+  const bool cannot_apply = view.says(
+      view.self, [](const mysql::Report& own) { return own.fault && own.fault->kind == mysql::Fault::Kind::applier; });
   return cannot_apply || view.repair.needs_copy();
 }
 
@@ -67,7 +67,7 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     const std::string why = why_versions_forbid_reseed(view, server_of(view.resource).release);
     if (!why.empty()) return fail(here, reseed_tool, {Errc::refused, "nothing was changed: " + why});
   }
-  const bool runs = view.reports(view.self, has_server);
+  const bool runs = view.says(view.self, has_server);
   if (!runs && is_primary(view) && view.record.primary != view.self) {  // a server that does not start has no monitor
     SetupOptions setup = options.setup;
     setup.resource = view.resource;

@@ -297,8 +297,8 @@ class RestoreRun {
 
   Result<void> await_stopped() {
     const auto are_down = [&](const MysqlView& view) {
-      const auto is_down = [](const auto& each) { return each.second.kind == mysql::Notice::Kind::down; };
-      return std::ranges::all_of(view.notices, is_down);
+      const auto is_down = [](const auto& each) { return each.second.kind == mysql::Report::Kind::down; };
+      return std::ranges::all_of(view.reports, is_down);
     };
     if (auto down = await_cluster(names_, servers_stop_timeout, read_view_, are_down, "stop"); !down) return down;
     if (auto idle = control::wait_until_idle(crmd_answers(), servers_stop_timeout); !idle) return idle;

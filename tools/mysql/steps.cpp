@@ -183,10 +183,10 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
   Log log;
   const mysql::ClusterManager shared(env, log, resource);
   const Time deadline = boot_time() + tool_timeout;
-  const auto notices = shared.notices(deadline);
-  if (!notices) return notices.error();
-  for (const auto& [each, notice] : *notices)
-    for (const std::string& name : {mysql::notice_attribute(resource), "master-" + resource})
+  const auto reports = shared.reports(deadline);
+  if (!reports) return reports.error();
+  for (const auto& [each, report] : *reports)
+    for (const std::string& name : {mysql::report_attribute(resource), "master-" + resource})
       if (const auto gone = attributes.delete_transient(name, each, deadline); !gone) return gone;
   const auto record = shared.record(deadline);
   if (!record) return record.error();

@@ -133,7 +133,7 @@ int check_clients(ToolContext& here, const ViewReader& read_view, const std::str
   await(read_view, boot_time() + canary_timeout, [&](const MysqlView& now) {
     const mysql::DatabaseFacts facts = facts_of(now);
     fault = mysql::fault_by_canary(facts);
-    return fault || std::ranges::none_of(facts.notices, [](const auto& each) {
+    return fault || std::ranges::none_of(facts.reports, [](const auto& each) {
              return each.second.canary.state == mysql::CanaryReport::State::pending;
            });
   });

@@ -60,7 +60,7 @@ class Upgrade {
     names_ = {facts.view.resource};
     self_ = facts.view.self;
     std::set<std::string> nodes{self_};
-    for (const auto& [node, notice] : facts.view.notices) nodes.insert(node);
+    for (const auto& [node, report] : facts.view.reports) nodes.insert(node);
     for (const std::string& node : nodes) {
       const auto on = is_switched_on(attributes_.permanent("standby", node, boot_time() + tool_timeout));
       if (!on) return on.error();
@@ -100,7 +100,7 @@ class Upgrade {
   /// A third database follows without being in sync.
   static bool has_caught_up(const MysqlView& view) {
     if (!is_primary(view) || view.record.primary == view.self) return is_primary(view);
-    return view.is_replicating(view.self) && view.notice_of(view.self)->behind_s == 0 && !is_stalled(view) &&
+    return view.is_replicating(view.self) && view.report_of(view.self)->behind_s == 0 && !is_stalled(view) &&
            !view.record.in_sync.empty();
   }
 
@@ -156,7 +156,7 @@ class Upgrade {
   Result<void> enter_standby() const {
     if (auto set = set_standby(true); !set) return set;
     const auto has_stopped = [&](const MysqlView& view) {
-      return !view.reports(view.self, has_server) && is_absent(mysql::ServerProcess::find(server_.settings.place()));
+      return !view.says(view.self, has_server) && is_absent(mysql::ServerProcess::find(server_.settings.place()));
     };
     if (auto stopped = await_cluster(names_, standby_timeout, read_view_, has_stopped); !stopped) return stopped;
     if (auto idle = control::wait_until_idle(crmd_, standby_timeout); !idle) return idle;  // the node's other resources
@@ -168,7 +168,7 @@ class Upgrade {
     if (auto forgotten = forget_failures(names_, crmd_, self_); !forgotten) return forgotten;
     if (auto set = set_standby(false); !set) return set;
     const auto runs = [](const MysqlView& view) {
-      return view.reports(view.self, [](const mysql::Notice& own) { return own.release.running.has_value(); });
+      return view.says(view.self, [](const mysql::Report& own) { return own.release.running.has_value(); });
     };
     const auto started = await_cluster(names_, standby_timeout, read_view_, runs, "start");
     if (started || InterruptMark::is_set()) return started;
@@ -188,7 +188,7 @@ class Upgrade {
     if (ran->code != 0) return Error{Errc::io, "the tables were not upgraded: " + io::exit_reason_of(ran->err)};
     // The next node decides by what this one publishes.
     const auto is_reported = [](const MysqlView& view) {
-      return view.reports(view.self, [](const mysql::Notice& own) { return !own.release.old_tables; });
+      return view.says(view.self, [](const mysql::Report& own) { return !own.release.old_tables; });
     };
     return await_cluster(names_, report_timeout, read_view_, is_reported);
   }

@@ -98,7 +98,7 @@ class UpgradePlanner {
     if (view_.maintenance) return refusal("the cluster is in maintenance: end it with 'systole maintenance --off'");
     if (!view_.record.exists())
       return refusal("{} has no primary record: see upgrading.md, 'Without a primary record'", view_.resource);
-    if (!view_.notices.contains(view_.self) && !facts_.standby.contains(view_.self))
+    if (!view_.reports.contains(view_.self) && !facts_.standby.contains(view_.self))
       return refusal("{} has no copy of {}, or has only just joined the cluster", view_.self, view_.resource);
     return {};
   }
@@ -112,7 +112,7 @@ class UpgradePlanner {
   }
 
   std::optional<std::string> unfinished_replica() const {
-    for (const auto& [node, notice] : view_.notices)
+    for (const auto& [node, report] : view_.reports)
       if (node != view_.self && node != view_.record.primary && is_unfinished(node)) return node;
     return std::nullopt;
   }

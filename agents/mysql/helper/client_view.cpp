@@ -15,8 +15,8 @@ constexpr Duration address_valid = 60s, address_valid_in_doubt = 2s, replica_che
 constexpr unsigned failures_of_closed_port = 2, overflow_id = 65534;
 constexpr std::size_t unreported_max = 100;
 
-bool is_replica(const std::pair<const std::string, Notice>& reported) {
-  return reported.second.kind == Notice::Kind::replica;
+bool is_replica(const std::pair<const std::string, Report>& reported) {
+  return reported.second.kind == Report::Kind::replica;
 }
 
 std::optional<ProcessUser> visiting_user(const Settings& settings) {
@@ -27,21 +27,21 @@ std::optional<ProcessUser> visiting_user(const Settings& settings) {
 
 }  // namespace
 
-ClientView::ClientView(LocalInstance& here)
-    : here_(here),
-      visitor_(visiting_user(here.settings)),
-      own_is_closed_(here.settings.canary && state_file(here.call).read_or_empty().port_is_closed) {
-  if (here.settings.canary) return;
+ClientView::ClientView(LocalInstance& local)
+    : here_(local),
+      visitor_(visiting_user(local.settings)),
+      own_is_closed_(local.settings.canary && state_file(local.call).read_or_empty().port_is_closed) {
+  if (local.settings.canary) return;
   unreported_.push_back({.works = true, .at = boot_time()});  // it may have been turned off because it failed
   next_report_ = boot_time() + 1s;
 }
 
-void ClientView::hear(std::map<std::string, Notice> notices) {
-  notices.erase(here_.cluster.self());
-  others_ = std::move(notices);
+void ClientView::hear(std::map<std::string, Report> reports) {
+  reports.erase(here_.cluster.self());
+  others_ = std::move(reports);
   has_heard_ = true;
-  if (std::ranges::any_of(others_, [](const auto& each) { return each.second.kind != Notice::Kind::down; }))
-    note_own(here_.settings.canary && is_closed_to_clients({.notices = others_}, here_.cluster.self()));
+  if (std::ranges::any_of(others_, [](const auto& each) { return each.second.kind != Report::Kind::down; }))
+    note_own(here_.settings.canary && is_closed_to_clients({.reports = others_}, here_.cluster.self()));
 }
 
 void ClientView::step(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
@@ -104,7 +104,7 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
   known.has_contact = seen.answers && seen.streams && here_.server.sampler().has_just_heard();
   if (seen.answers) known.writes_arrive = std::exchange(received_, seen.received) != seen.received;
   if (const auto primary = others_.find(record.primary); primary != others_.end()) {
-    known.has_contact = known.has_contact || primary->second.kind == Notice::Kind::down;
+    known.has_contact = known.has_contact || primary->second.kind == Report::Kind::down;
     if (primary->second.stalled || primary->second.locked) known.blocked_since = now;
   }
   return known;

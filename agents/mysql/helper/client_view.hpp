@@ -17,15 +17,15 @@ namespace systole::mysql {
 class ClientView {
  public:
   /// `here` must outlive this object.
-  explicit ClientView(LocalInstance& here);
+  explicit ClientView(LocalInstance& local);
 
   /// Takes what the nodes publish.
-  void hear(std::map<std::string, Notice> notices);
+  void hear(std::map<std::string, Report> reports);
   /// Call this after each sample. It never waits for a server. `disk_fails_since`: this node's.
   void step(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
 
   CanaryReport report() const { return canary_ ? canary_->report() : CanaryReport{}; }
-  /// Returns the nodes whose port is closed, as in Notice::closed_ports.
+  /// Returns the nodes whose port is closed, as in Report::closed_ports.
   std::string closed_ports() const;
 
  private:
@@ -38,7 +38,7 @@ class ClientView {
 
   LocalInstance& here_;
   Visitor visitor_;
-  std::map<std::string, Notice> others_;
+  std::map<std::string, Report> others_;
   bool has_heard_ = false;
   std::map<std::string, std::string> hosts_;  // by node; they are looked up again after a failure
 

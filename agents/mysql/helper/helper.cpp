@@ -103,7 +103,7 @@ class Helper {
     return false;
   }
 
-  /// Returns the server's state, with the latest findings of everything else for the notice.
+  /// Returns the server's state, with the latest findings of everything else for the report.
   SeenServer sample(bool is_alive) {
     Sampler& sampler = instance_.server.sampler();
     SeenServer seen = sampler.at(is_alive, settings_.ack_timeout);
@@ -149,10 +149,10 @@ class Helper {
     if (!found.undone.empty()) log_.report_undone(found.undone);
     if (found.cluster) {
       members_ = found.cluster->members;
-      clients_.hear(found.cluster->notices);
+      clients_.hear(found.cluster->reports);
       joiners_.clear();
-      for (const auto& [node, notice] : found.cluster->notices)
-        if (notice.wants_copy && node != instance_.cluster.self()) joiners_.push_back(node);
+      for (const auto& [node, report] : found.cluster->reports)
+        if (report.wants_copy && node != instance_.cluster.self()) joiners_.push_back(node);
     }
     if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
     if (const auto gives_way = faults_.gives_way()) supervisor_.publish_score(seen.why_incomplete, *gives_way);

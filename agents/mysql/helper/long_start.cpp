@@ -29,10 +29,10 @@ Reply repeat_start(agents::Call& call, const Settings& settings, const Program& 
   request.continues = true;
   for (const Time begin = boot_time(); boot_time() - begin < longest;) {
     agents::end_process_after(2 * attempt_timeout, "", 1);
-    LocalInstance here(call, settings, program);
-    operations::publish_progress(here.ports(), progress_of_start(settings));
+    LocalInstance local(call, settings, program);
+    operations::publish_progress(local.ports(), progress_of_start(settings));
     request.deadline = boot_time() + attempt_timeout;
-    if (Reply reply = attempt(here, request); !reply.continues) return reply;
+    if (Reply reply = attempt(local, request); !reply.continues) return reply;
   }
   return failure("it has not ended within a day");
 }
@@ -53,10 +53,10 @@ Result<void> LongStart::end() const {
   return jobs_.kill(Job::start);
 }
 
-Reply LongStart::launch(LocalInstance& here, const Attempt& attempt) const {
-  const Request request = here.request();
-  const auto child = jobs_.start(Job::start, here.settings, [&](agents::Call& own) {
-    const Reply reply = repeat_start(own, here.settings, here.server.program(), request, attempt);
+Reply LongStart::launch(LocalInstance& local, const Attempt& attempt) const {
+  const Request request = local.request();
+  const auto child = jobs_.start(Job::start, local.settings, [&](agents::Call& own) {
+    const Reply reply = repeat_start(own, local.settings, local.server.program(), request, attempt);
     if (reply.is_ok()) return jobs_.forget(Job::start) ? 0 : 1;
     own.log().error("the start has failed: {}", reply.reason);
     change_state(own, [&](State& state) { state.failure = reply.reason; });

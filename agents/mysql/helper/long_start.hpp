@@ -22,7 +22,7 @@ class LongStart {
   bool is_unfinished() const;
   bool runs() const;
   /// Launches the process, and returns the result of the action.
-  Reply launch(LocalInstance& here, const Attempt& attempt) const;
+  Reply launch(LocalInstance& local, const Attempt& attempt) const;
   Result<void> end() const;
 
   /// Returns the result of a monitor, if the start is unfinished.

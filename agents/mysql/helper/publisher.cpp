@@ -83,7 +83,7 @@ bool FaultNotice::can_give_way(const Seen& seen) const {
   const Time deadline = boot_time() + tool_timeout;
   const auto facts = facts_with(shared_, record, deadline);
   return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync) &&
-         facts->notices.at(record.in_sync).behind_s == 0;
+         facts->reports.at(record.in_sync).behind_s == 0;
 }
 
 }  // namespace systole::mysql

@@ -55,7 +55,7 @@ class FaultNotice {
   /// nullopt: not known yet; what was published before stays valid, because a demotion for lack of space restarts the
   /// helper.
   std::optional<bool> gives_way() const { return gives_way_; }
-  /// Returns the problem for the notice.
+  /// Returns the problem for the report.
   const std::optional<Fault>& shown() const { return shown_; }
   bool disk_hangs() const { return disk_.hangs(); }
   std::optional<Time> disk_fails_since() const { return disk_.hangs() ? disk_.asked_at() : disk_.failing_since(); }

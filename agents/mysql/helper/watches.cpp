@@ -128,7 +128,7 @@ void ServerGuard::restore_manifest(const SeenServer& seen) {
   manifest_error_ = checked ? std::string{} : checked.error().what;
 }
 
-/// The notice must name the identity that a promotion will find. If the manifest has lost it, it has lost its marks,
+/// The report must name the identity that a promotion will find. If the manifest has lost it, it has lost its marks,
 /// too. A primary and a replica in sync have none that matters; any other replica needs a new copy.
 Result<void> ServerGuard::check_identity(const SeenServer& seen) {
   const Settings& settings = instance_.settings;

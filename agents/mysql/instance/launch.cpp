@@ -134,11 +134,11 @@ bool ends_by_itself(Call& call, const Settings& settings, const ServerProcess& p
     if (deadline.over() || (was_full && !full)) return false;
     if (full && !was_full && settings.promotable) {
       const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
-      auto notices = shared.notices(deadline.within(1s).at());
+      auto reports = shared.reports(deadline.within(1s).at());
       const std::string self = agents::Attributes(call.environment()).local_node(deadline.within(1s).at());
-      if (notices && notices->contains(self)) {
-        notices->at(self).fault = {Fault::Kind::disk, settings.datadir + ": No space left on device"};
-        if (const auto reported = shared.publish(notices->at(self), deadline.within(1s).at()); !reported)
+      if (reports && reports->contains(self)) {
+        reports->at(self).fault = {Fault::Kind::disk, settings.datadir + ": No space left on device"};
+        if (const auto reported = shared.publish(reports->at(self), deadline.within(1s).at()); !reported)
           call.log().info("{}", reported.error().what);
       }
     }

@@ -145,8 +145,8 @@ std::string why_versions_forbid_copy(agents::Call& call, const Settings& setting
                                      const std::string& donor, const sql::Endpoint& primary) {
   const auto soon = [&] { return Deadline::in(settings.sql_timeout); };
   Releases releases;
-  if (const auto notices = ClusterManager(call.environment(), call.log(), call.meta().resource()).notices(soon().at()))
-    releases = releases_of({.notices = *notices});
+  if (const auto reports = ClusterManager(call.environment(), call.log(), call.meta().resource()).reports(soon().at()))
+    releases = releases_of({.reports = *reports});
   if (const auto installed = installed_version(settings, soon())) releases[self].installed = *installed;
   if (releases[donor].running) return why_no_copy(releases, self, donor);
   if (auto connection = sql::Connection::open(primary, settings.replication, soon()))

@@ -26,13 +26,13 @@ TableReport::Outcome check_tables(const Settings& settings) {
   for (const Finding& finding : server ? run_checks(*server, settings, Checks::serious, deadline)
                                        : std::vector{could_not_check(Check::keys, server.error().what)}) {
     if (finding.severity == Severity::unknown)
-      outcome.failure = words_for_notice(finding.text);
+      outcome.failure = words_for_report(finding.text);
     else
-      (finding.check == Check::keys ? outcome.keyless : outcome.uncovered) = words_for_notice(named(finding.subjects));
+      (finding.check == Check::keys ? outcome.keyless : outcome.uncovered) = words_for_report(named(finding.subjects));
   }
   // The files show all such tables but those that are only in memory.
   if (!outcome.failure.empty() && outcome.uncovered.empty())
-    if (const auto tables = unrecovered_tables(settings)) outcome.uncovered = words_for_notice(named(*tables));
+    if (const auto tables = unrecovered_tables(settings)) outcome.uncovered = words_for_report(named(*tables));
   return outcome;
 }
 

@@ -95,7 +95,7 @@ void serve_visits(const Worker::Channel& channel) {
   CanaryClient client;
   while (const auto order = wire::decode<VisitOrder>(channel.receive())) {
     VisitResult result = client.visit(*order);
-    std::ranges::replace(result.why, '\'', '`');  // a notice cannot contain quotes
+    std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
     channel.send(wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why}));
   }
 }
@@ -116,7 +116,7 @@ std::optional<VisitResult> Visitor::result() {
   deadline_.reset();
   const auto answer = wire::decode<VisitAnswer>(message.value_or(""));
   if (answer && answer->kind <= static_cast<std::uint8_t>(VisitResult::Kind::no_write))
-    return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_notice(answer->why)};
+    return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_report(answer->why)};
   end();
   return VisitResult{.why = "its process has failed"};
 }

@@ -42,7 +42,7 @@ void Canary::take(Time now, VisitResult result, const Seen& seen, Effects& out) 
     if (!unknown_since_) unknown_since_ = now;
     const bool is_blind = now - *unknown_since_ >= blind_after;
     if (!failure_)
-      report_ = is_blind ? CanaryReport{CanaryReport::State::blind, words_for_notice(result.why)} : CanaryReport{};
+      report_ = is_blind ? CanaryReport{CanaryReport::State::blind, words_for_report(result.why)} : CanaryReport{};
     doubtful_since_ = next_visit_;
     return;
   }
@@ -75,7 +75,7 @@ void Canary::judge(Time now, Effects& out) {
   if (now - failure_->since < finding_after) return;
   const bool connects = failure_->last.kind == VisitResult::Kind::no_write;
   const auto state = !is_out ? fails_alone : connects ? no_write : no_connection;
-  if (report_.state != state) report_ = {state, words_for_notice(failure_->last.why)};
+  if (report_.state != state) report_ = {state, words_for_report(failure_->last.why)};
 }
 
 void Canary::note(Change change, Effects& out) {

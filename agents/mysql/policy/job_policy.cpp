@@ -26,84 +26,84 @@ InstanceState state_of(const SeenServer& seen) {
 
 void JobPolicy::step(InstanceState state, const Record& record) {
   const bool has_changed = std::exchange(state_, state) != state;
-  if (has_changed || it_.host.time() >= next_watch_) {
+  if (has_changed || instance_.host.time() >= next_watch_) {
     watch(state);
     if (state == InstanceState::primary) withdraw_requests();
   }
   if (state == InstanceState::replica || state == InstanceState::detached)
-    return start_repair_if_due(state == InstanceState::detached && record.primary != it_.self());
+    return start_repair_if_due(state == InstanceState::detached && record.primary != instance_.self());
   stuck_since_.reset();
   if (state != InstanceState::unresponsive) progress_ = {};
 }
 
 void JobPolicy::watch(InstanceState state) {
-  next_watch_ = it_.within(watch_every);
+  next_watch_ = instance_.within(watch_every);
   for (const JobSpec& spec : job_table) {
     // The monitor watches these two, and reports a start that has failed.
     if (spec.job == Job::helper || spec.job == Job::start) continue;
-    const auto status = it_.host.job_status(spec.job);
+    const auto status = instance_.host.job_status(spec.job);
     if (!status || status->kind == JobStatus::Kind::none) continue;
     const bool is_valid = spec.states.contains(state);
     const auto why = is_valid ? why_replaced(spec, *status) : std::nullopt;
     if (is_valid && !why) continue;
     if (why) {
       probe(fmt::format("job replaced: {}", spec.name));
-      it_.warn(fmt::format("the background process '{}' {}, and is replaced", spec.name, *why));
+      instance_.warn(fmt::format("the background process '{}' {}, and is replaced", spec.name, *why));
     }
-    it_.warn_unless(end_jobs(it_, {spec.job}), fmt::format("the background process '{}'", spec.name));
+    instance_.warn_unless(end_jobs(instance_, {spec.job}), fmt::format("the background process '{}'", spec.name));
     // The other jobs are started whenever they are missing. A new proxy comes with a new connection.
-    if (why && spec.job == Job::repair) request_repair(it_);
-    if (why && spec.job == Job::proxy) request_reconnect(it_);
+    if (why && spec.job == Job::repair) request_repair(instance_);
+    if (why && spec.job == Job::proxy) request_reconnect(instance_);
   }
 }
 
 std::optional<std::string> JobPolicy::why_replaced(const JobSpec& spec, const JobStatus& status) {
   Run& run = runs_[spec.job];
-  if (run.pid != status.pid) run = {.pid = status.pid, .since = it_.host.time()};
+  if (run.pid != status.pid) run = {.pid = status.pid, .since = instance_.host.time()};
   if (status.kind == JobStatus::Kind::frozen) return "is frozen";
-  if (status.kind == JobStatus::Kind::runs && spec.timeout > 0s && it_.host.time() - run.since > spec.timeout)
+  if (status.kind == JobStatus::Kind::runs && spec.timeout > 0s && instance_.host.time() - run.since > spec.timeout)
     return fmt::format("has not finished within {} h", spec.timeout / 1h);
   // Only the proxy never exits by itself. A repair replaces it, so the status may already be that of its predecessor.
   if (status.kind != JobStatus::Kind::exited || spec.job != Job::proxy || may_be_repairing()) return std::nullopt;
-  const auto again = it_.host.job_status(spec.job);
+  const auto again = instance_.host.job_status(spec.job);
   return again && again->kind == JobStatus::Kind::exited ? std::optional("has exited") : std::nullopt;
 }
 
 void JobPolicy::start_repair_if_due(bool is_stuck) {
-  const Time now = it_.host.time();
+  const Time now = instance_.host.time();
   stuck_since_ = is_stuck ? std::optional(stuck_since_.value_or(now)) : std::nullopt;
-  const auto repairs = it_.state.repairs();
+  const auto repairs = instance_.state.repairs();
   if (!repairs) return;
   progress_ = repairs->progress;
 
-  const bool may_check = it_.rejoins && now >= next_check_;
+  const bool may_check = instance_.rejoins && now >= next_check_;
   const bool is_interrupted = may_check && progress_.is_under_way();
   const bool is_suspect = may_check && stuck_since_ && now - *stuck_since_ >= stuck_before_check;
-  const bool is_written_to = it_.rejoins && was_written_to_;
+  const bool is_written_to = instance_.rejoins && was_written_to_;
   if (!(repairs->request.is_due || is_interrupted || is_suspect || is_written_to) || may_be_repairing()) return;
 
   const RepairCause cause = repairs->request.is_due ? RepairCause::requested
                             : is_written_to         ? RepairCause::written_to
                                                     : RepairCause::stuck;
   if (cause == RepairCause::requested)
-    it_.warn_unless(it_.state.change_repairs([](Repairs& all) { all.request.is_due = false; }),
-                    "the state of the repair");
+    instance_.warn_unless(instance_.state.change_repairs([](Repairs& all) { all.request.is_due = false; }),
+                          "the state of the repair");
   if (cause == RepairCause::written_to) was_written_to_ = false;
   if (cause == RepairCause::stuck) next_check_ = now + (is_interrupted ? resume_after : stuck_check_again);
-  it_.warn_unless(port_.start_job(cause), "replication cannot be repaired");
+  instance_.warn_unless(port_.start_job(cause), "replication cannot be repaired");
 }
 
 /// A request that was made of a replica must not take effect when the primary is a replica again.
 void JobPolicy::withdraw_requests() {
-  const auto repairs = it_.state.repairs();
+  const auto repairs = instance_.state.repairs();
   if (!repairs || (!repairs->request.wants_copy && !repairs->request.wants_reconnect)) return;
-  it_.warn_unless(
-      it_.state.change_repairs([](Repairs& all) { all.request = {.refusal = "this node is the primary now"}; }),
+  instance_.warn_unless(
+      instance_.state.change_repairs([](Repairs& all) { all.request = {.refusal = "this node is the primary now"}; }),
       "the state of the repair");
 }
 
 bool JobPolicy::may_be_repairing() const {
-  const auto status = it_.host.job_status(Job::repair);
+  const auto status = instance_.host.job_status(Job::repair);
   return !status || status->is_alive();
 }
 

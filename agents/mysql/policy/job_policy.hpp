@@ -15,7 +15,7 @@ InstanceState state_of(const SeenServer& seen);
 class JobPolicy {
  public:
   /// Both must outlive this object.
-  JobPolicy(const Instance& it, RepairPort& port) : it_(it), port_(port) {}
+  JobPolicy(const Instance& instance, RepairPort& port) : instance_(instance), port_(port) {}
 
   /// Call this after each sample, with the newest known record.
   void step(InstanceState state, const Record& record);
@@ -31,7 +31,7 @@ class JobPolicy {
   void withdraw_requests();
   bool may_be_repairing() const;
 
-  const Instance& it_;
+  const Instance& instance_;
   RepairPort& port_;
   std::optional<InstanceState> state_;  // at the last step
   Time next_watch_{}, next_check_{};

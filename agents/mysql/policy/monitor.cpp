@@ -40,22 +40,22 @@ Verdict with_progress(Verdict verdict, const RepairProgress& progress, bool awai
 
 }  // namespace
 
-Verdict monitor_instance(const Instance& it, Facts facts, const Limits& limits) {
-  if (facts.variables) it.manifest.note_reached(facts.variables->position());
+Verdict monitor_instance(const Instance& instance, Facts facts, const Limits& limits) {
+  if (facts.variables) instance.manifest.note_reached(facts.variables->position());
   if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return judge(facts, limits);
 
   const std::string gap = facts.replication ? facts.replication->gap : "";
-  if (!gap.empty()) it.warn_unless(it.manifest.mark_incomplete(gap), gap);
-  const auto lacks = it.manifest.why_incomplete();
+  if (!gap.empty()) instance.warn_unless(instance.manifest.mark_incomplete(gap), gap);
+  const auto lacks = instance.manifest.why_incomplete();
   facts.why_incomplete = lacks && !lacks->empty() ? *lacks : gap;
   Verdict verdict = judge(facts, limits);
   if (!lacks) verdict.readable = false;
 
-  const auto repairs = it.state.repairs();
+  const auto repairs = instance.state.repairs();
   if (verdict.repair != Repair::none || verdict.may_have_diverged || (repairs && repairs->is_open()))
-    request_repair(it);
+    request_repair(instance);
   return with_progress(std::move(verdict), repairs ? repairs->progress : RepairProgress{},
-                       it.rejoins && !facts.why_incomplete.empty());
+                       instance.rejoins && !facts.why_incomplete.empty());
 }
 
 }  // namespace systole::mysql

@@ -10,6 +10,6 @@ namespace systole::mysql {
 
 /// Returns what judge() finds, or the progress of a repair. While that can still succeed, the instance is degraded, not
 /// failed, because a restart would not help.
-Verdict monitor_instance(const Instance& it, Facts facts, const Limits& limits);
+Verdict monitor_instance(const Instance& instance, Facts facts, const Limits& limits);
 
 }  // namespace systole::mysql

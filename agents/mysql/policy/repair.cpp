@@ -26,20 +26,20 @@ constexpr std::string_view requested = "an administrator requested it";
 
 class RepairJob {
  public:
-  RepairJob(const Instance& it, RepairPort& port) : it_(it), port_(port) {}
+  RepairJob(const Instance& instance, RepairPort& port) : instance_(instance), port_(port) {}
 
   void run(RepairCause cause) {
-    const auto before = it_.state.repairs();
-    if (!before) return it_.warn("the state of the repair: " + before.error().what);
+    const auto before = instance_.state.repairs();
+    if (!before) return instance_.warn("the state of the repair: " + before.error().what);
     progress_ = before->progress;
-    primary_ = operations::primary_to_follow(it_, it_.within(tool_timeout));
+    primary_ = operations::primary_to_follow(instance_, instance_.within(tool_timeout));
     request_ = before->request;
     check_copy_request();
 
-    Facts facts = port_.facts(primary_, it_.within(it_.sql_timeout));
+    Facts facts = port_.facts(primary_, instance_.within(instance_.sql_timeout));
     if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return;
-    const auto lacks = it_.manifest.why_incomplete();
-    if (!lacks) return it_.warn("replication is not repaired: " + lacks.error().what);
+    const auto lacks = instance_.manifest.why_incomplete();
+    if (!lacks) return instance_.warn("replication is not repaired: " + lacks.error().what);
     facts.why_incomplete = *lacks;
     const Verdict verdict = judge(facts, {});
 
@@ -52,7 +52,7 @@ class RepairJob {
     if (progress_.is_under_way()) return handle_divergence(facts, progress_.text);
     if (request_.wants_copy) return handle_divergence(facts, std::string(requested));
     if (verdict.readable) conclude(Step::none, "");
-    if (cause != RepairCause::stuck && it_.rejoins) handle_divergence(facts, "clients wrote to this replica");
+    if (cause != RepairCause::stuck && instance_.rejoins) handle_divergence(facts, "clients wrote to this replica");
   }
 
  private:
@@ -60,13 +60,13 @@ class RepairJob {
   /// primary must answer now; its report can be older than its failure.
   void check_copy_request() {
     if (!request_.wants_copy || request_.reason.empty()) return;
-    if (const auto lacks = it_.manifest.why_incomplete(); lacks && !lacks->empty()) return;
+    if (const auto lacks = instance_.manifest.why_incomplete(); lacks && !lacks->empty()) return;
     auto accepted = port_.check_room();
     if (accepted) accepted = check_primary_serves();
-    if (accepted) accepted = it_.manifest.mark_incomplete(request_.reason);
+    if (accepted) accepted = instance_.manifest.mark_incomplete(request_.reason);
     if (accepted) return;
     probe("request for a copy refused");
-    it_.warn(fmt::format("{}, which was refused: {}", request_.reason, accepted.error().what));
+    instance_.warn(fmt::format("{}, which was refused: {}", request_.reason, accepted.error().what));
     request_.wants_copy = false;
     change([&](Repairs& all) {
       all.request.wants_copy = false;
@@ -76,7 +76,7 @@ class RepairJob {
 
   Result<void> check_primary_serves() {
     if (primary_.empty()) return Error{Errc::not_connected, "no other node is the primary"};
-    const auto peer = it_.server.ask_peer(primary_, it_.within(peer_timeout));
+    const auto peer = instance_.server.ask_peer(primary_, instance_.within(peer_timeout));
     if (peer && peer->writable) return {};
     return Error{Errc::not_connected, fmt::format("this database may be needed, because the primary {} {}", primary_,
                                                   peer ? "is read-only" : "does not answer: " + peer.error().what)};
@@ -87,7 +87,7 @@ class RepairJob {
     const bool is_sound = !verdict.may_have_diverged;
     if (verdict.repair == Repair::follow) {
       if (facts.replication && facts.replication->delay_s > 0)
-        it_.warn("MASTER_DELAY is set, and would delay a failover: removing it");
+        instance_.warn("MASTER_DELAY is set, and would delay a failover: removing it");
       return follow();
     }
     if (is_sound && verdict.repair != Repair::none) return start_thread(verdict.repair);
@@ -96,12 +96,13 @@ class RepairJob {
   }
 
   Result<void> start_thread(Repair which) {
-    const Time deadline = it_.within(it_.sql_timeout);
-    const auto lock = await_lock(it_, deadline);
+    const Time deadline = instance_.within(instance_.sql_timeout);
+    const auto lock = await_lock(instance_, deadline);
     if (!lock) return lock.error();
     const bool is_receiver = which == Repair::start_io;
-    it_.note(fmt::format("the {} was stopped: starting it", is_receiver ? "receiver" : "applier"));
-    return is_receiver ? it_.server.start_receiver(*lock, deadline) : it_.server.start_applier(*lock, deadline);
+    instance_.note(fmt::format("the {} was stopped: starting it", is_receiver ? "receiver" : "applier"));
+    return is_receiver ? instance_.server.start_receiver(*lock, deadline)
+                       : instance_.server.start_applier(*lock, deadline);
   }
 
   /// Setting replication up deletes the relay log. Nothing is wrong with this one, and it may hold the only second copy
@@ -112,51 +113,51 @@ class RepairJob {
     if (const auto serves = check_primary_serves(); !serves) return serves;
     probe("reconnect");
     const auto followed = follow([&](const Lock& lock) -> Result<void> {
-      const auto drained = it_.server.drain(lock, it_.within(it_.sql_timeout));
+      const auto drained = instance_.server.drain(lock, instance_.within(instance_.sql_timeout));
       return drained ? Result<void>() : drained.error();
     });
     if (followed) return followed;
-    if (judge(port_.facts(primary_, it_.within(it_.sql_timeout)), {}).repair == Repair::start_io)
-      it_.warn_unless(start_thread(Repair::start_io), "the receiver");
+    if (judge(port_.facts(primary_, instance_.within(instance_.sql_timeout)), {}).repair == Repair::start_io)
+      instance_.warn_unless(start_thread(Repair::start_io), "the receiver");
     return followed;
   }
 
   /// Calls `prepare`, and then follows the primary without releasing the lock in between.
   Result<void> follow(const std::function<Result<void>(const Lock&)>& prepare = {}) {
     const auto position = [&]() -> Result<History> {
-      const auto lock = await_lock(it_, it_.within(follow_timeout));
+      const auto lock = await_lock(instance_, instance_.within(follow_timeout));
       if (!lock) return lock.error();
       if (const auto prepared = prepare ? prepare(*lock) : Result<void>(); !prepared) return prepared.error();
-      return operations::follow(it_, *lock, primary_, it_.within(follow_timeout));
+      return operations::follow(instance_, *lock, primary_, instance_.within(follow_timeout));
     }();
     if (!position) return position.error();
     if (request_.wants_reconnect) change([](Repairs& all) { all.request.wants_reconnect = false; });
-    operations::catch_up(it_, *position, it_.within(catch_up_timeout));
+    operations::catch_up(instance_, *position, instance_.within(catch_up_timeout));
     return {};
   }
 
   void handle_failure(const Facts& facts, const Error& error) {
     if (error.code == errc::diverged) return handle_divergence(facts, error.what);
     if (error.code == Errc::protocol || error.code == Errc::corrupt) return conclude(Step::blocked, error.what);
-    it_.warn("replication has not been repaired yet: " + error.what);
+    instance_.warn("replication has not been repaired yet: " + error.what);
   }
 
   void handle_divergence(const Facts& facts, const std::string& cause) {
     if (primary_.empty() || (progress_.kind == Step::awaits_decision && !request_.wants_copy)) return;
     const auto find = [&] {
-      return operations::find_remedy(it_, primary_, request_.wants_copy, it_.within(it_.sql_timeout));
+      return operations::find_remedy(instance_, primary_, request_.wants_copy, instance_.within(instance_.sql_timeout));
     };
     auto remedy = find();
     if (remedy && *remedy == Remedy::none && has_rolled_back(facts)) {
       const auto followed = follow();
-      return followed ? conclude(Step::none, "") : it_.warn("not rejoined yet: " + followed.error().what);
+      return followed ? conclude(Step::none, "") : instance_.warn("not rejoined yet: " + followed.error().what);
     }
     if (remedy && *remedy == Remedy::none && cannot_continue(facts)) {
       // Remember the difference: if the transaction is skipped, replication runs again and no longer shows it.
-      const auto marked = it_.manifest.mark_incomplete(cause);
+      const auto marked = instance_.manifest.mark_incomplete(cause);
       remedy = marked ? find() : marked.error();
     }
-    if (!remedy) return it_.inform("cannot compare this database with the primary's yet: " + remedy.error().what);
+    if (!remedy) return instance_.inform("cannot compare this database with the primary's yet: " + remedy.error().what);
     if (*remedy == Remedy::person) return conclude(Step::failed, cause);
     if (*remedy == Remedy::none) return conclude(Step::none, "");
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
@@ -168,7 +169,7 @@ class RepairJob {
   bool has_rolled_back(const Facts& facts) const {
     const auto& threads = facts.replication;
     const bool is_stopped = !threads || (threads->io == IoThread::stopped && !threads->sql_running);
-    return is_stopped && it_.manifest.must_follow() && facts.why_incomplete.empty();
+    return is_stopped && instance_.manifest.must_follow() && facts.why_incomplete.empty();
   }
 
   /// Returns whether the applier has found other data than the primary had, or the primary cannot send what this
@@ -179,8 +180,8 @@ class RepairJob {
     const Replication& before = *facts.replication;
     if (says_other_data(before.sql_errno)) return true;
     if (!cannot_be_served(before) || !before.sql_running || !start_thread(Repair::start_io)) return false;
-    for (const Time end = it_.within(peer_timeout); it_.host.pause(50ms, end);) {
-      const auto now = port_.facts(primary_, it_.within(it_.sql_timeout)).replication;
+    for (const Time end = instance_.within(peer_timeout); instance_.host.pause(50ms, end);) {
+      const auto now = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
       if (!now || now->all_received() != before.all_received()) return false;
       if (cannot_be_served(*now)) return true;
     }
@@ -196,17 +197,17 @@ class RepairJob {
       if (!why_copy.empty()) return replace(why_copy);
       if (followed) return conclude(Step::none, "");
       if (std::exchange(complaint, followed.error().what) != followed.error().what) {
-        it_.warn("not rejoined yet: " + complaint);
-        complaint_since = it_.host.time();
+        instance_.warn("not rejoined yet: " + complaint);
+        complaint_since = instance_.host.time();
       }
-      progress_.obstacle = it_.host.time() - complaint_since < short_obstacle ? std::string{} : complaint;
+      progress_.obstacle = instance_.host.time() - complaint_since < short_obstacle ? std::string{} : complaint;
       publish(Step::rejoining, "waiting: " + complaint);
     }
   }
 
   std::string why_copy_is_needed() {
-    if (std::string why = it_.manifest.why_copy_is_needed(); !why.empty()) return why;
-    if (const auto lacks = it_.manifest.why_incomplete(); lacks && !lacks->empty()) return *lacks;
+    if (std::string why = instance_.manifest.why_copy_is_needed(); !why.empty()) return why;
+    if (const auto lacks = instance_.manifest.why_incomplete(); lacks && !lacks->empty()) return *lacks;
     return wants_copy() ? std::string(requested) : std::string{};
   }
 
@@ -224,12 +225,12 @@ class RepairJob {
 
   /// The primary may have changed since the last attempt.
   Result<void> find_primary() {
-    primary_ = operations::primary_to_follow(it_, it_.within(tool_timeout));
+    primary_ = operations::primary_to_follow(instance_, instance_.within(tool_timeout));
     return primary_.empty() ? Error{Errc::not_connected, "no primary is known"} : Result<void>();
   }
 
   void replace(const std::string& why) {
-    it_.host.say(Say::Level::error, "this node needs a new copy of the primary: " + why);
+    instance_.host.say(Say::Level::error, "this node needs a new copy of the primary: " + why);
     if (const std::string obstacle = why_copy_needs_person(copy_facts()); !obstacle.empty())
       return conclude(Step::awaits_decision, fmt::format("{} ({})", why, obstacle));
     publish(Step::copying, why);
@@ -237,7 +238,7 @@ class RepairJob {
       await_turn(why);
       const auto copied = copy();
       if (copied) return;
-      it_.warn("no copy yet: " + copied.error().what);
+      instance_.warn("no copy yet: " + copied.error().what);
       progress_.obstacle = copied.error().what;
       publish(Step::copying, fmt::format("{}; no copy yet: {}", why, progress_.obstacle));
     }
@@ -245,10 +246,10 @@ class RepairJob {
 
   /// Waits for as long as the limits on automatic copies demand.
   void await_turn(const std::string& why) {
-    for (std::string wait; !(wait = why_copy_waits(copy_facts())).empty(); it_.host.pause(poll_interval, never)) {
+    for (std::string wait; !(wait = why_copy_waits(copy_facts())).empty(); instance_.host.pause(poll_interval, never)) {
       const std::string text = fmt::format("{}. The copy is needed because {}", wait, why);
       if (std::exchange(progress_.obstacle, text) == text) continue;
-      it_.host.say(Say::Level::error, text);
+      instance_.host.say(Say::Level::error, text);
       publish(Step::copying, text + ". 'systole mysql reseed' starts it now");
     }
   }
@@ -260,7 +261,7 @@ class RepairJob {
         primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); },
         [&] { progress_.obstacle.clear(); });
     if (!fetched) return fetched;
-    const auto lock = await_lock(it_, it_.within(follow_timeout));
+    const auto lock = await_lock(instance_, instance_.within(follow_timeout));
     if (!lock) return lock.error();
     publish(Step::copying, "the copy is complete; archiving what only this database has");
     if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted;
@@ -270,32 +271,32 @@ class RepairJob {
   /// Only the operation start launches servers, so the manager must restart the instance. Its stop ends this job. If
   /// that does not come, the server is killed, which the manager counts as a failure.
   Result<void> restart() {
-    it_.note("the copy is ready: the server will be restarted with it");
+    instance_.note("the copy is ready: the server will be restarted with it");
     publish(Step::awaits_stop, "the copy is ready; the server will be started with it");
-    const auto banned = it_.manager.set_banned(it_.self(), true, it_.within(tool_timeout));
-    it_.warn_unless(banned, "the restart");
-    if (banned) it_.host.pause(stop_timeout, never);
-    return it_.server.kill();
+    const auto banned = instance_.manager.set_banned(instance_.self(), true, instance_.within(tool_timeout));
+    instance_.warn_unless(banned, "the restart");
+    if (banned) instance_.host.pause(stop_timeout, never);
+    return instance_.server.kill();
   }
 
   CopyFacts copy_facts() {
     CopyFacts facts = port_.copy_facts();
-    const auto own = it_.state.read();
+    const auto own = instance_.state.read();
     facts.epoch = own ? own->epoch : 0;  // without an epoch, no database is disposable
     facts.asked = wants_copy();
     return facts;
   }
 
   bool wants_copy() {
-    const auto repairs = it_.state.repairs();
+    const auto repairs = instance_.state.repairs();
     return repairs && repairs->request.wants_copy;
   }
 
   /// Waits before the next attempt, but not longer than until an administrator asks for a copy. Doubles the pause.
   void rest(Duration& pause) {
-    const Time end = it_.within(pause);
+    const Time end = instance_.within(pause);
     const bool asked = wants_copy();
-    while (asked == wants_copy() && it_.host.pause(poll_interval, end)) continue;
+    while (asked == wants_copy() && instance_.host.pause(poll_interval, end)) continue;
     pause = std::min<Duration>(pause * 2, last_pause);
   }
 
@@ -307,16 +308,16 @@ class RepairJob {
 
   void conclude(Step kind, const std::string& text) {
     if (progress_.kind == kind && progress_.text == text) return;
-    if (kind == Step::blocked || kind == Step::failed) it_.host.say(Say::Level::error, text);
+    if (kind == Step::blocked || kind == Step::failed) instance_.host.say(Say::Level::error, text);
     progress_ = {};
     publish(kind, text);
   }
 
   void change(const std::function<void(Repairs&)>& how) {
-    it_.warn_unless(it_.state.change_repairs(how), "the state of the repair");
+    instance_.warn_unless(instance_.state.change_repairs(how), "the state of the repair");
   }
 
-  const Instance& it_;
+  const Instance& instance_;
   RepairPort& port_;
   std::string primary_;
   RepairRequest request_;  // when this job began, and only as far as it was accepted
@@ -325,8 +326,8 @@ class RepairJob {
 
 }  // namespace
 
-void repair(const Instance& it, RepairPort& port, RepairCause cause) {
-  RepairJob(it, port).run(cause);
+void repair(const Instance& instance, RepairPort& port, RepairCause cause) {
+  RepairJob(instance, port).run(cause);
 }
 
 }  // namespace systole::mysql

@@ -50,6 +50,6 @@ class RepairPort {
 
 /// Returns when the server follows, when it has been ended for its new copy, or when this job can do nothing more. The
 /// result is in Repairs::progress.
-void repair(const Instance& it, RepairPort& port, RepairCause cause);
+void repair(const Instance& instance, RepairPort& port, RepairCause cause);
 
 }  // namespace systole::mysql

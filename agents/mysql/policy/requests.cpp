@@ -38,14 +38,14 @@ std::int64_t timeout_s(Stage stage) {
   return 0;
 }
 
-const Notice* notice_from(const DatabaseFacts& facts, const std::string& node) {
-  const auto found = facts.notices.find(node);
-  return found == facts.notices.end() ? nullptr : &found->second;
+const Report* report_from(const DatabaseFacts& facts, const std::string& node) {
+  const auto found = facts.reports.find(node);
+  return found == facts.reports.end() ? nullptr : &found->second;
 }
 
 bool is_replicating(const DatabaseFacts& facts, const std::string& node) {
-  const Notice* const notice = notice_from(facts, node);
-  return notice != nullptr && notice->kind == Notice::Kind::replica && notice->streams;
+  const Report* const report = report_from(facts, node);
+  return report != nullptr && report->kind == Report::Kind::replica && report->streams;
 }
 
 class RequestSteps {
@@ -94,23 +94,23 @@ class RequestSteps {
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
     if (request_.kind == AdminRequest::Kind::restart)
-      for (const auto& [node, notice] : database_.notices)
-        if (notice.kind == Notice::Kind::replica && node != facts_.self && !has(request_.restarted, node))
+      for (const auto& [node, report] : database_.reports)
+        if (report.kind == Report::Kind::replica && node != facts_.self && !has(request_.restarted, node))
           return restart(node);
     return enter(request_.skips_checks ? Stage::switching : Stage::checking, *target);
   }
 
   AdminRequest restart(const std::string& node) {
-    request_.pid = database_.notices.at(node).pid;
+    request_.pid = database_.reports.at(node).pid;
     return enter(Stage::restarting, node);
   }
 
   /// Only another process proves a restart. A node that reports nothing may still run the old one.
   AdminRequest await_restart() {
     const std::string node = request_.node;
-    const Notice* const notice = notice_from(database_, node);
-    if (notice == nullptr) return wait(node + " does not report");
-    if (notice->pid == request_.pid) return wait(node + " was not stopped");
+    const Report* const report = report_from(database_, node);
+    if (report == nullptr) return wait(node + " does not report");
+    if (report->pid == request_.pid) return wait(node + " was not stopped");
     if (!is_replicating(database_, node) || !is_redundant()) return wait(node + " does not replicate again");
     request_.restarted.push_back(node);
     return enter(node == facts_.self ? Stage::done : Stage::waiting);
@@ -128,8 +128,8 @@ class RequestSteps {
     if (record_.primary == facts_.self)
       return record_.in_sync == request_.node ? wait(request_.node + " was not promoted")
                                               : fail(request_.node + " is no longer in sync");
-    const Notice* const notice = notice_from(database_, request_.node);
-    if (notice == nullptr || notice->kind != Notice::Kind::primary) return wait(request_.node + " was not promoted");
+    const Report* const report = report_from(database_, request_.node);
+    if (report == nullptr || report->kind != Report::Kind::primary) return wait(request_.node + " was not promoted");
     return enter(request_.kind == AdminRequest::Kind::restart ? Stage::following : Stage::done, request_.node);
   }
 
@@ -161,7 +161,7 @@ class RequestSteps {
 std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::string_view resource) {
   std::vector<Obstacle> all;
   bool alone = true;
-  for (const auto& [node, notice] : facts.notices) {
+  for (const auto& [node, report] : facts.reports) {
     if (node == facts.record.primary) continue;
     alone = false;
     if (auto obstacle = obstacle_to_takeover(facts, resource, node)) all.push_back(std::move(*obstacle));
@@ -182,8 +182,8 @@ Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view r
   const Record& record = facts.record;
   const auto refusal = [](std::string why) { return Error{Errc::refused, std::move(why)}; };
   if (!record.exists()) return Error{Errc::not_found, "no instance has been promoted yet"};
-  const Notice* const primary = notice_from(facts, record.primary);
-  if (primary == nullptr || primary->kind != Notice::Kind::primary)
+  const Report* const primary = report_from(facts, record.primary);
+  if (primary == nullptr || primary->kind != Report::Kind::primary)
     return refusal(record.primary + " should be the primary, but is not working as one now");
   if (wanted == record.primary) return wanted;
   if (record.in_sync.empty()) {
@@ -209,10 +209,10 @@ void RequestPolicy::step(SeenServer& seen) {
   const Duration every = is_open()       ? open_request_read_every
                          : seen.writable ? request_read_every
                                          : stray_request_read_every;
-  const bool is_due = !read_at_ || it_.host.time() - *read_at_ >= (is_known_ ? every : request_read_every);
-  if (is_due && seen.longest_wait < it_.rules.ack_timeout / 4) {  // else releasing the commits is more urgent
+  const bool is_due = !read_at_ || instance_.host.time() - *read_at_ >= (is_known_ ? every : request_read_every);
+  if (is_due && seen.longest_wait < instance_.rules.ack_timeout / 4) {  // else releasing the commits is more urgent
     advance();
-    read_at_ = it_.host.time();
+    read_at_ = instance_.host.time();
   }
   if (!is_open()) return;
   seen.request = request_words(*request_);
@@ -220,31 +220,33 @@ void RequestPolicy::step(SeenServer& seen) {
 }
 
 void RequestPolicy::advance() {
-  const Time deadline = it_.within(it_.rules.ack_timeout);
-  const auto stored = it_.manager.admin_request(it_.self(), deadline);
+  const Time deadline = instance_.within(instance_.rules.ack_timeout);
+  const auto stored = instance_.manager.admin_request(instance_.self(), deadline);
   if (!stored) return;
   is_known_ = true;
   request_ = *stored;
   if (!request_ || request_->stage != Stage::checking) check_.cancel();
   if (!is_open()) {
-    if (request_ && std::abs(it_.manager.wall_seconds() - request_->since_s) > result_kept_s)
-      it_.warn_unless(it_.manager.store_admin_request(it_.self(), std::nullopt, deadline), "the finished request");
+    if (request_ && std::abs(instance_.manager.wall_seconds() - request_->since_s) > result_kept_s)
+      instance_.warn_unless(instance_.manager.store_admin_request(instance_.self(), std::nullopt, deadline),
+                            "the finished request");
     return;
   }
 
-  const auto record = it_.manager.record(deadline);
-  const auto notices = it_.manager.notices(deadline);
-  if (!record || !notices) return;
-  RequestFacts facts{.self = it_.self(), .database = {*record, *notices}, .now_s = it_.manager.wall_seconds()};
+  const auto record = instance_.manager.record(deadline);
+  const auto reports = instance_.manager.reports(deadline);
+  if (!record || !reports) return;
+  RequestFacts facts{
+      .self = instance_.self(), .database = {*record, *reports}, .now_s = instance_.manager.wall_seconds()};
   if (request_->stage == Stage::checking) facts.objection = check_.poll(request_->node);
   AdminRequest next = next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
   const bool is_new = next != *request_;
   // The stage is stored first: a restart of this node ends its helper, and the next one must not repeat it.
-  if (is_new && !it_.manager.store_admin_request(it_.self(), next, deadline)) return;
+  if (is_new && !instance_.manager.store_admin_request(instance_.self(), next, deadline)) return;
   request_ = next;
   if (is_new) {
-    it_.note("request: " + request_words(next));
+    instance_.note("request: " + request_words(next));
     if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
     if (next.stage == Stage::checking) check_.poll(next.node);
   }
@@ -253,13 +255,13 @@ void RequestPolicy::advance() {
 
 /// Bans the node, and again now and then while its old server runs, because the last attempt may have failed.
 void RequestPolicy::restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new) {
-  const Notice* const notice = notice_from(facts, request.node);
-  if (notice == nullptr || notice->kind != Notice::Kind::replica || notice->pid != request.pid) return;
-  if (!is_new && it_.host.time() < next_ban_) return;
-  next_ban_ = it_.within(ban_again);
-  probe(request.node == it_.self() ? "restart of the former primary" : "restart of a replica");
-  it_.warn_unless(it_.manager.set_banned(request.node, true, it_.within(tool_timeout)),
-                  "the restart of " + request.node);
+  const Report* const report = report_from(facts, request.node);
+  if (report == nullptr || report->kind != Report::Kind::replica || report->pid != request.pid) return;
+  if (!is_new && instance_.host.time() < next_ban_) return;
+  next_ban_ = instance_.within(ban_again);
+  probe(request.node == instance_.self() ? "restart of the former primary" : "restart of a replica");
+  instance_.warn_unless(instance_.manager.set_banned(request.node, true, instance_.within(tool_timeout)),
+                        "the restart of " + request.node);
 }
 
 }  // namespace systole::mysql

@@ -43,9 +43,9 @@ class SwitchoverCheck {
 class RequestPolicy {
  public:
   /// Both must outlive this object.
-  RequestPolicy(const Instance& it, SwitchoverCheck& check) : it_(it), check_(check) {}
+  RequestPolicy(const Instance& instance, SwitchoverCheck& check) : instance_(instance), check_(check) {}
 
-  /// Call this before each step of the Supervisor. It adds to the sample what the notice must say of the request.
+  /// Call this before each step of the Supervisor. It adds to the sample what the report must say of the request.
   void step(SeenServer& seen);
 
  private:
@@ -53,7 +53,7 @@ class RequestPolicy {
   void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
   bool is_open() const { return request_ && request_->is_open(); }
 
-  const Instance& it_;
+  const Instance& instance_;
   SwitchoverCheck& check_;
   bool is_known_ = false;                // the request was read at least once
   std::optional<AdminRequest> request_;  // a closed one stays for a while, so that its command can read the result

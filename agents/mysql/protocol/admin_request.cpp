@@ -7,7 +7,7 @@
 #include <array>
 #include <span>
 
-#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/protocol/report.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -42,7 +42,7 @@ std::string to_string(const AdminRequest& request) {
       trim(fmt::format("{} {} {} {} {} {} {} {} {} {}", request_kinds.at(static_cast<std::size_t>(request.kind)),
                        request_stages.at(static_cast<std::size_t>(request.stage)), as_field(request.by), request.epoch,
                        request.since_s, request.skips_checks ? "unchecked" : "checked", as_field(request.node),
-                       request.pid, as_field(join(request.restarted, ",")), words_for_notice(request.why))));
+                       request.pid, as_field(join(request.restarted, ",")), words_for_report(request.why))));
 }
 
 std::optional<AdminRequest> parse_admin_request(std::string_view text) {

@@ -14,25 +14,25 @@ namespace {
 constexpr Duration standstill_max = 500ms;
 
 /// Without notifications, only the record names a replica.
-std::vector<std::string> replicas_of(const Instance& it, const Request& request) {
+std::vector<std::string> replicas_of(const Instance& instance, const Request& request) {
   if (request.is_notified) return request.live;
-  const auto own = it.state.read();
-  return own && !own->in_sync.empty() && own->in_sync != it.self() ? std::vector{own->in_sync} : request.live;
+  const auto own = instance.state.read();
+  return own && !own->in_sync.empty() && own->in_sync != instance.self() ? std::vector{own->in_sync} : request.live;
 }
 
 /// Waits until the replica says that it has applied `last`; what was sent may not have arrived. Returns why it has not,
 /// or "". The in-sync replica has every acknowledged write in any case. So one that makes no progress is not waited
 /// for, because a server with a full disk sends nothing more.
-std::string wait_for_replica(const Instance& it, const std::string& node, const History& last, Time deadline) {
+std::string wait_for_replica(const Instance& instance, const std::string& node, const History& last, Time deadline) {
   History reached;
   for (Time end = deadline;;) {
-    const auto peer = it.server.ask_peer(node, it.within(1s, deadline));
+    const auto peer = instance.server.ask_peer(node, instance.within(1s, deadline));
     if (peer && contains(peer->applied, last)) return {};
     if (peer && peer->applied != reached) {
       reached = peer->applied;
-      end = it.within(standstill_max, deadline);
+      end = instance.within(standstill_max, deadline);
     }
-    if ((peer || peer.error().code == Errc::too_big) && it.host.pause(5ms, end)) continue;
+    if ((peer || peer.error().code == Errc::too_big) && instance.host.pause(5ms, end)) continue;
     return fmt::format("{}: {}", node,
                        peer ? fmt::format("{} transactions behind", missing(peer->applied, last)) : peer.error().what);
   }
@@ -40,48 +40,48 @@ std::string wait_for_replica(const Instance& it, const std::string& node, const 
 
 /// If a commit waits for a lost replica, any result that its client gets could be wrong. The server is killed then, and
 /// its next start decides about the commit.
-Reply close_for_writers(const Instance& it, Time deadline) {
-  const auto closed = it.server.close(it.within(it.rules.ack_timeout + 1s, deadline));
+Reply close_for_writers(const Instance& instance, Time deadline) {
+  const auto closed = instance.server.close(instance.within(instance.rules.ack_timeout + 1s, deadline));
   if (closed) return {};
   if (closed.error().code != Errc::timeout)
     return failure("the server could not be made read-only: " + closed.error().what);
-  if (const auto killed = it.server.kill(); !killed) return failure(killed.error().what);
+  if (const auto killed = instance.server.kill(); !killed) return failure(killed.error().what);
   probe("demote: killed while commits waited");
   return failure(
       "commits are waiting for a replica that does not answer: the server was killed, so that none of them is "
       "acknowledged");
 }
 
-Reply demote_server(const Instance& it, const Request& request) {
+Reply demote_server(const Instance& instance, const Request& request) {
   const Time deadline = request.deadline;
-  const auto soon = [&] { return it.within(it.sql_timeout, deadline); };
-  const auto before = it.server.status(soon());
+  const auto soon = [&] { return instance.within(instance.sql_timeout, deadline); };
+  const auto before = instance.server.status(soon());
   if (!before) return failure(before.error().what);
-  const std::vector<std::string> replicas = replicas_of(it, request);
-  it.server.locate(replicas);  // while the server is still writable, so that no client waits for it
-  const auto lock = seize_lock(it, InstanceState::changing_role, it.within(1s, deadline));
-  if (!lock) it.warn("closing the server without the lock: " + lock.error().what);
-  it.server.hand_over_events(soon());
+  const std::vector<std::string> replicas = replicas_of(instance, request);
+  instance.server.locate(replicas);  // while the server is still writable, so that no client waits for it
+  const auto lock = seize_lock(instance, InstanceState::changing_role, instance.within(1s, deadline));
+  if (!lock) instance.warn("closing the server without the lock: " + lock.error().what);
+  instance.server.hand_over_events(soon());
   if (before->writable)
-    if (Reply closed = close_for_writers(it, deadline); !closed.is_ok()) return closed;
-  it.server.dismiss_clients(before->writable, deadline);
-  const auto last = it.server.applied(soon());
+    if (Reply closed = close_for_writers(instance, deadline); !closed.is_ok()) return closed;
+  instance.server.dismiss_clients(before->writable, deadline);
+  const auto last = instance.server.applied(soon());
   if (!last) return failure(last.error().what);
-  const Time end = it.within(std::min<Duration>(5s, it.left_until(deadline) / 2));
+  const Time end = instance.within(std::min<Duration>(5s, instance.left_until(deadline) / 2));
   std::vector<std::string> unsure;
   for (const std::string& node : replicas)
-    if (std::string why = wait_for_replica(it, node, *last, end); !why.empty()) unsure.push_back(std::move(why));
+    if (std::string why = wait_for_replica(instance, node, *last, end); !why.empty()) unsure.push_back(std::move(why));
   if (!unsure.empty())
-    it.warn(fmt::format("demoted{}; some transactions may not have reached a replica: {}",
-                        last->empty() ? "" : " at " + to_string(*last), join(unsure, "; ")));
+    instance.warn(fmt::format("demoted{}; some transactions may not have reached a replica: {}",
+                              last->empty() ? "" : " at " + to_string(*last), join(unsure, "; ")));
   return {};
 }
 
 }  // namespace
 
-Reply demote(const Instance& it, const Request& request) {
-  const Reply reply = demote_server(it, request);
-  if (reply.is_ok()) it.host.start_helper();
+Reply demote(const Instance& instance, const Request& request) {
+  const Reply reply = demote_server(instance, request);
+  if (reply.is_ok()) instance.host.start_helper();
   return reply;
 }
 

@@ -25,7 +25,7 @@ constexpr std::array<CheckWords, 8> check_words{{{"row_images", "the format of t
 
 void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
   const std::string& primary = facts.record.primary;
-  const Capacity &own = facts.notices.at(node).checks.capacity, &other = facts.notices.at(primary).checks.capacity;
+  const Capacity &own = facts.reports.at(node).checks.capacity, &other = facts.reports.at(primary).checks.capacity;
   const auto compare = [&](std::uint64_t less, std::uint64_t more, const std::string& what, const std::string& advice,
                            std::vector<std::string> statements) {
     if (less == 0 || less * 2 >= more) return;
@@ -80,11 +80,11 @@ std::string uncovered_words(std::string_view tables) {
 }
 
 std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
-  if (!facts.notices.contains(facts.record.primary)) return {could_not_check(Check::replica, "no primary runs")};
+  if (!facts.reports.contains(facts.record.primary)) return {could_not_check(Check::replica, "no primary runs")};
   std::vector<Finding> all;
   bool has_replica = false;
-  for (const auto& [node, notice] : facts.notices) {
-    if (notice.kind != Notice::Kind::replica || node == facts.record.primary) continue;
+  for (const auto& [node, report] : facts.reports) {
+    if (report.kind != Report::Kind::replica || node == facts.record.primary) continue;
     has_replica = true;
     compare_capacity(facts, node, all);
   }
@@ -96,11 +96,11 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
   std::vector<std::string> all;
   if (const std::string tables = uncovered_tables(facts); !tables.empty()) all.push_back(uncovered_words(tables));
   std::string keyless;  // all replicas have the same tables
-  for (const auto& [node, notice] : facts.notices) {
-    if (keyless.empty()) keyless = notice.checks.keyless;
-    if (!notice.checks.unchecked.empty())
+  for (const auto& [node, report] : facts.reports) {
+    if (keyless.empty()) keyless = report.checks.keyless;
+    if (!report.checks.unchecked.empty())
       all.push_back(
-          fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, notice.checks.unchecked, resource));
+          fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, report.checks.unchecked, resource));
   }
   if (!keyless.empty())
     all.push_back(fmt::format("{}. 'systole mysql check {}' prints the statements that add one", keyless_words(keyless),

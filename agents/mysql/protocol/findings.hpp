@@ -34,7 +34,7 @@ struct Capacity {
   bool operator==(const Capacity&) const = default;
 };
 
-/// What a node publishes about its checks, besides Notice::uncovered.
+/// What a node publishes about its checks, besides Report::uncovered.
 struct CheckReport {
   std::string keyless = {};    // replica: the large tables without a primary key
   std::string unchecked = {};  // replica: why its tables have not been checked for some time

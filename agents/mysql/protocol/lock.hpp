@@ -9,18 +9,18 @@
 namespace systole::mysql {
 
 /// Ends the jobs, and forgets the progress of a repair among them.
-Result<void> end_jobs(const Instance& it, const std::vector<Job>& jobs);
+Result<void> end_jobs(const Instance& instance, const std::vector<Job>& jobs);
 
 /// For an operation, which has priority: ends every job that is not valid in `state`, and so each that could hold the
 /// lock. It fails if a killed process hangs in the kernel until the deadline, or if another operation is running.
-Result<Lock> seize_lock(const Instance& it, InstanceState state, Time deadline);
+Result<Lock> seize_lock(const Instance& instance, InstanceState state, Time deadline);
 
 /// For a job: waits until the lock is free.
-Result<Lock> await_lock(const Instance& it, Time deadline);
+Result<Lock> await_lock(const Instance& instance, Time deadline);
 
 /// Has the helper start the job `repair`. A failure is only logged, because the next monitor asks again.
-void request_repair(const Instance& it);
+void request_repair(const Instance& instance);
 /// The same, but replication is set up again even if it seems to work.
-void request_reconnect(const Instance& it);
+void request_reconnect(const Instance& instance);
 
 }  // namespace systole::mysql

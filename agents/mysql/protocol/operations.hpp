@@ -31,44 +31,44 @@ enum class Remedy {
 namespace operations {
 
 /// Starts the server read-only. Then it follows a primary, or applies what it had received before.
-Reply start(const Instance& it, const Request& request);
+Reply start(const Instance& instance, const Request& request);
 /// Never reports a running server as stopped, and acknowledges no commit that waits.
-Reply stop(const Instance& it, const Request& request);
+Reply stop(const Instance& instance, const Request& request);
 /// Makes the server writable, if the record and the evidence allow it, and after it has applied all that it received.
 /// It succeeds only if the server is writable, because the manager then starts the clients' address.
-Reply promote(const Instance& it, const Request& request);
+Reply promote(const Instance& instance, const Request& request);
 /// Returns the failure of a promotion that only needs more time, and withdraws the promotion score. The helper
 /// publishes it again when the server is ready, so the manager neither repeats the promotion nor disturbs the work.
-Reply postpone_promotion(const Instance& it, std::string_view why, Time deadline);
+Reply postpone_promotion(const Instance& instance, std::string_view why, Time deadline);
 /// Stops writes, and gives the replicas some seconds to apply the last one, so that a switchover is short.
-Reply demote(const Instance& it, const Request& request);
+Reply demote(const Instance& instance, const Request& request);
 
-/// Adds to this node's notice how far a start is that continues in the background.
-void publish_progress(const Instance& it, const std::string& text);
+/// Adds to this node's report how far a start is that continues in the background.
+void publish_progress(const Instance& instance, const std::string& text);
 
 /// Runs on every node before the promotion of any, and after the fencing that the promotion needs.
-void prepare_promotion(const Instance& it, const Request& request);
+void prepare_promotion(const Instance& instance, const Request& request);
 /// Publishes this server's history for the election.
-void announce_history(const Instance& it, const Request& request);
+void announce_history(const Instance& instance, const Request& request);
 
 /// Returns the node that the newest known record names as the primary; "" if that is this one, or none, or unknown.
-std::string primary_to_follow(const Instance& it, Time deadline);
+std::string primary_to_follow(const Instance& instance, Time deadline);
 /// Makes the server a replica of the node. The result and the errors are those of Server::follow().
-Result<History> follow(const Instance& it, const Lock& lock, const std::string& node, Time deadline);
+Result<History> follow(const Instance& instance, const Lock& lock, const std::string& node, Time deadline);
 /// Waits until the position that follow() has returned is applied, which ends Manifest::must_follow().
-void catch_up(const Instance& it, const History& position, Time deadline);
+void catch_up(const Instance& instance, const History& position, Time deadline);
 /// Compares the server with the node's, unless the manifest or `wants_copy` decides. After Remedy::rejoin, the database
 /// is not promoted before it has followed.
-Result<Remedy> find_remedy(const Instance& it, const std::string& node, bool wants_copy, Time deadline);
+Result<Remedy> find_remedy(const Instance& instance, const std::string& node, bool wants_copy, Time deadline);
 
 /// What a probe does where no server runs: it publishes this node's version of the record, and gives up the place in
 /// sync if commits wait for it.
-void probe_stopped(const Instance& it, Time deadline);
+void probe_stopped(const Instance& instance, Time deadline);
 /// Call this when the server has exited by itself. If it was the primary and the in-sync replica can take over at once,
 /// the instance stays away from this node until then: the manager would wait for its restart, which can take minutes.
-void step_aside(const Instance& it, Time deadline);
+void step_aside(const Instance& instance, Time deadline);
 /// Withdraws the promotion score of a server that is not running.
-void withdraw_score(const Instance& it, Time deadline);
+void withdraw_score(const Instance& instance, Time deadline);
 
 }  // namespace operations
 

@@ -195,10 +195,10 @@ class Manager {
   virtual Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const = 0;
 
   // What the nodes publish, by node.
-  virtual Result<std::map<std::string, Notice>> notices(Time deadline) const = 0;
+  virtual Result<std::map<std::string, Report>> reports(Time deadline) const = 0;
   virtual Result<std::map<std::string, std::string>> histories(Time deadline) const = 0;
-  virtual Result<void> publish(const Notice& notice, Time deadline) const = 0;
-  virtual Result<void> withdraw_notice(Time deadline) const = 0;
+  virtual Result<void> publish(const Report& report, Time deadline) const = 0;
+  virtual Result<void> withdraw_report(Time deadline) const = 0;
   virtual Result<void> publish_history(const History& history, Time deadline) const = 0;
 
   /// Sets the promotion score of this node; nullopt deletes it.

@@ -21,22 +21,23 @@ constexpr Duration retry_pause = 100ms, store_timeout = 10s;
 
 class Promotion {
  public:
-  Promotion(const Instance& it, const Request& request) : it_(it), request_(request), deadline_(request.deadline) {}
+  Promotion(const Instance& instance, const Request& request)
+      : instance_(instance), request_(request), deadline_(request.deadline) {}
 
   Reply run() {
-    auto status = it_.server.status(within(it_.sql_timeout));
+    auto status = instance_.server.status(within(instance_.sql_timeout));
     if (!status) return failure(status.error().what);
     if (status->writable) {
-      const auto closed = it_.server.close_if_replica(within(it_.sql_timeout));
+      const auto closed = instance_.server.close_if_replica(within(instance_.sql_timeout));
       if (!closed) return failure(closed.error().what);
       if (!*closed) return {};  // it is promoted already
-      it_.warn(std::string(opened_replica_closed));
+      instance_.warn(std::string(opened_replica_closed));
     }
     if (!status->gap.empty())
-      if (const auto marked = it_.manifest.mark_incomplete(status->gap); !marked) return refusal(marked.error());
+      if (const auto marked = instance_.manifest.mark_incomplete(status->gap); !marked) return refusal(marked.error());
     const Reply reply = take_over();
-    it_.host.start_helper();
-    if (reply.is_ok()) it_.server.take_over_events(deadline_);
+    instance_.host.start_helper();
+    if (reply.is_ok()) instance_.server.take_over_events(deadline_);
     return reply;
   }
 
@@ -47,7 +48,7 @@ class Promotion {
   };
 
   Reply take_over() {
-    const auto lock = seize_lock(it_, InstanceState::changing_role, end_of_waiting());
+    const auto lock = seize_lock(instance_, InstanceState::changing_role, end_of_waiting());
     if (!lock) return refusal(lock.error());
     const auto grant = await_permission(may_promote);
     if (!grant) return refusal(grant.error());
@@ -56,17 +57,17 @@ class Promotion {
     if (const auto whole = check_rejoin(grant->facts, next); !whole) return refusal(whole.error());
     const auto position = drain(*lock, grant->facts.operator_confirmed);
     if (!position && position.error().code == Errc::timeout)
-      return postpone_promotion(it_, position.error().what, deadline_);
+      return postpone_promotion(instance_, position.error().what, deadline_);
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
-    it_.state.clear_override();
+    instance_.state.clear_override();
     if (const auto settled = settle_with_replica(*position, next); !settled) return refusal(settled.error());
     if (const auto opened = become_writable(*lock, next); !opened) return failure(opened.error().what);
     probe(fmt::format("promotion: {}", to_string(grant->permission.by)));
-    it_.note(fmt::format("promoted{} (primary record {}); this is allowed because {}",
-                         position->empty() ? "" : " at GTID " + to_string(*position), version_text(next),
-                         to_string(grant->permission.by)));
-    it_.warn_unless(it_.manifest.mark_complete(), "the promoted database is complete by definition, but");
+    instance_.note(fmt::format("promoted{} (primary record {}); this is allowed because {}",
+                               position->empty() ? "" : " at GTID " + to_string(*position), version_text(next),
+                               to_string(grant->permission.by)));
+    instance_.warn_unless(instance_.manifest.mark_complete(), "the promoted database is complete by definition, but");
     set_scores(record_of(grant->facts).primary);
     return {};
   }
@@ -75,15 +76,15 @@ class Promotion {
   Result<Grant> await_permission(const std::function<Permission(const PromotionFacts&)>& judge) {
     std::string awaited;
     for (const Time end = end_of_waiting();;) {
-      const auto facts = promotion_facts_now(it_, request_.promoted, within(store_timeout));
+      const auto facts = promotion_facts_now(instance_, request_.promoted, within(store_timeout));
       const Permission permission =
           facts ? judge(*facts) : Permission{.why = facts.error().what, .passing = facts.error().code != Errc::corrupt};
       if (permission.granted()) return Grant{*facts, permission};
-      if (!permission.passing || !it_.host.pause(retry_pause, end)) {
+      if (!permission.passing || !instance_.host.pause(retry_pause, end)) {
         probe("promotion refused");
         return Error{Errc::refused, permission.why};
       }
-      if (std::exchange(awaited, permission.why) != permission.why) it_.note("the promotion waits: " + awaited);
+      if (std::exchange(awaited, permission.why) != permission.why) instance_.note("the promotion waits: " + awaited);
     }
   }
 
@@ -96,7 +97,7 @@ class Promotion {
     const Record& record = record_of(grant.facts);
     std::vector<std::string> rivals = request_.live;
     if (record_decides)
-      std::erase_if(rivals, [&](const auto& node) { return !may_have_more(record, it_.self(), node); });
+      std::erase_if(rivals, [&](const auto& node) { return !may_have_more(record, instance_.self(), node); });
     if (rivals.empty()) return {};
     if (Reply awaited = await_starts(rivals); !awaited.is_ok()) return awaited;
     const auto election = hold_election(rivals);
@@ -111,19 +112,19 @@ class Promotion {
   /// A node whose start continues in the background has not published its history yet.
   Reply await_starts(const std::vector<std::string>& rivals) {
     for (const Time end = end_of_waiting();;) {
-      const auto notices = retried([&] { return it_.manager.notices(within(tool_timeout)); });
-      if (!notices) return failure(notices.error().what);
+      const auto reports = retried([&] { return instance_.manager.reports(within(tool_timeout)); });
+      if (!reports) return failure(reports.error().what);
       const auto starting = std::ranges::find_if(
-          *notices, [&](const auto& each) { return has(rivals, each.first) && is_starting(each.second); });
-      if (starting == notices->end()) return {};
-      if (!it_.host.pause(retry_pause, end))
-        return postpone_promotion(it_, starting->first + ", which may have more, is still starting", deadline_);
+          *reports, [&](const auto& each) { return has(rivals, each.first) && is_starting(each.second); });
+      if (starting == reports->end()) return {};
+      if (!instance_.host.pause(retry_pause, end))
+        return postpone_promotion(instance_, starting->first + ", which may have more, is still starting", deadline_);
     }
   }
 
   /// Waits while a node that has more still sends to this one, as the former primary does in a planned switchover.
   Result<Election> hold_election(const std::vector<std::string>& rivals) {
-    const auto published = retried([&] { return it_.manager.histories(within(tool_timeout)); });
+    const auto published = retried([&] { return instance_.manager.histories(within(tool_timeout)); });
     if (!published) return published.error();
     std::vector<Candidate> candidates;
     for (const auto& [node, text] : *published) {
@@ -135,19 +136,20 @@ class Promotion {
                                                 node, text)};
       candidates.push_back({.node = node, .history = std::move(*history)});
     }
-    for (const Time end = within(std::min<Duration>(5s, it_.left_until(deadline_) / 4));;) {
-      auto history = it_.server.history(deadline_);
+    for (const Time end = within(std::min<Duration>(5s, instance_.left_until(deadline_) / 4));;) {
+      auto history = instance_.server.history(deadline_);
       if (!history) return history.error();
-      const Election election = elect({.node = it_.self(), .history = std::move(*history)}, candidates);
+      const Election election = elect({.node = instance_.self(), .history = std::move(*history)}, candidates);
       if (election.better.empty()) return election;
-      const auto status = it_.server.status(deadline_);
-      if (!status || !status->receives || !it_.host.pause(5ms, end)) return election;
+      const auto status = instance_.server.status(deadline_);
+      if (!status || !status->receives || !instance_.host.pause(5ms, end)) return election;
     }
   }
 
   /// `needs_force`: the record does not let that node be promoted.
   Reply yield_to(const Election& election, bool needs_force) {
-    it_.warn_unless(it_.manager.set_score(score_lagging, within(tool_timeout)), "the promotion score could not be set");
+    instance_.warn_unless(instance_.manager.set_score(score_lagging, within(tool_timeout)),
+                          "the promotion score could not be set");
     set_score_of(election.better, score_preferred);
     return failure(
         fmt::format("{} has received {} transactions more than this node (up to {}): it must be promoted instead{}",
@@ -158,23 +160,23 @@ class Promotion {
   /// A rejoin needs a primary to complete. If the operator cuts it short, the binary log may have transactions that
   /// were rolled back, so no replica may continue from it.
   Result<void> check_rejoin(const PromotionFacts& facts, Record& next) {
-    if (it_.manifest.is_rejoining() && !facts.operator_confirmed)
+    if (instance_.manifest.is_rejoining() && !facts.operator_confirmed)
       return Error{
           Errc::refused,
           "the errant transactions of this database are being rolled back, and it must follow a primary first"};
-    if (it_.manifest.has_ready_copy()) {
-      it_.warn_unless(it_.server.kill(), "the server could not be ended");
+    if (instance_.manifest.has_ready_copy()) {
+      instance_.warn_unless(instance_.server.kill(), "the server could not be ended");
       return Error{Errc::refused, "a new copy of the database is ready, and the server is restarted with it first"};
     }
-    if (it_.manifest.is_rejoining()) next.rewinds += 1;
+    if (instance_.manifest.is_rejoining()) next.rewinds += 1;
     return {};
   }
 
   /// Errc::timeout: the server is still working. The rest of the promotion needs time, too.
   Result<History> try_to_drain(const Lock& lock) {
-    const auto drained = it_.server.drain(lock, within(it_.left_until(deadline_) * 2 / 3));
+    const auto drained = instance_.server.drain(lock, within(instance_.left_until(deadline_) * 2 / 3));
     if (drained || drained.error().code != Errc::timeout) return drained;
-    if (!it_.server.is_working(within(2s))) return Error{errc::not_applied, drained.error().what};
+    if (!instance_.server.is_working(within(2s))) return Error{errc::not_applied, drained.error().what};
     return Error{Errc::timeout, "the server is still applying the writes that it has received"};
   }
 
@@ -182,18 +184,18 @@ class Promotion {
   Result<History> drain(const Lock& lock, bool may_lose) {
     auto drained = try_to_drain(lock);
     const auto has_failed = [&] { return !drained && drained.error().code != Errc::timeout; };
-    if (may_lose && has_failed() && it_.host.pause(1s, deadline_)) drained = try_to_drain(lock);
+    if (may_lose && has_failed() && instance_.host.pause(1s, deadline_)) drained = try_to_drain(lock);
     if (!has_failed() || drained.error().code == Errc::not_connected) return drained;
     const Error& why = drained.error();
     // The restart after a failed promotion would forget what was received, and the next attempt would succeed.
-    if (const auto marked = why.code == Errc::corrupt ? it_.manifest.mark_incomplete(why.what) : Result<void>();
+    if (const auto marked = why.code == Errc::corrupt ? instance_.manifest.mark_incomplete(why.what) : Result<void>();
         !marked)
       return Error{Errc::io, fmt::format("{}; {}", why.what, marked.error().what)};
     if (!may_lose) return Error{why.code, why.what + ". If the primary is gone for good, run 'systole mysql force'"};
-    const auto rest = it_.server.abandon_received(lock, deadline_);
+    const auto rest = instance_.server.abandon_received(lock, deadline_);
     if (!rest) return Error{Errc::io, fmt::format("{}; {}", why.what, rest.error().what)};
-    it_.host.report_loss(fmt::format(
-        "{} is promoted by force, and gives up writes that it has received: {}; {}", it_.self(), why.what,
+    instance_.host.report_loss(fmt::format(
+        "{} is promoted by force, and gives up writes that it has received: {}; {}", instance_.self(), why.what,
         rest->archived ? "see 'systole mysql receipts'" : "they cannot be archived: " + rest->archived.error().what));
     return rest->position;
   }
@@ -202,13 +204,13 @@ class Promotion {
   /// because this node's daemon may be the only one that has it.
   Result<void> store(const Record& before, const Record& next) {
     const auto replace = [&](const Record& from) {
-      return share_record(it_.manager, from, next, within(store_timeout));
+      return share_record(instance_.manager, from, next, within(store_timeout));
     };
     auto stored = replace(before);
     for (const Time end = end_of_waiting(); !stored && stored.error().code == Errc::timeout;) {
       stored = replace(next);
       if (!stored && stored.error().code == errc::conflict) stored = replace(before);  // none has arrived so far
-      if (!stored && !it_.host.pause(retry_pause, end)) break;
+      if (!stored && !instance_.host.pause(retry_pause, end)) break;
     }
     return stored;
   }
@@ -223,17 +225,17 @@ class Promotion {
       return may_go_on(before, now);
     });
     if (!still) return still.error();
-    const auto doubts = retried([&] { return still_doubts(it_, before.own, within(tool_timeout)); });
+    const auto doubts = retried([&] { return still_doubts(instance_, before.own, within(tool_timeout)); });
     if (!doubts) return doubts.error();
-    // Publish this before the record is kept here. The last notice still refers to the previous record, and a node that
+    // Publish this before the record is kept here. The last report still refers to the previous record, and a node that
     // returns with that one would conclude that this node agrees with it.
-    const Notice notice{.kind = Notice::Kind::replica,
+    const Report report{.kind = Report::Kind::replica,
                         .epoch = next.epoch,
                         .sequence = next.sequence,
                         .identity = before.identity,
                         .doubts = *doubts && !next.in_sync.empty()};
-    const auto reported = retried([&] { return it_.manager.publish(notice, within(tool_timeout)); });
-    return reported ? it_.state.keep(next) : reported;
+    const auto reported = retried([&] { return instance_.manager.publish(report, within(tool_timeout)); });
+    return reported ? instance_.state.keep(next) : reported;
   }
 
   /// Waits until the in-sync replica has everything that this server committed during crash recovery. No client got an
@@ -242,28 +244,30 @@ class Promotion {
   Result<void> settle_with_replica(const History& position, Record& record) {
     const std::string replica = record.in_sync;
     if (replica.empty()) return {};
-    it_.server.locate({replica});
-    const Time end = within(2 * it_.rules.ack_timeout);
+    instance_.server.locate({replica});
+    const Time end = within(2 * instance_.rules.ack_timeout);
     do {
-      const auto peer = it_.server.ask_peer(replica, end);
+      const auto peer = instance_.server.ask_peer(replica, end);
       if (peer && contains(peer->applied, position)) return {};
-    } while (it_.host.pause(20ms, end));
-    const auto guards = retried([&] { return it_.manager.safeguards(within(tool_timeout)); });
+    } while (instance_.host.pause(20ms, end));
+    const auto guards = retried([&] { return instance_.manager.safeguards(within(tool_timeout)); });
     if (!guards) return guards.error();
     if (!guards->majority) {
-      it_.warn(fmt::format("the in-sync replica {} lacks transactions of this server that were never acknowledged",
-                           replica));
+      instance_.warn(fmt::format(
+          "the in-sync replica {} lacks transactions of this server that were never acknowledged", replica));
       return {};
     }
     const Record before = std::exchange(record, with_in_sync(record, ""));
-    if (const auto stored = share_record(it_.manager, before, record, within(store_timeout)); !stored) return stored;
-    it_.warn(fmt::format("{} is no longer the in-sync replica: it lacks transactions that this server has", replica));
-    return it_.state.keep(record);
+    if (const auto stored = share_record(instance_.manager, before, record, within(store_timeout)); !stored)
+      return stored;
+    instance_.warn(
+        fmt::format("{} is no longer the in-sync replica: it lacks transactions that this server has", replica));
+    return instance_.state.keep(record);
   }
 
   /// A GTID that was used twice would make two databases differ without any error, hence the new server_id.
   Result<void> become_writable(const Lock& lock, const Record& record) {
-    Server& server = it_.server;
+    Server& server = instance_.server;
     const bool commits_wait = !record.in_sync.empty();
     if (const auto ended = server.end_replication(lock, deadline_); !ended) return ended;
     if (const auto renewed = server.renew_server_id(lock, deadline_); !renewed) return renewed;
@@ -277,87 +281,89 @@ class Promotion {
 
   /// This must be done before the manager decides again: it would choose the former primary by its old score.
   void set_scores(const std::string& former) {
-    it_.warn_unless(it_.manager.set_score(score_promoted, within(tool_timeout)),
-                    "the promotion score could not be set");
-    if (former.empty() || former == it_.self()) return;
+    instance_.warn_unless(instance_.manager.set_score(score_promoted, within(tool_timeout)),
+                          "the promotion score could not be set");
+    if (former.empty() || former == instance_.self()) return;
     set_score_of(former, score_never);
-    it_.warn_unless(it_.manager.set_banned(former, false, within(tool_timeout)),
-                    former + " may run the database again only later");
+    instance_.warn_unless(instance_.manager.set_banned(former, false, within(tool_timeout)),
+                          former + " may run the database again only later");
   }
 
   void set_score_of(const std::string& node, int score) {
-    it_.warn_unless(it_.manager.set_score_of(node, score, within(tool_timeout)),
-                    fmt::format("the promotion score of {} could not be set", node));
+    instance_.warn_unless(instance_.manager.set_score_of(node, score, within(tool_timeout)),
+                          fmt::format("the promotion score of {} could not be set", node));
   }
 
   /// Repeats a step that does not need the server until it succeeds: a failed promotion restarts a healthy server.
   template <class Step>
   std::invoke_result_t<Step> retried(Step step) {
     for (const Time end = end_of_waiting();;)
-      if (auto done = step(); done || !it_.host.pause(retry_pause, end)) return done;
+      if (auto done = step(); done || !instance_.host.pause(retry_pause, end)) return done;
   }
 
   /// Half of the time is for answers that may come at any moment, and the rest for the work.
-  Time end_of_waiting() const { return within(it_.left_until(deadline_) / 2); }
-  Time within(Duration span) const { return it_.within(span, deadline_); }
+  Time end_of_waiting() const { return within(instance_.left_until(deadline_) / 2); }
+  Time within(Duration span) const { return instance_.within(span, deadline_); }
   static Reply refusal(const Error& error) { return failure("not promoted: " + error.what); }
 
-  const Instance& it_;
+  const Instance& instance_;
   const Request& request_;
   Time deadline_;
 };
 
 /// A database that cannot be promoted publishes an empty history, and so takes no part in the election.
-Result<History> history_for_election(const Instance& it, Time deadline) {
-  const auto status = it.server.status(deadline);
-  const auto lacks = it.manifest.why_incomplete();
-  if ((status && status->diverged) || it.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
-  return it.server.history(deadline);
+Result<History> history_for_election(const Instance& instance, Time deadline) {
+  const auto status = instance.server.status(deadline);
+  const auto lacks = instance.manifest.why_incomplete();
+  if ((status && status->diverged) || instance.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
+  return instance.server.history(deadline);
 }
 
 /// The manager reports a node as fenced only until it joins again. If it joins before this call, it is probed before
 /// the promotion. If it joins later, its probe waits for the promotion, which then has only this sighting.
-void note_fencing(const Instance& it, const Request& request) {
-  const auto own = it.state.read();
-  const std::string other = own ? other_node(*own, it.self()) : std::string{};
+void note_fencing(const Instance& instance, const Request& request) {
+  const auto own = instance.state.read();
+  const std::string other = own ? other_node(*own, instance.self()) : std::string{};
   if (other.empty() || has(request.live, other)) return;
-  const Time deadline = it.within(tool_timeout, request.deadline);
-  if (const auto guards = it.manager.safeguards(deadline); !guards || guards->fencing)
-    check_cluster(it.manager, it.state, deadline);
+  const Time deadline = instance.within(tool_timeout, request.deadline);
+  if (const auto guards = instance.manager.safeguards(deadline); !guards || guards->fencing)
+    check_cluster(instance.manager, instance.state, deadline);
 }
 
 }  // namespace
 
-Reply promote(const Instance& it, const Request& request) {
-  return Promotion(it, request).run();
+Reply promote(const Instance& instance, const Request& request) {
+  return Promotion(instance, request).run();
 }
 
-Reply postpone_promotion(const Instance& it, std::string_view why, Time deadline) {
+Reply postpone_promotion(const Instance& instance, std::string_view why, Time deadline) {
   probe("promotion postponed");
-  it.warn_unless(it.manager.set_score(score_never, it.within(tool_timeout, deadline)),
-                 "the promotion score could not be set");
+  instance.warn_unless(instance.manager.set_score(score_never, instance.within(tool_timeout, deadline)),
+                       "the promotion score could not be set");
   return failure(fmt::format("{}: {}", promotion_postponed, why));
 }
 
-void publish_progress(const Instance& it, const std::string& text) {
-  const auto notices = it.manager.notices(it.within(tool_timeout));
-  if (!notices || !notices->contains(it.self())) return;
-  Notice notice = notices->at(it.self());
-  notice.progress = words_for_notice(text);
-  it.warn_unless(it.manager.publish(notice, it.within(tool_timeout)), "the progress cannot be published");
+void publish_progress(const Instance& instance, const std::string& text) {
+  const auto reports = instance.manager.reports(instance.within(tool_timeout));
+  if (!reports || !reports->contains(instance.self())) return;
+  Report report = reports->at(instance.self());
+  report.progress = words_for_report(text);
+  instance.warn_unless(instance.manager.publish(report, instance.within(tool_timeout)),
+                       "the progress cannot be published");
 }
 
-void prepare_promotion(const Instance& it, const Request& request) {
-  announce_history(it, request);
-  note_fencing(it, request);
+void prepare_promotion(const Instance& instance, const Request& request) {
+  announce_history(instance, request);
+  note_fencing(instance, request);
 }
 
-void announce_history(const Instance& it, const Request& request) {
+void announce_history(const Instance& instance, const Request& request) {
   if (request.live.empty() && !request.continues) return;
-  const auto history = history_for_election(it, request.deadline);
-  it.warn_unless(
-      history ? it.manager.publish_history(*history, it.within(tool_timeout, request.deadline)) : history.error(),
-      "the position of the received transactions cannot be published");
+  const auto history = history_for_election(instance, request.deadline);
+  instance.warn_unless(history
+                           ? instance.manager.publish_history(*history, instance.within(tool_timeout, request.deadline))
+                           : history.error(),
+                       "the position of the received transactions cannot be published");
 }
 
 }  // namespace systole::mysql::operations

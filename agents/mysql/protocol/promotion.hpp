@@ -53,7 +53,7 @@ struct OtherNode {
   bool fenced = false;     // confirmed after it was lost, and this node has been up since the record was written; this
                            // lasts until it publishes a version again, even if it has joined
   bool seen = false;       // it was a member since this node booted, with the present record
-  bool doubts = false;     // see Notice::doubts
+  bool doubts = false;     // see Report::doubts
   bool operator==(const OtherNode&) const = default;
 };
 
@@ -74,7 +74,7 @@ struct PromotionFacts {
   std::string why_incomplete = {};    // why this database is not a whole copy of its primary's; "" if it is
   bool majority = false;              // see Evidence::majority
   OtherNode other = {};               // of other_node()
-  unsigned present = 0;               // members whose notice reports a running server
+  unsigned present = 0;               // members whose report names a running server
   unsigned wanted = 0;                // instances that the cluster should run (clone-max)
   bool operator_confirmed = false;
   bool partial = false;  // a question about the evidence was not answered

@@ -73,7 +73,7 @@ bool missed_rewind(const Record& own, const Record& record, const std::string& n
 /// again; otherwise none. `deposed` is the previous result, and `after` replaces `before`.
 Record deposed_alone(const Record& deposed, const Record& before, const Record& after);
 /// Returns whether this node has lost its copy of a record that relies on its database, or cannot exclude that. It may
-/// have acknowledged writes under a newer record then, so it publishes no notice, which would count as agreement.
+/// have acknowledged writes under a newer record then, so it publishes no report, which would count as agreement.
 bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
                    const std::string& identity);
 /// Returns whether `row`, the record in this node's database, replaces a forgotten copy. Copies and dumps contain the

@@ -18,38 +18,38 @@ namespace {
 void note_member(NodeState::Sightings& all, const std::string& node, const SeenCluster& seen, std::int64_t now_s) {
   const OtherNode other = what_is_known_of(node, seen, seen.shared ? newer(*seen.shared, seen.own) : seen.own);
   if (!other.agrees && !all.contains(node)) return;
-  all[node] = {.member_s = now_s, .fenced = all[node].fenced && !seen.notices.contains(node)};
+  all[node] = {.member_s = now_s, .fenced = all[node].fenced && !seen.reports.contains(node)};
 }
 
 /// Waits until the primary no longer expects acknowledgements from this replica, so that its stop delays no write.
-void wait_for_primary(const Instance& it, const Record& record, Time deadline) {
+void wait_for_primary(const Instance& instance, const Record& record, Time deadline) {
   do {
-    const auto notices = it.manager.notices(deadline);
-    if (!notices) continue;
-    const auto primary = notices->find(record.primary);
-    if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return;
+    const auto reports = instance.manager.reports(deadline);
+    if (!reports) continue;
+    const auto primary = reports->find(record.primary);
+    if (primary == reports->end() || primary->second.kind != Report::Kind::primary) return;
     if (std::tie(primary->second.epoch, primary->second.sequence) >= std::tie(record.epoch, record.sequence)) return;
-  } while (it.host.pause(50ms, deadline));
+  } while (instance.host.pause(50ms, deadline));
 }
 
-/// Returns the notice of the record's primary while it is a member and serves.
-std::optional<Notice> serving_primary(const Manager& manager, const Record& record, Time deadline) {
+/// Returns the report of the record's primary while it is a member and serves.
+std::optional<Report> serving_primary(const Manager& manager, const Record& record, Time deadline) {
   const auto members = manager.members(deadline);
   if (!members || !has(*members, record.primary)) return std::nullopt;
-  const auto notices = manager.notices(deadline);
-  if (!notices) return std::nullopt;
-  const auto primary = notices->find(record.primary);
-  if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return std::nullopt;
+  const auto reports = manager.reports(deadline);
+  if (!reports) return std::nullopt;
+  const auto primary = reports->find(record.primary);
+  if (primary == reports->end() || primary->second.kind != Report::Kind::primary) return std::nullopt;
   return primary->second;
 }
 
 /// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
 /// record, the one in the database shows which rewinds it has seen.
-bool may_have_missed_rewind(const Instance& it, const Record& record) {
-  if (record.rewinds == 0 || record.primary == it.self() || !it.manifest.has_been_used()) return false;
-  const auto own = it.state.read();
-  if (!own || own->exists()) return !own || missed_rewind(*own, record, it.self());
-  const auto stored = it.server.stored_record(it.within(it.sql_timeout));
+bool may_have_missed_rewind(const Instance& instance, const Record& record) {
+  if (record.rewinds == 0 || record.primary == instance.self() || !instance.manifest.has_been_used()) return false;
+  const auto own = instance.state.read();
+  if (!own || own->exists()) return !own || missed_rewind(*own, record, instance.self());
+  const auto stored = instance.server.stored_record(instance.within(instance.sql_timeout));
   return !stored || stored->rewinds < record.rewinds;
 }
 
@@ -59,12 +59,12 @@ SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time d
   SeenCluster seen;
   if (const auto copy = state.read()) seen.own = *copy;
   const auto record = manager.record(deadline);
-  const auto notices = manager.notices(deadline);
+  const auto reports = manager.reports(deadline);
   const auto members = manager.members(deadline);
   const auto before = state.seen_members();
-  if (notices) seen.notices = *notices;
+  if (reports) seen.reports = *reports;
   // A failed tool must not look like a silent node, nor as if no node had ever been seen.
-  if (!notices || !members || !before) return seen;
+  if (!reports || !members || !before) return seen;
   if (record) seen.shared = *record;
   seen.members = *members;
   const auto guards = manager.safeguards(deadline);
@@ -91,43 +91,43 @@ SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time d
 }
 
 Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline) {
-  const auto notices = manager.notices(deadline);
-  if (!notices) return notices.error();
-  return DatabaseFacts{.record = record, .notices = *notices};
+  const auto reports = manager.reports(deadline);
+  if (!reports) return reports.error();
+  return DatabaseFacts{.record = record, .reports = *reports};
 }
 
-Durability durability_of(const Instance& it, Time deadline) {
-  if (it.rules.durability) return *it.rules.durability;
-  const auto guards = it.manager.safeguards(deadline);
+Durability durability_of(const Instance& instance, Time deadline) {
+  if (instance.rules.durability) return *instance.rules.durability;
+  const auto guards = instance.manager.safeguards(deadline);
   return durability_in_force(std::nullopt, guards && !guards->any());
 }
 
-Result<PromotionFacts> promotion_facts_now(const Instance& it, const std::vector<std::string>& promoted,
+Result<PromotionFacts> promotion_facts_now(const Instance& instance, const std::vector<std::string>& promoted,
                                            Time deadline) {
-  const auto copy = it.state.read();
+  const auto copy = instance.state.read();
   if (!copy) return copy.error();
-  const auto identity = it.manifest.give_identity();
+  const auto identity = instance.manifest.give_identity();
   if (!identity) return identity.error();
-  const auto lacks = it.manifest.why_incomplete();
+  const auto lacks = instance.manifest.why_incomplete();
   if (!lacks) return lacks.error();
-  const SeenCluster seen = check_cluster(it.manager, it.state, deadline);
-  PromotionFacts facts{.self = it.self(),
+  const SeenCluster seen = check_cluster(instance.manager, instance.state, deadline);
+  PromotionFacts facts{.self = instance.self(),
                        .identity = *identity,
-                       .durability = durability_in_force(it.rules.durability, seen.unguarded),
+                       .durability = durability_in_force(instance.rules.durability, seen.unguarded),
                        .shared = seen.shared,
                        .own = *copy,
-                       .must_follow = it.manifest.must_follow(),
+                       .must_follow = instance.manifest.must_follow(),
                        .why_incomplete = *lacks,
                        .majority = seen.majority,
-                       .present = 1,  // this node, whose notice may not be published yet
-                       .wanted = it.rules.instances,
+                       .present = 1,  // this node, whose report may not be published yet
+                       .wanted = instance.rules.instances,
                        .partial = seen.partial};
   const std::string other = other_node(facts);
   facts.other = what_is_known_of(other, seen, record_of(facts));
   facts.other.promoted = has(promoted, other);
-  for (const auto& [node, notice] : seen.notices)
-    if (notice.kind != Notice::Kind::down && node != it.self() && has(seen.members, node)) facts.present += 1;
-  facts.operator_confirmed = it.state.operator_confirmed(facts.identity) == record_of(facts);
+  for (const auto& [node, report] : seen.reports)
+    if (report.kind != Report::Kind::down && node != instance.self() && has(seen.members, node)) facts.present += 1;
+  facts.operator_confirmed = instance.state.operator_confirmed(facts.identity) == record_of(facts);
   return facts;
 }
 
@@ -139,75 +139,77 @@ Result<void> share_record(const Manager& manager, const Record& from, const Reco
                fmt::format("the primary record is no longer '{}': another node has changed it", to_string(from))};
 }
 
-Result<void> keep_own(const Instance& it, const Record& record) {
-  if (may_have_missed_rewind(it, record))
-    if (const auto marked = it.manifest.mark_incomplete(std::string(history_rewound)); !marked) return marked;
-  return it.state.keep(record);
+Result<void> keep_own(const Instance& instance, const Record& record) {
+  if (may_have_missed_rewind(instance, record))
+    if (const auto marked = instance.manifest.mark_incomplete(std::string(history_rewound)); !marked) return marked;
+  return instance.state.keep(record);
 }
 
-Result<Record> recover_own(const Instance& it, const Record& shared, Time deadline) {
-  const auto present = it.state.read();
+Result<Record> recover_own(const Instance& instance, const Record& shared, Time deadline) {
+  const auto present = instance.state.read();
   if (!present || present->exists()) return present;
-  const auto identity = it.manifest.give_identity();
+  const auto identity = instance.manifest.give_identity();
   if (!identity) return identity.error();
-  if (!has_forgotten(*present, shared, it.self(), *identity)) return present;
-  const auto last = it.server.stored_record(deadline);
+  if (!has_forgotten(*present, shared, instance.self(), *identity)) return present;
+  const auto last = instance.server.stored_record(deadline);
   if (!last) return last;
-  if (!restores_copy(*last, shared, it.self(), *identity)) return present;
-  if (const auto kept = it.state.keep(*last); !kept) return kept.error();
+  if (!restores_copy(*last, shared, instance.self(), *identity)) return present;
+  if (const auto kept = instance.state.keep(*last); !kept) return kept.error();
   return last;
 }
 
-bool has_authoritative_data(const Instance& it, Time deadline) {
-  const auto own = it.state.read();
-  if (!own || own->primary != it.self()) return !own;
-  const auto shared = it.manager.record(deadline);
+bool has_authoritative_data(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
+  if (!own || own->primary != instance.self()) return !own;
+  const auto shared = instance.manager.record(deadline);
   return !shared || !is_newer(*shared, *own);
 }
 
-Result<bool> still_doubts(const Instance& it, const Record& own, Time deadline) {
-  if (own.primary != it.self() || own.in_sync.empty()) return false;
-  const auto notices = it.manager.notices(deadline);
-  if (!notices) return notices.error();
-  return notices->contains(it.self()) && inherits_doubt(notices->at(it.self()), own);
+Result<bool> still_doubts(const Instance& instance, const Record& own, Time deadline) {
+  if (own.primary != instance.self() || own.in_sync.empty()) return false;
+  const auto reports = instance.manager.reports(deadline);
+  if (!reports) return reports.error();
+  return reports->contains(instance.self()) && inherits_doubt(reports->at(instance.self()), own);
 }
 
-void publish_down(const Instance& it, Time deadline) {
-  const auto own = it.state.read();
-  if (!own) it.host.say(Say::Level::error, own.error().what);
-  const std::string identity = it.manifest.identity();
+void publish_down(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
+  if (!own) instance.host.say(Say::Level::error, own.error().what);
+  const std::string identity = instance.manifest.identity();
   bool knows = own.has_value();
   if (own && !own->exists()) {
-    const auto record = it.manager.record(deadline);
-    knows = !has_forgotten(*own, record ? std::optional(*record) : std::nullopt, it.self(), identity);
+    const auto record = instance.manager.record(deadline);
+    knows = !has_forgotten(*own, record ? std::optional(*record) : std::nullopt, instance.self(), identity);
   }
   const auto publish = [&]() -> Result<void> {
-    const auto doubts = still_doubts(it, *own, deadline);
+    const auto doubts = still_doubts(instance, *own, deadline);
     if (!doubts) return doubts.error();
-    Notice notice = down_notice(*own, identity);
-    notice.doubts = *doubts;
-    return it.manager.publish(notice, deadline);
+    Report report = down_report(*own, identity);
+    report.doubts = *doubts;
+    return instance.manager.publish(report, deadline);
   };
-  if (const auto reported = knows ? publish() : it.manager.withdraw_notice(deadline); !reported)
-    it.inform(reported.error().what);
+  if (const auto reported = knows ? publish() : instance.manager.withdraw_report(deadline); !reported)
+    instance.inform(reported.error().what);
 }
 
-void give_up_place(const Instance& it, WhenToLeave when, Time deadline,
+void give_up_place(const Instance& instance, WhenToLeave when, Time deadline,
                    const std::function<bool(const std::string& primary)>& confirms) {
-  const auto record = it.manager.record(deadline);
-  if (!record || record->in_sync != it.self()) return;
-  const auto primary = serving_primary(it.manager, *record, deadline);
+  const auto record = instance.manager.record(deadline);
+  if (!record || record->in_sync != instance.self()) return;
+  const auto primary = serving_primary(instance.manager, *record, deadline);
   if (!primary || (when == WhenToLeave::commits_wait && !primary->stalled)) return;
   if (confirms && !confirms(record->primary)) return;
   probe(when == WhenToLeave::commits_wait ? "renounced by a probe" : "renounced at stop");
   const Record without = with_in_sync(*record, "");
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.
-  if (const auto kept = keep_own(it, without); !kept) return it.host.say(Say::Level::error, kept.error().what);
-  if (const auto reported = it.manager.publish(down_notice(without, it.manifest.identity()), deadline); !reported)
-    it.inform(reported.error().what);
-  if (it.manager.replace_record(*record, without, deadline) != Outcome::done) return;
-  it.note("this replica is no longer in sync, because its server is off");
-  wait_for_primary(it, without, it.within(2s, deadline));
+  if (const auto kept = keep_own(instance, without); !kept)
+    return instance.host.say(Say::Level::error, kept.error().what);
+  if (const auto reported = instance.manager.publish(down_report(without, instance.manifest.identity()), deadline);
+      !reported)
+    instance.inform(reported.error().what);
+  if (instance.manager.replace_record(*record, without, deadline) != Outcome::done) return;
+  instance.note("this replica is no longer in sync, because its server is off");
+  wait_for_primary(instance, without, instance.within(2s, deadline));
 }
 
 }  // namespace systole::mysql

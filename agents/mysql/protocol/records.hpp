@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Reads and changes the copies of the primary record, and gathers the evidence that goes with them. The order of the
-// writes matters: a place in sync is given up on the disk first, and a notice never shows less than the disk has.
+// writes matters: a place in sync is given up on the disk first, and a report never shows less than the disk has.
 #pragma once
 
 #include <string>
@@ -14,15 +14,16 @@ enum class Asker { agent, command };
 /// Returns the state of the cluster. What could not be read is absent.
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker = Asker::agent);
 
-/// Returns the record with the notices of all nodes.
+/// Returns the record with the reports of all nodes.
 Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline);
 
 /// Asks the manager if necessary, see durability_in_force().
-Durability durability_of(const Instance& it, Time deadline);
+Durability durability_of(const Instance& instance, Time deadline);
 
 /// Reads all that may_promote() needs. `promoted` are the nodes that the manager runs as primaries. Fails if this
 /// node's copy of the record is damaged.
-Result<PromotionFacts> promotion_facts_now(const Instance& it, const std::vector<std::string>& promoted, Time deadline);
+Result<PromotionFacts> promotion_facts_now(const Instance& instance, const std::vector<std::string>& promoted,
+                                           Time deadline);
 
 /// Replaces `from` by `wanted` in the cluster. errc::conflict: another node has changed the record. Errc::timeout: the
 /// result is unknown. To resolve it, write `wanted` again; reading is not enough.
@@ -30,23 +31,23 @@ Result<void> share_record(const Manager& manager, const Record& from, const Reco
 
 /// Writes this node's copy of the record. If the history was rewound since the last copy, it first marks the database
 /// as incomplete, because afterwards nothing shows that.
-Result<void> keep_own(const Instance& it, const Record& record);
+Result<void> keep_own(const Instance& instance, const Record& record);
 
 /// If this node has_forgotten(), and its running database was the primary under a newer record than `shared`, that
 /// record becomes its copy again. Returns the copy as it is afterwards.
-Result<Record> recover_own(const Instance& it, const Record& shared, Time deadline);
+Result<Record> recover_own(const Instance& instance, const Record& shared, Time deadline);
 
 /// Returns whether this node's copy names it as the primary, and the cluster's record is not newer or cannot be read.
 /// Then its data is authoritative, even if the cluster has demoted it. True if this node's copy cannot be read.
-bool has_authoritative_data(const Instance& it, Time deadline);
+bool has_authoritative_data(const Instance& instance, Time deadline);
 
-/// Returns whether this node's last notice has a doubt that the next one must repeat.
-Result<bool> still_doubts(const Instance& it, const Record& own, Time deadline);
+/// Returns whether this node's last report has a doubt that the next one must repeat.
+Result<bool> still_doubts(const Instance& instance, const Record& own, Time deadline);
 
 /// Publishes that no server runs here, with the version of this node's record, which is evidence for the others. A node
-/// that cannot read its record, or has_forgotten() it, publishes nothing. If the last notice may have a doubt and
+/// that cannot read its record, or has_forgotten() it, publishes nothing. If the last report may have a doubt and
 /// cannot be read, it stays.
-void publish_down(const Instance& it, Time deadline);
+void publish_down(const Instance& instance, Time deadline);
 
 enum class WhenToLeave {
   primary_serves,  // before the server is stopped on purpose, so that the primary does not wait for it
@@ -54,7 +55,7 @@ enum class WhenToLeave {
 };
 /// Removes this node as the in-sync replica from the record. It stays there without a serving primary, because it may
 /// have to take over. `confirms` is asked last whether the primary really serves.
-void give_up_place(const Instance& it, WhenToLeave when, Time deadline,
+void give_up_place(const Instance& instance, WhenToLeave when, Time deadline,
                    const std::function<bool(const std::string& primary)>& confirms = {});
 
 }  // namespace systole::mysql

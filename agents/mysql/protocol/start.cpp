@@ -18,259 +18,265 @@ struct StartPlan {
   Launch launch = {};
 };
 
-Result<StartPlan> plan_start(const Instance& it, Time deadline) {
-  const auto own = it.state.read();
+Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
   if (!own) return own.error();
-  const auto shared = it.manager.record(deadline);
-  if (!shared) it.warn("the cluster's record: " + shared.error().what);
+  const auto shared = instance.manager.record(deadline);
+  if (!shared) instance.warn("the cluster's record: " + shared.error().what);
   if (shared && *shared != *own) probe("start: both copies of the record differ");
   StartPlan plan{.record = shared ? newer(*shared, *own) : *own};
   const std::string& primary = plan.record.primary;
-  plan.replaced = own->primary == it.self() && primary != it.self();
+  plan.replaced = own->primary == instance.self() && primary != instance.self();
   // Crash recovery of a primary that was alone cannot tell the last acknowledged transactions from others, so it must
   // not remove any. The rejoin saves them.
   plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
   plan.launch.primary = primary;
-  plan.launch.acknowledges = is_in_sync(plan.record, it.self(), it.manifest.identity());
-  plan.launch.flushes = plan.launch.acknowledges && flushes_relay_log(it.rules.flushes, durability_of(it, deadline));
+  plan.launch.acknowledges = is_in_sync(plan.record, instance.self(), instance.manifest.identity());
+  plan.launch.flushes =
+      plan.launch.acknowledges && flushes_relay_log(instance.rules.flushes, durability_of(instance, deadline));
   return plan;
 }
 
-void announce(const Instance& it, const StartPlan& plan) {
+void announce(const Instance& instance, const StartPlan& plan) {
   if (plan.launch.cuts_tail)
-    it.note(fmt::format(
+    instance.note(fmt::format(
         "{} became the primary while this server was down; discarding any local transactions that were never "
         "acknowledged",
         plan.record.primary));
   else if (plan.replaced)
-    it.host.report_loss(fmt::format(
+    instance.host.report_loss(fmt::format(
         "{0} became the primary although this node was the primary alone: acknowledged writes that {0} lacks are lost, "
         "and will be saved here; see 'systole mysql receipts'",
         plan.record.primary));
 }
 
-void set_score(const Instance& it, int score, Time deadline) {
-  it.warn_unless(it.manager.set_score(score, it.within(tool_timeout, deadline)),
-                 "the promotion score could not be set");
+void set_score(const Instance& instance, int score, Time deadline) {
+  instance.warn_unless(instance.manager.set_score(score, instance.within(tool_timeout, deadline)),
+                       "the promotion score could not be set");
 }
 
 /// A primary whose data a crash may have changed resumes only if the in-sync replica cannot take over; see
 /// promotion_score().
-void score_damaged_primary(const Instance& it, const Record& record, Time deadline) {
-  if (record.primary != it.self()) return;
-  if (const auto why = it.manifest.why_incomplete(); why && !why->empty()) set_score(it, score_lagging, deadline);
+void score_damaged_primary(const Instance& instance, const Record& record, Time deadline) {
+  if (record.primary != instance.self()) return;
+  if (const auto why = instance.manifest.why_incomplete(); why && !why->empty())
+    set_score(instance, score_lagging, deadline);
 }
 
-Reply prepare(const Instance& it, const Lock& lock, const StartPlan& plan, Time deadline) {
-  if (it.manifest.has_ready_copy())  // it fulfils any request for one
-    it.warn_unless(it.state.change_repairs([](Repairs& all) { all.request = {}; }), "the state of the repair");
-  if (Reply prepared = it.server.prepare(lock, plan.record, deadline); !prepared.is_ok()) return prepared;
+Reply prepare(const Instance& instance, const Lock& lock, const StartPlan& plan, Time deadline) {
+  if (instance.manifest.has_ready_copy())  // it fulfils any request for one
+    instance.warn_unless(instance.state.change_repairs([](Repairs& all) { all.request = {}; }),
+                         "the state of the repair");
+  if (Reply prepared = instance.server.prepare(lock, plan.record, deadline); !prepared.is_ok()) return prepared;
   if (plan.record.exists()) {
     // Valid until the helper publishes a score. Without one, an order to promote this node would demote the primary.
-    if (plan.record.primary != it.self()) set_score(it, score_never, deadline);
-    const auto damage = it.server.check_last_exit();
+    if (plan.record.primary != instance.self()) set_score(instance, score_never, deadline);
+    const auto damage = instance.server.check_last_exit();
     if (!damage) return failure(damage.error().what);
     if (!damage->empty()) {
-      it.warn(fmt::format("this database may have lost writes: {}. Use ALTER TABLE … ENGINE=InnoDB", *damage));
-      score_damaged_primary(it, plan.record, deadline);
+      instance.warn(fmt::format("this database may have lost writes: {}. Use ALTER TABLE … ENGINE=InnoDB", *damage));
+      score_damaged_primary(instance, plan.record, deadline);
     }
   }
   return {};
 }
 
 /// The manager takes this server for started from now on. It must not promote it yet, and an election must wait for it.
-Reply continue_start(const Instance& it, const Request& request) {
+Reply continue_start(const Instance& instance, const Request& request) {
   if (request.continues) return {.continues = true};
-  set_score(it, score_never, request.deadline);
-  publish_progress(it, "is starting its server");
+  set_score(instance, score_never, request.deadline);
+  publish_progress(instance, "is starting its server");
   return {.continues = true};
 }
 
 /// Waits for a server that an earlier call has launched. The errors are those of Server::launch().
-Result<void> await_server(const Instance& it, Time deadline) {
+Result<void> await_server(const Instance& instance, Time deadline) {
   for (;;) {
-    const auto status = it.server.status(it.within(it.sql_timeout, deadline));
+    const auto status = instance.server.status(instance.within(instance.sql_timeout, deadline));
     if (status) return {};
     if (status.error().code == Errc::permission) return status.error();
-    if (const auto runs = it.server.is_running(); runs && !*runs)
+    if (const auto runs = instance.server.is_running(); runs && !*runs)
       return Error{Errc::io, std::string(ended_while_starting)};
-    if (!it.host.pause(100ms, deadline))
+    if (!instance.host.pause(100ms, deadline))
       return Error{Errc::timeout, "the server did not answer in time: " + status.error().what};
   }
 }
 
 /// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
 /// with all of them, and the comparison of histories finds them.
-Reply launch(const Instance& it, const Lock& lock, const StartPlan& plan, const Request& request) {
+Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, const Request& request) {
   if (!request.continues)
-    if (Reply prepared = prepare(it, lock, plan, request.deadline); !prepared.is_ok()) return prepared;
+    if (Reply prepared = prepare(instance, lock, plan, request.deadline); !prepared.is_ok()) return prepared;
   if (plan.replaced)
-    if (const auto marked = it.manifest.require_following(); !marked) return failure(marked.error().what);
+    if (const auto marked = instance.manifest.require_following(); !marked) return failure(marked.error().what);
   // The rest of the start needs time, too.
-  const Time end = it.within(it.left_until(request.deadline) * 2 / 3);
-  auto launched = request.continues ? await_server(it, end) : it.server.launch(lock, plan.launch, end);
+  const Time end = instance.within(instance.left_until(request.deadline) * 2 / 3);
+  auto launched = request.continues ? await_server(instance, end) : instance.server.launch(lock, plan.launch, end);
   if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
-    it.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
+    instance.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
     Launch whole = plan.launch;
     whole.cuts_tail = false;
-    launched = it.server.launch(lock, whole, end);
+    launched = instance.server.launch(lock, whole, end);
   }
   if (!launched && launched.error().code == Errc::timeout) {
-    if (it.server.is_working(it.within(2s, request.deadline))) return continue_start(it, request);
-    launched = await_server(it, request.deadline);
+    if (instance.server.is_working(instance.within(2s, request.deadline))) return continue_start(instance, request);
+    launched = await_server(instance, request.deadline);
   }
   return launched ? Reply{} : failure(launched.error().what);
 }
 
 /// Stores the record on this node's disk, unless it is of an incomplete promotion of this node, which needs its
 /// evidence again. Returns the newest record, which may be one that only the running database knew.
-Result<Record> keep_record(const Instance& it, const Record& known, Time deadline) {
+Result<Record> keep_record(const Instance& instance, const Record& known, Time deadline) {
   if (!known.exists()) return known;
-  const auto own = recover_own(it, known, deadline);
+  const auto own = recover_own(instance, known, deadline);
   if (!own) return own;
   const Record record = newer(known, *own);
-  const bool promotes_us = record.primary == it.self() && record.epoch > own->epoch;
-  if (const auto kept = promotes_us ? Result<void>() : keep_own(it, record); !kept) return kept.error();
+  const bool promotes_us = record.primary == instance.self() && record.epoch > own->epoch;
+  if (const auto kept = promotes_us ? Result<void>() : keep_own(instance, record); !kept) return kept.error();
   return record;
 }
 
 /// Applies what was received before this start. Until then, a start of replication would delete it.
-void apply_received(const Instance& it, const Lock& lock, Time deadline) {
-  if (it.manifest.is_rejoining()) return;  // the rejoin continues when there is a primary
-  if (const auto drained = it.server.drain(lock, deadline); !drained)
-    it.warn("the transactions that were received before the start could not be applied: " + drained.error().what);
+void apply_received(const Instance& instance, const Lock& lock, Time deadline) {
+  if (instance.manifest.is_rejoining()) return;  // the rejoin continues when there is a primary
+  if (const auto drained = instance.server.drain(lock, deadline); !drained)
+    instance.warn("the transactions that were received before the start could not be applied: " + drained.error().what);
 }
 
-Reply join_replication(const Instance& it, const Lock& lock, const Request& request) {
+Reply join_replication(const Instance& instance, const Lock& lock, const Request& request) {
   const Time deadline = request.deadline;
-  const auto own = it.state.read();
+  const auto own = instance.state.read();
   std::string primary;
-  if (own && own->primary != it.self()) primary = request.primary.empty() ? own->primary : request.primary;
+  if (own && own->primary != instance.self()) primary = request.primary.empty() ? own->primary : request.primary;
   if (primary.empty()) {
-    apply_received(it, lock, deadline);
+    apply_received(instance, lock, deadline);
     return {};
   }
   // The primary may be gone, and the replica in sync then has the only copy.
-  if (own->in_sync == it.self()) apply_received(it, lock, it.within(it.left_until(deadline) / 3));
-  const auto position = follow(it, lock, primary, deadline);
+  if (own->in_sync == instance.self())
+    apply_received(instance, lock, instance.within(instance.left_until(deadline) / 3));
+  const auto position = follow(instance, lock, primary, deadline);
   if (position) {
-    catch_up(it, *position, it.within(2s, deadline));
+    catch_up(instance, *position, instance.within(2s, deadline));
     return {};
   }
   const Error& cause = position.error();
   if (cause.code == errc::diverged)
-    if (const auto remedy = find_remedy(it, primary, false, deadline); remedy && *remedy == Remedy::person)
+    if (const auto remedy = find_remedy(instance, primary, false, deadline); remedy && *remedy == Remedy::person)
       return failure(cause.what);
-  it.warn(fmt::format("replication is not set up yet: {}; the helper continues", cause.what));
-  request_repair(it);
+  instance.warn(fmt::format("replication is not set up yet: {}; the helper continues", cause.what));
+  request_repair(instance);
   return {};
 }
 
 /// Returns this node's copy of the record, which is stored first if there is none. What a database receives before that
 /// could hide a rewind, see keep_own().
-Result<Record> record_for_following(const Instance& it, Time deadline) {
-  const auto own = it.state.read();
+Result<Record> record_for_following(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
   if (!own || own->exists()) return own;
-  const auto shared = it.manager.record(deadline);
-  return shared ? keep_record(it, *shared, deadline) : shared;
+  const auto shared = instance.manager.record(deadline);
+  return shared ? keep_record(instance, *shared, deadline) : shared;
 }
 
 /// A database without any GTID would replicate from the beginning of the primary's binary log, and no error would show
 /// that a rewind has removed the transactions before.
-Result<void> check_log_is_whole(const Instance& it, const Record& record, Time deadline) {
+Result<void> check_log_is_whole(const Instance& instance, const Record& record, Time deadline) {
   if (record.rewinds == 0) return {};
-  const auto position = it.server.applied(deadline);
+  const auto position = instance.server.applied(deadline);
   if (!position) return position.error();
   if (!position->empty()) return {};
-  const auto marked = it.manifest.mark_incomplete(std::string(history_rewound));
+  const auto marked = instance.manifest.mark_incomplete(std::string(history_rewound));
   return marked ? Error{errc::diverged, std::string(history_rewound)} : marked.error();
 }
 
-Reply start_server(const Instance& it, const Request& request) {
+Reply start_server(const Instance& instance, const Request& request) {
   const Time deadline = request.deadline;
-  const auto lock = seize_lock(it, InstanceState::starting, it.within(it.sql_timeout, deadline));
+  const auto lock = seize_lock(instance, InstanceState::starting, instance.within(instance.sql_timeout, deadline));
   if (!lock) return failure(lock.error().what);
-  const auto plan = plan_start(it, it.within(10s, deadline));
+  const auto plan = plan_start(instance, instance.within(10s, deadline));
   if (!plan) return failure(plan.error().what);
-  if (!request.continues) announce(it, *plan);
-  const auto was_running = request.continues ? Result<bool>(false) : it.server.is_running();
+  if (!request.continues) announce(instance, *plan);
+  const auto was_running = request.continues ? Result<bool>(false) : instance.server.is_running();
   if (!was_running) return failure(was_running.error().what);
   if (!*was_running)
-    if (Reply launched = launch(it, *lock, *plan, request); !launched.is_ok() || launched.continues) return launched;
+    if (Reply launched = launch(instance, *lock, *plan, request); !launched.is_ok() || launched.continues)
+      return launched;
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.
-  const auto record = keep_record(it, plan->record, deadline);
+  const auto record = keep_record(instance, plan->record, deadline);
   if (!record) return failure(record.error().what);
   if (!*was_running) {
-    it.warn_unless(it.server.check_recovery(record->exists() && record->primary != it.self(), deadline),
-                   "cannot determine whether crash recovery has undone a transaction");
-    score_damaged_primary(it, *record, deadline);
+    instance.warn_unless(
+        instance.server.check_recovery(record->exists() && record->primary != instance.self(), deadline),
+        "cannot determine whether crash recovery has undone a transaction");
+    score_damaged_primary(instance, *record, deadline);
   }
-  if (Reply ready = it.server.make_ready(*lock, deadline); !ready.is_ok()) return ready;
-  if (Reply joined = join_replication(it, *lock, request); !joined.is_ok()) return joined;
-  if (request.continues) announce_history(it, request);  // a promotion may be waiting for it
+  if (Reply ready = instance.server.make_ready(*lock, deadline); !ready.is_ok()) return ready;
+  if (Reply joined = join_replication(instance, *lock, request); !joined.is_ok()) return joined;
+  if (request.continues) announce_history(instance, request);  // a promotion may be waiting for it
   return {};
 }
 
 }  // namespace
 
-Reply start(const Instance& it, const Request& request) {
-  const Reply reply = start_server(it, request);
-  if (reply.is_ok() && !reply.continues) it.host.start_helper();
+Reply start(const Instance& instance, const Request& request) {
+  const Reply reply = start_server(instance, request);
+  if (reply.is_ok() && !reply.continues) instance.host.start_helper();
   return reply;
 }
 
-std::string primary_to_follow(const Instance& it, Time deadline) {
-  const auto own = it.state.read();
+std::string primary_to_follow(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
   if (!own) return {};
-  const auto shared = it.manager.record(deadline);
+  const auto shared = instance.manager.record(deadline);
   const std::string& primary = (shared ? newer(*shared, *own) : *own).primary;
-  return primary == it.self() ? std::string{} : primary;
+  return primary == instance.self() ? std::string{} : primary;
 }
 
-Result<History> follow(const Instance& it, const Lock& lock, const std::string& node, Time deadline) {
-  if (it.manifest.is_rejoining())
+Result<History> follow(const Instance& instance, const Lock& lock, const std::string& node, Time deadline) {
+  if (instance.manifest.is_rejoining())
     return Error{errc::diverged, "the errant transactions of this database are being rolled back"};
-  if (const std::string why = it.manifest.why_copy_is_needed(); !why.empty())
+  if (const std::string why = instance.manifest.why_copy_is_needed(); !why.empty())
     return Error{errc::diverged, fmt::format("this node needs a copy of the primary's database: {}", why)};
-  const auto own = record_for_following(it, deadline);
+  const auto own = record_for_following(instance, deadline);
   if (!own) return own.error();
-  if (const auto whole = check_log_is_whole(it, *own, deadline); !whole) return whole.error();
+  if (const auto whole = check_log_is_whole(instance, *own, deadline); !whole) return whole.error();
   // The applier would wait for acknowledgements. A demotion leaves this on, because clients would wait a second for
   // MySQL to turn it off while a replica is connected.
-  if (const auto set = it.server.set_semi_sync(lock, false, deadline); !set) return set.error();
+  if (const auto set = instance.server.set_semi_sync(lock, false, deadline); !set) return set.error();
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   const auto may_acknowledge = [&] {
-    const auto now = it.state.read();
-    return now && is_in_sync(*now, it.self(), it.manifest.identity());
+    const auto now = instance.state.read();
+    return now && is_in_sync(*now, instance.self(), instance.manifest.identity());
   };
-  return it.server.follow(lock, node, may_acknowledge, deadline);
+  return instance.server.follow(lock, node, may_acknowledge, deadline);
 }
 
-void catch_up(const Instance& it, const History& position, Time deadline) {
-  if (it.server.catch_up(position, deadline)) it.manifest.note_reached(position);
+void catch_up(const Instance& instance, const History& position, Time deadline) {
+  if (instance.server.catch_up(position, deadline)) instance.manifest.note_reached(position);
 }
 
-Result<Remedy> find_remedy(const Instance& it, const std::string& node, bool wants_copy, Time deadline) {
+Result<Remedy> find_remedy(const Instance& instance, const std::string& node, bool wants_copy, Time deadline) {
   constexpr Duration answer_timeout = 3s;
-  if (has_authoritative_data(it, it.within(answer_timeout, deadline)))
+  if (has_authoritative_data(instance, instance.within(answer_timeout, deadline)))
     return Error{Errc::not_connected, "this node has the authoritative data and is waiting to be promoted again"};
-  const auto lacks = it.manifest.why_incomplete();
+  const auto lacks = instance.manifest.why_incomplete();
   if (!lacks) return lacks.error();
   // An incomplete database can follow as it is, and needs the operator's confirmation for a promotion anyway.
-  if (!lacks->empty()) return it.rejoins ? Remedy::rejoin : Remedy::none;
-  if (!it.manifest.is_rejoining() && it.manifest.why_copy_is_needed().empty()) {
+  if (!lacks->empty()) return instance.rejoins ? Remedy::rejoin : Remedy::none;
+  if (!instance.manifest.is_rejoining() && instance.manifest.why_copy_is_needed().empty()) {
     // Only a server that was promoted is the measure. That node may have returned with an old or an empty disk.
-    const auto peer = it.server.ask_peer(node, it.within(answer_timeout, deadline));
+    const auto peer = instance.server.ask_peer(node, instance.within(answer_timeout, deadline));
     if (!peer) return peer.error();
     if (!peer->writable) return Error{Errc::not_connected, node + " is read-only, so it is not a primary (yet)"};
     const auto relation =
-        wants_copy ? Relation::ahead : it.server.relation_to(node, it.within(answer_timeout, deadline));
+        wants_copy ? Relation::ahead : instance.server.relation_to(node, instance.within(answer_timeout, deadline));
     if (!relation) return relation.error();
     if (*relation != Relation::ahead) return *relation == Relation::subset ? Remedy::none : Remedy::person;
   }
-  if (!it.rejoins) return Remedy::person;
-  if (const auto marked = it.manifest.require_following(); !marked) return marked.error();
+  if (!instance.rejoins) return Remedy::person;
+  if (const auto marked = instance.manifest.require_following(); !marked) return marked.error();
   return Remedy::rejoin;
 }
 

@@ -23,25 +23,25 @@ SyncRules with_identity(SyncRules rules, const std::string& identity) {
 
 }  // namespace
 
-Supervisor::Supervisor(const Instance& it, std::string identity, Record own)
-    : it_(it),
+Supervisor::Supervisor(const Instance& instance, std::string identity, Record own)
+    : instance_(instance),
       identity_(std::move(identity)),
-      sync_(with_identity(it.rules, identity_), std::move(own), it.host.time()),
-      next_work_check_(it.within(work_check_every)) {}
+      sync_(with_identity(instance.rules, identity_), std::move(own), instance.host.time()),
+      next_work_check_(instance.within(work_check_every)) {}
 
 Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   // The disk may have been full. An old copy names an old primary, from which this node would fetch its data.
-  if (not_kept_ && it_.host.time() >= next_keeping_) {
-    next_keeping_ = it_.within(after_failure);
-    if (keep_own(it_, *not_kept_)) not_kept_.reset();
+  if (not_kept_ && instance_.host.time() >= next_keeping_) {
+    next_keeping_ = instance_.within(after_failure);
+    if (keep_own(instance_, *not_kept_)) not_kept_.reset();
   }
   // An applier that hangs must not postpone the promotion for ever.
-  if (sync_.is_draining() && seen.applies && it_.host.time() >= next_work_check_) {
-    next_work_check_ = it_.within(work_check_every);
-    seen.applies = it_.server.is_working(it_.within(work_check_lasts));
+  if (sync_.is_draining() && seen.applies && instance_.host.time() >= next_work_check_) {
+    next_work_check_ = instance_.within(work_check_every);
+    seen.applies = instance_.server.is_working(instance_.within(work_check_lasts));
   }
   if (seen.receiver_has_quit)
-    with_lock("the receiver", [&](const Lock& lock) { return it_.server.start_receiver(lock, quickly()); });
+    with_lock("the receiver", [&](const Lock& lock) { return instance_.server.start_receiver(lock, quickly()); });
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
   give_up_takeover(seen);
@@ -56,41 +56,41 @@ void Supervisor::give_up_takeover(const SeenServer& seen) {
   const bool has_no_successor = sync_.state() == SyncState::replica && record.exists() && record.in_sync.empty();
   const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
   if (!waits) return let_return_at_.reset();
-  if (!let_return_at_) let_return_at_ = it_.within(has_no_successor ? Duration(1s) : takeover_timeout);
-  if (it_.host.time() < *let_return_at_) return;
-  let_return_at_ = it_.within(takeover_timeout);
-  done(it_.manager.set_banned(record.primary, false, soon()),
+  if (!let_return_at_) let_return_at_ = instance_.within(has_no_successor ? Duration(1s) : takeover_timeout);
+  if (instance_.host.time() < *let_return_at_) return;
+  let_return_at_ = instance_.within(takeover_timeout);
+  done(instance_.manager.set_banned(record.primary, false, soon()),
        record.primary + " may run the database again only later");
 }
 
 /// A node that has stepped aside for a promotion, or was stopped for a restart, may still be banned. Nothing else ends
 /// that for certain.
 void Supervisor::let_stopped_nodes_return(const SeenCluster& cluster) {
-  if (it_.host.time() < next_return_) return;
-  next_return_ = it_.within(return_again);
-  for (const auto& [node, notice] : cluster.notices)
-    if (notice.kind == Notice::Kind::down && has(cluster.members, node))
-      done(it_.manager.set_banned(node, false, quickly()), node + " may run the database again only later");
+  if (instance_.host.time() < next_return_) return;
+  next_return_ = instance_.within(return_again);
+  for (const auto& [node, report] : cluster.reports)
+    if (report.kind == Report::Kind::down && has(cluster.members, node))
+      done(instance_.manager.set_banned(node, false, quickly()), node + " may run the database again only later");
 }
 
 /// Processes one event, and all events that result from it.
 void Supervisor::feed(SyncEvent first) {
   std::deque<SyncEvent> events;
   for (events.push_back(std::move(first)); !events.empty(); events.pop_front())
-    for (const SyncEffect& effect : sync_.step(it_.host.time(), events.front()))
+    for (const SyncEffect& effect : sync_.step(instance_.host.time(), events.front()))
       if (auto answer = std::visit([&](const auto& each) { return act(each); }, effect))
         events.push_back(std::move(*answer));
 }
 
 Supervisor::Answer Supervisor::act(const ReadCluster&) {
-  SeenCluster seen = check_cluster(it_.manager, it_.state, soon());
-  if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, it_.self(), identity_)) {
+  SeenCluster seen = check_cluster(instance_.manager, instance_.state, soon());
+  if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, instance_.self(), identity_)) {
     // The cluster may have had no record at the start. This one must not be adopted before the database was asked.
-    const auto own = recover_own(it_, *seen.shared, soon());
+    const auto own = recover_own(instance_, *seen.shared, soon());
     if (own) seen.own = *own;
     if (!own) seen.shared.reset();
   }
-  const auto confirmed = it_.state.operator_confirmed(identity_);
+  const auto confirmed = instance_.state.operator_confirmed(identity_);
   if (confirmed && *confirmed == sync_.record() && confirmed != confirmation_) {
     confirmation_ = confirmed;
     has_new_confirmation_ = true;
@@ -101,28 +101,29 @@ Supervisor::Answer Supervisor::act(const ReadCluster&) {
 
 Supervisor::Answer Supervisor::act(const SetSource& set) {
   if (set.first)
-    if (const auto reported = it_.manager.publish(*set.first, soon()); !reported)
-      return done(reported, "notice");  // leave the source as it is; the next step tries again
-  return with_lock("semi-sync", [&](const Lock& lock) { return it_.server.set_semi_sync(lock, set.on, quickly()); });
+    if (const auto reported = instance_.manager.publish(*set.first, soon()); !reported)
+      return done(reported, "the report");  // leave the source as it is; the next step tries again
+  return with_lock("semi-sync",
+                   [&](const Lock& lock) { return instance_.server.set_semi_sync(lock, set.on, quickly()); });
 }
 
 Supervisor::Answer Supervisor::act(const CommitBarrier&) {
-  const auto gtid = it_.server.commit_barrier(sync_.record(), quickly());
-  if (!gtid) it_.warn("the barrier: " + gtid.error().what);
+  const auto gtid = instance_.server.commit_barrier(sync_.record(), quickly());
+  if (!gtid) instance_.warn("the barrier: " + gtid.error().what);
   barrier_ = gtid ? *gtid : History{};
   return BarrierEnded{gtid.has_value()};
 }
 
 Supervisor::Answer Supervisor::act(const Confirm& confirm) {
   if (!alone_acknowledges(confirm.node)) return Confirmed{.why_not = not_asked_ ? not_asked_->text : std::string{}};
-  const SeenServer now = it_.server.sample(quickly());
+  const SeenServer now = instance_.server.sample(quickly());
   // If turning on the source has failed, the barrier was committed without waiting for the replica.
   return Confirmed{.in_sync = now.answers && now.source_on && now.clients == 1, .readers = now.readers};
 }
 
 Result<PeerStatus> Supervisor::ask(const std::string& node) {
-  it_.server.locate({node});
-  auto peer = it_.server.ask_peer(node, quickly());
+  instance_.server.locate({node});
+  auto peer = instance_.server.ask_peer(node, quickly());
   not_asked_ = peer ? std::nullopt : std::optional(fault_of_connection(peer.error()));
   return peer;
 }
@@ -131,99 +132,103 @@ Result<PeerStatus> Supervisor::ask(const std::string& node) {
 bool Supervisor::alone_acknowledges(const std::string& node) {
   const auto peer = ask(node);
   if (!peer || !peer->acknowledges || first_lost(barrier_, peer->logged)) return false;
-  const auto notices = it_.manager.notices(soon());
-  if (!notices) return false;
-  for (const auto& [other, notice] : *notices) {
-    if (other == node || other == it_.self() || notice.kind != Notice::Kind::replica) continue;
-    it_.server.locate({other});
-    if (const auto third = it_.server.ask_peer(other, quickly()); third && third->acknowledges) return false;
+  const auto reports = instance_.manager.reports(soon());
+  if (!reports) return false;
+  for (const auto& [other, report] : *reports) {
+    if (other == node || other == instance_.self() || report.kind != Report::Kind::replica) continue;
+    instance_.server.locate({other});
+    if (const auto third = instance_.server.ask_peer(other, quickly()); third && third->acknowledges) return false;
   }
   return true;
 }
 
 Supervisor::Answer Supervisor::act(const WriteRecord& write) {
   if (write.own_first) {
-    if (const auto kept = keep_own(it_, write.wanted); !kept) {
-      it_.host.say(Say::Level::error, kept.error().what);
+    if (const auto kept = keep_own(instance_, write.wanted); !kept) {
+      instance_.host.say(Say::Level::error, kept.error().what);
       return WriteEnded{.wanted = write.wanted, .outcome = Outcome::unknown};
     }
     not_kept_.reset();
   }
-  return WriteEnded{.wanted = write.wanted, .outcome = it_.manager.replace_record(write.from, write.wanted, soon())};
+  return WriteEnded{.wanted = write.wanted,
+                    .outcome = instance_.manager.replace_record(write.from, write.wanted, soon())};
 }
 
 Supervisor::Answer Supervisor::act(const KeepOwn& keep) {
-  const auto kept = keep_own(it_, keep.record);
+  const auto kept = keep_own(instance_, keep.record);
   not_kept_ = kept ? std::nullopt : std::optional(keep.record);
   return done(kept, "this node's copy of the record");
 }
 
 Supervisor::Answer Supervisor::act(const Acknowledge& set) {
-  if (it_.host.time() > set.until) return std::nullopt;  // too late: the machine was stalled
+  if (instance_.host.time() > set.until) return std::nullopt;  // too late: the machine was stalled
   return with_lock("semi-sync", [&](const Lock& lock) {
-    it_.note(set.on ? "this replica now acknowledges the transactions that it receives"
-                    : "this replica no longer acknowledges transactions, because it is not the one in sync");
-    return it_.server.acknowledge(lock, set.on, soon());
+    instance_.note(set.on ? "this replica now acknowledges the transactions that it receives"
+                          : "this replica no longer acknowledges transactions, because it is not the one in sync");
+    return instance_.server.acknowledge(lock, set.on, soon());
   });
 }
 
 Supervisor::Answer Supervisor::act(const EndStreams&) {
-  return done(it_.server.end_streams(quickly()), "connections of replicas");
+  return done(instance_.server.end_streams(quickly()), "connections of replicas");
 }
 
 Supervisor::Answer Supervisor::act(const Flush& flush) {
   return with_lock("the relay log",
-                   [&](const Lock& lock) { return it_.server.flush_relay_log(lock, flush.on, soon()); });
+                   [&](const Lock& lock) { return instance_.server.flush_relay_log(lock, flush.on, soon()); });
 }
 
 Supervisor::Answer Supervisor::act(const HoldWrites& hold) {
-  return done(it_.server.hold_writes(hold.on, quickly()), "the lock");
+  return done(instance_.server.hold_writes(hold.on, quickly()), "the lock");
 }
 
 Supervisor::Answer Supervisor::act(const RepairHistory& repair) {
   outcomes_.undone = repair.words();
-  return with_lock("the history",
-                   [&](const Lock& lock) { return it_.server.repair_history(lock, repair, sync_.record(), soon()); });
+  return with_lock("the history", [&](const Lock& lock) {
+    return instance_.server.repair_history(lock, repair, sync_.record(), soon());
+  });
 }
 
 Supervisor::Answer Supervisor::act(const AskStopped& ask) {
-  it_.note(fmt::format("commits wait for {}, where the database seems to be stopped: having the cluster probe it",
-                       ask.node));
-  return done(it_.manager.have_probed(ask.node, soon()), "the probe");
+  instance_.note(fmt::format("commits wait for {}, where the database seems to be stopped: having the cluster probe it",
+                             ask.node));
+  return done(instance_.manager.have_probed(ask.node, soon()), "the probe");
 }
 
 Supervisor::Answer Supervisor::act(const RevokeAckOnReconnect&) {
-  return with_lock("semi-sync",
-                   [&](const Lock& lock) { return it_.server.revoke_acknowledgement_on_reconnect(lock, soon()); });
+  return with_lock("semi-sync", [&](const Lock& lock) {
+    return instance_.server.revoke_acknowledgement_on_reconnect(lock, soon());
+  });
 }
 
 Supervisor::Answer Supervisor::act(const KillServer& kill) {
-  if (const auto runs = it_.server.is_running(); runs && !*runs) return std::nullopt;
+  if (const auto runs = instance_.server.is_running(); runs && !*runs) return std::nullopt;
   act(Say{.level = Say::Level::error, .text = kill.why});
-  return done(it_.server.kill(), "SIGKILL");
+  return done(instance_.server.kill(), "SIGKILL");
 }
 
 Supervisor::Answer Supervisor::act(const Publish& publish) {
   const PromotionFacts now = sync_.promotion_facts();
   const bool knows = !has_forgotten(now.own, now.shared, now.self, identity_);
-  return done(knows ? it_.manager.publish(publish.notice, soon()) : it_.manager.withdraw_notice(soon()), "notice");
+  return done(knows ? instance_.manager.publish(publish.report, soon()) : instance_.manager.withdraw_report(soon()),
+              "the report");
 }
 
 Supervisor::Answer Supervisor::act(const Say& line) {
-  it_.host.say(line.level, line.text);
+  instance_.host.say(line.level, line.text);
   if (line.level == Say::Level::error) outcomes_.complaint = line.text;
   return std::nullopt;
 }
 
 Supervisor::Answer Supervisor::with_lock(const std::string& what,
                                          const std::function<Result<void>(const Lock&)>& change) {
-  const auto lock = it_.host.try_lock();
+  const auto lock = instance_.host.try_lock();
   if (!lock && lock.error().code == errc::locked) return std::nullopt;
   return done(lock ? change(*lock) : lock.error(), what);
 }
 
 Supervisor::Answer Supervisor::done(const Result<void>& result, const std::string& what) {
-  it_.warn_unless(result, what);
+  instance_.warn_unless(result, what);
   return std::nullopt;
 }
 
@@ -231,19 +236,19 @@ void Supervisor::publish_score(const std::string& why_incomplete, bool gives_way
   PromotionFacts facts = sync_.promotion_facts();
   if (!facts.shared) return;  // the cluster's record is not known yet
   // A manifest that cannot be read forbids a promotion, but must not cause a demotion.
-  facts.must_follow = !sync_.leads() && it_.manifest.must_follow();
+  facts.must_follow = !sync_.leads() && instance_.manifest.must_follow();
   facts.why_incomplete = why_incomplete;
   // Without any score, a constraint from a manual move could win, and the primary would be demoted in vain.
   const int earned = gives_way ? score_never : promotion_score(facts).value_or(score_never);
   const int score = earned == score_replica && sync_.is_successor() ? score_successor : earned;
   if (score != score_never && sync_.would_promotion_wait()) return;  // see operations::postpone_promotion()
-  if (it_.host.time() < next_score_ && (!score_ || *score_ == score)) return;
-  const auto sent = it_.manager.set_score(score, soon());
+  if (instance_.host.time() < next_score_ && (!score_ || *score_ == score)) return;
+  const auto sent = instance_.manager.set_score(score, soon());
   score_ = sent ? std::optional(score) : std::nullopt;
-  next_score_ = it_.within(sent ? score_again : after_failure);
+  next_score_ = instance_.within(sent ? score_again : after_failure);
   const std::string complaint = sent ? std::string{} : sent.error().what;
   if (std::exchange(score_complaint_, complaint) != complaint)
-    it_.warn_unless(sent, "the promotion score could not be set");
+    instance_.warn_unless(sent, "the promotion score could not be set");
 }
 
 }  // namespace systole::mysql

@@ -13,8 +13,9 @@ namespace systole::mysql {
 
 class Supervisor {
  public:
-  /// `it` must outlive this object. `identity` and `own` were read from the disk, and are valid for its whole life.
-  Supervisor(const Instance& it, std::string identity, Record own);
+  /// `instance` must outlive this object. `identity` and `own` were read from the disk, and are valid for its whole
+  /// life.
+  Supervisor(const Instance& instance, std::string identity, Record own);
 
   /// What a step has found out for the helper's other duties.
   struct Outcomes {
@@ -62,10 +63,10 @@ class Supervisor {
   void give_up_takeover(const SeenServer& seen);
   void let_stopped_nodes_return(const SeenCluster& cluster);
   bool alone_acknowledges(const std::string& node);
-  Time quickly() const { return it_.within(it_.rules.ack_timeout); }
-  Time soon() const { return it_.within(tool_timeout); }
+  Time quickly() const { return instance_.within(instance_.rules.ack_timeout); }
+  Time soon() const { return instance_.within(tool_timeout); }
 
-  const Instance& it_;
+  const Instance& instance_;
   std::string identity_;
   SyncCoordinator sync_;
   Time next_work_check_;

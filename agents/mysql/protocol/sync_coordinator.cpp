@@ -88,22 +88,22 @@ PromotionFacts SyncCoordinator::promotion_facts() const {
                                  .wanted = rules_.instances};
   promotion_facts.other = what_is_known_of(other_node(promotion_facts), cluster_, record());
   promotion_facts.operator_confirmed = override_ && *override_ == record();
-  for (const auto& [node, notice] : cluster_.notices)
-    if (notice.kind != Notice::Kind::down && is_member(node)) promotion_facts.present += 1;
+  for (const auto& [node, report] : cluster_.reports)
+    if (report.kind != Report::Kind::down && is_member(node)) promotion_facts.present += 1;
   return promotion_facts;
 }
 
 bool SyncCoordinator::would_promotion_wait() const {
   if (leads()) return false;
   const bool record_decides = record().exists() && override_ != record();
-  return is_draining() || std::ranges::any_of(cluster_.notices, [&](const auto& each) {
+  return is_draining() || std::ranges::any_of(cluster_.reports, [&](const auto& each) {
            return each.first != rules_.self && is_member(each.first) && is_starting(each.second) &&
                   (!record_decides || may_have_more(record(), rules_.self, each.first));
          });
 }
 
 bool SyncCoordinator::is_successor() const {
-  const Notice* const primary = notice_of(record().primary);
+  const Report* const primary = report_of(record().primary);
   return state() == SyncState::in_sync && primary != nullptr && primary->successor == rules_.self &&
          primary->epoch == record().epoch && is_member(record().primary);
 }
@@ -132,11 +132,11 @@ void SyncCoordinator::on(Time now, const SeenCluster& seen, Effects& out) {
   next_read_ = now + rules_.read_every;
   reading_ = false;
   inherit_doubt();
-  if (const Notice* const replica = notice_of(invited_))
+  if (const Report* const replica = report_of(invited_))
     if (std::exchange(receiving_seen_, replica->receiving) != replica->receiving) progress_at_ = now;
   note_release();
   agree_on_record(out);
-  const Notice* const ours = notice_of(rules_.self);
+  const Report* const ours = report_of(rules_.self);
   if (published_ && (ours == nullptr || *ours != *published_)) published_.reset();  // the cluster has lost it
 }
 
@@ -242,8 +242,8 @@ void SyncCoordinator::lead(Time now, Effects& out) {
 
 /// Adds the identities of the databases to a record without them, as soon as all helpers can read them.
 bool SyncCoordinator::name_databases(Effects& out) {
-  const bool all_know = !rules_.identity.empty() && std::ranges::none_of(cluster_.notices, [&](const auto& each) {
-    return each.second.kind != Notice::Kind::down && each.second.identity.empty();
+  const bool all_know = !rules_.identity.empty() && std::ranges::none_of(cluster_.reports, [&](const auto& each) {
+    return each.second.kind != Report::Kind::down && each.second.identity.empty();
   });
   Record named = written_again(record());
   if (named.primary_id.empty() && all_know) named.primary_id = rules_.identity;
@@ -322,7 +322,7 @@ void SyncCoordinator::note_release() {
                     shared->primary == rules_.self && shared->in_sync.empty() && is_newer(*shared, own_);
   if (left && leaving_.empty()) left_by_ = *shared;
   if (left) leaving_ = own_.in_sync;
-  const Notice* const reported = notice_of(leaving_);
+  const Report* const reported = report_of(leaving_);
   const bool knows = reported != nullptr && is_member(leaving_) &&
                      std::tie(reported->epoch, reported->sequence) >= std::tie(left_by_.epoch, left_by_.sequence);
   renounced_ = !leaving_.empty() && (renounced_ || knows);
@@ -399,8 +399,8 @@ void SyncCoordinator::release(Time now, Effects& out) {
 /// have failed to publish that, but a helper would have given up the place within seconds.
 void SyncCoordinator::ask_stopped(Time now, Effects& out) {
   const std::string& replica = record().in_sync;
-  const Notice* const reported = notice_of(replica);
-  const bool is_down = reported != nullptr && reported->kind == Notice::Kind::down;
+  const Report* const reported = report_of(replica);
+  const bool is_down = reported != nullptr && reported->kind == Report::Kind::down;
   if (now < next_question_ || !is_member(replica) || (!is_down && now - *stalled_since_ < 5 * rules_.ack_timeout))
     return;
   next_question_ = now + question_every;
@@ -434,7 +434,7 @@ void SyncCoordinator::set_source(bool on, Effects& out) {
   server_.source_on = on;
   counted_.reset();
   if (on) return out.push_back(SetSource{.on = true});
-  published_ = notice();
+  published_ = report();
   out.push_back(SetSource{.on = false, .first = published_});
 }
 
@@ -471,7 +471,7 @@ void SyncCoordinator::agree_on_record(Effects& out) {
 /// The cluster is asked only after a look at the server. The interval begins with the answer, because reading may take
 /// longer than the interval.
 void SyncCoordinator::read(Time now, Effects& out) {
-  const Notice* const primary = notice_of(record().primary);
+  const Report* const primary = report_of(record().primary);
   const bool awaits_turn = !leads() && primary != nullptr && !primary->request.empty();
   const bool urgent = awaits_turn || stalled_since_ || server_.longest_wait >= rules_.ack_timeout / 2 ||
                       unheard_since_ || (broken_since_ && record().in_sync == rules_.self);
@@ -503,54 +503,54 @@ void SyncCoordinator::note_backlog(Time now) {
   next_receiving_ = now + rules_.ack_timeout / 4;
 }
 
-Notice SyncCoordinator::notice() const {
+Report SyncCoordinator::report() const {
   const Record& now_true = record();
-  Notice notice{.epoch = now_true.epoch, .sequence = now_true.sequence, .identity = rules_.identity};
-  notice.doubts = doubts_;
-  if (!server_.alive) return notice;
-  notice.outsiders = leads() ? words_for_notice(outsiders_) : std::string{};
-  if (!leads()) notice.uncovered = words_for_notice(server_.uncovered);
-  notice.checks = server_.checks;
-  notice.kind = leads() ? Notice::Kind::primary : Notice::Kind::replica;
-  notice.streams = !leads() && server_.answers && server_.streams && !server_.applier_failed && !server_.delays &&
+  Report report{.epoch = now_true.epoch, .sequence = now_true.sequence, .identity = rules_.identity};
+  report.doubts = doubts_;
+  if (!server_.alive) return report;
+  report.outsiders = leads() ? words_for_report(outsiders_) : std::string{};
+  if (!leads()) report.uncovered = words_for_report(server_.uncovered);
+  report.checks = server_.checks;
+  report.kind = leads() ? Report::Kind::primary : Report::Kind::replica;
+  report.streams = !leads() && server_.answers && server_.streams && !server_.applier_failed && !server_.delays &&
                    server_.why_incomplete.empty();
-  if (!leads()) notice.why_incomplete = words_for_notice(server_.why_incomplete);
-  if (!leads()) notice.compared = server_.compared;
-  if (!leads()) notice.omitted = words_for_notice(server_.omitted);
-  notice.behind_s = leads() ? 0 : behind_in_steps();
-  notice.failover_s = leads() ? 0 : failover_s_;
+  if (!leads()) report.why_incomplete = words_for_report(server_.why_incomplete);
+  if (!leads()) report.compared = server_.compared;
+  if (!leads()) report.omitted = words_for_report(server_.omitted);
+  report.behind_s = leads() ? 0 : behind_in_steps();
+  report.failover_s = leads() ? 0 : failover_s_;
   if (is_draining() && server_.answers)
-    notice.progress =
+    report.progress =
         fmt::format("is applying the writes that it has received, which needs {} s or more", std::max(failover_s_, 1U));
-  notice.is_too_slow =
-      rules_.failover_time_max > 0s && std::chrono::seconds(notice.failover_s) > rules_.failover_time_max;
-  notice.receiving = leads() ? 0 : receiving_;
+  report.is_too_slow =
+      rules_.failover_time_max > 0s && std::chrono::seconds(report.failover_s) > rules_.failover_time_max;
+  report.receiving = leads() ? 0 : receiving_;
   // Not for a replica that is only reconnecting: if this node died then, that replica would give up its place.
-  notice.stalled = leads() && stalled_since_ && server_.holds_writes;
-  notice.invites = leads() ? invited_ : std::string{};
-  notice.wants_copy = !leads() && server_.wants_copy;
-  notice.receipts = server_.receipts;
-  notice.durability = durability();
-  notice.disk_nearly_full = server_.disk_nearly_full;
-  notice.at_max_connections = leads() && server_.at_max_connections;
-  notice.locked = leads() && server_.locked;
-  notice.blocked = leads() && server_.blocked;
-  notice.closed_ports = server_.closed_ports;
-  notice.canary = server_.canary;
-  notice.held_up_by = words_for_notice(server_.held_up_by);
-  notice.events_off = words_for_notice(server_.events_off);
-  notice.release = server_.release;
-  if (server_.fault) notice.fault = Fault{server_.fault->kind, words_for_fault(server_.fault->text)};
-  notice.metrics = server_.metrics;
-  notice.pid = server_.pid;
-  notice.request = words_for_notice(server_.request);
-  notice.successor = server_.successor;
-  return notice;
+  report.stalled = leads() && stalled_since_ && server_.holds_writes;
+  report.invites = leads() ? invited_ : std::string{};
+  report.wants_copy = !leads() && server_.wants_copy;
+  report.receipts = server_.receipts;
+  report.durability = durability();
+  report.disk_nearly_full = server_.disk_nearly_full;
+  report.at_max_connections = leads() && server_.at_max_connections;
+  report.locked = leads() && server_.locked;
+  report.blocked = leads() && server_.blocked;
+  report.closed_ports = server_.closed_ports;
+  report.canary = server_.canary;
+  report.held_up_by = words_for_report(server_.held_up_by);
+  report.events_off = words_for_report(server_.events_off);
+  report.release = server_.release;
+  if (server_.fault) report.fault = Fault{server_.fault->kind, words_for_fault(server_.fault->text)};
+  report.metrics = server_.metrics;
+  report.pid = server_.pid;
+  report.request = words_for_report(server_.request);
+  report.successor = server_.successor;
+  return report;
 }
 
 void SyncCoordinator::publish(Effects& out) {
   if (may_inherit_ && !doubts_) return;
-  const Notice wanted = notice();
+  const Report wanted = report();
   if (published_ && *published_ == wanted) return;
   published_ = wanted;
   out.push_back(Publish{wanted});
@@ -568,13 +568,13 @@ void SyncCoordinator::note_state(Time now) {
   since_ = now;
 }
 
-const Notice* SyncCoordinator::notice_of(const std::string& node) const {
-  const auto found = cluster_.notices.find(node);
-  return found == cluster_.notices.end() ? nullptr : &found->second;
+const Report* SyncCoordinator::report_of(const std::string& node) const {
+  const auto found = cluster_.reports.find(node);
+  return found == cluster_.reports.end() ? nullptr : &found->second;
 }
 
 std::string SyncCoordinator::identity_of(const std::string& node) const {
-  const Notice* const reported = notice_of(node);
+  const Report* const reported = report_of(node);
   return reported == nullptr ? std::string{} : reported->identity;
 }
 
@@ -583,8 +583,8 @@ bool SyncCoordinator::is_member(const std::string& node) const {
 }
 
 bool SyncCoordinator::is_fit(const std::string& node) const {
-  const Notice* const reported = notice_of(node);
-  return reported != nullptr && reported->kind == Notice::Kind::replica && reported->streams &&
+  const Report* const reported = report_of(node);
+  return reported != nullptr && reported->kind == Report::Kind::replica && reported->streams &&
          reported->behind_s == 0 && reported->epoch == record().epoch && node != rules_.self && is_member(node);
 }
 
@@ -592,11 +592,11 @@ bool SyncCoordinator::is_fit(const std::string& node) const {
 /// a replica restarts its receiver, and does not stream meanwhile. So that alone does not end the invitation.
 std::string SyncCoordinator::candidate(Time now) const {
   if (is_fit(invited_)) return invited_;
-  const Notice* const reported = notice_of(invited_);
-  const bool reconnects = reported != nullptr && reported->kind == Notice::Kind::replica && !reported->streams &&
+  const Report* const reported = report_of(invited_);
+  const bool reconnects = reported != nullptr && reported->kind == Report::Kind::replica && !reported->streams &&
                           reported->why_incomplete.empty() && is_member(invited_);
   if (reconnects && now < right_left_at_ + rules_.join_lag) return invited_;
-  for (const auto& [node, notice] : cluster_.notices)
+  for (const auto& [node, report] : cluster_.reports)
     if (is_fit(node)) return node;
   return reconnects ? invited_ : std::string{};
 }
@@ -625,12 +625,12 @@ void SyncCoordinator::follow(Time now, Effects& out) {
                       .text = "rpl_semi_sync_master_enabled was turned on for this replica, and is off again"});
     set_source(false, out);
   }
-  const Notice* const primary = notice_of(now_true.primary);
+  const Report* const primary = report_of(now_true.primary);
   if (in_sync) return hold_place(now, primary, out);
   const bool replaced = now_true.in_sync == rules_.self;
-  if (replaced && primary != nullptr && primary->kind == Notice::Kind::primary && is_member(now_true.primary))
+  if (replaced && primary != nullptr && primary->kind == Report::Kind::primary && is_member(now_true.primary))
     return give_up_place("the primary record refers to another database than the one on this node", out);
-  const bool wanted = primary != nullptr && primary->kind == Notice::Kind::primary &&
+  const bool wanted = primary != nullptr && primary->kind == Report::Kind::primary &&
                       primary->epoch == now_true.epoch && primary->invites == rules_.self;
   // Another restart would only interrupt a receiver that is still connecting.
   if (!wanted || server_.streams) acknowledge(now, wanted, out);
@@ -647,14 +647,14 @@ void SyncCoordinator::acknowledge(Time now, bool wanted, Effects& out) {
   next_read_ = std::min(next_read_, now);
 }
 
-void SyncCoordinator::hold_place(Time now, const Notice* primary, Effects& out) {
+void SyncCoordinator::hold_place(Time now, const Report* primary, Effects& out) {
   if (!server_.why_incomplete.empty()) return give_up_place(server_.why_incomplete, out);
   if (primary != nullptr && casts_doubt(*primary, record())) return give_up_place(doubted_by_primary, out);
   if (server_.answers && !contains(server_.received, received_))
     return give_up_place("a restart or reset of replication has discarded transactions that it had received", out);
   if (server_.streams) acknowledge(now, true, out);
   const bool primary_lives =
-      primary != nullptr && primary->kind == Notice::Kind::primary && is_member(record().primary);
+      primary != nullptr && primary->kind == Report::Kind::primary && is_member(record().primary);
   const bool waits =
       primary_lives && primary->stalled && primary->epoch == record().epoch && primary->sequence == record().sequence;
   check_whether_heard(waits && !broken_since_ && server_.acknowledges, out);

@@ -17,7 +17,7 @@
 
 #include "agents/mysql/binlog/history.hpp"
 #include "agents/mysql/protocol/acknowledgers.hpp"
-#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/protocol/report.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::mysql {
@@ -51,7 +51,7 @@ struct SeenServer {
   History received = {};             // as a replica: what it has applied or can apply from its relay log
   bool delays = false;               // as a replica: MASTER_DELAY is set
   bool receiver_has_quit = false;    // MySQL's does at a reconnect, for lack of permission to acknowledge
-  // These are only passed on in the notice.
+  // These are only passed on in the report.
   std::string uncovered = {};
   CheckReport checks = {};
   Receipts receipts = Receipts::none;
@@ -73,7 +73,7 @@ struct SeenServer {
 struct SeenCluster {
   std::optional<Record> shared = {};           // nullopt: could not be read
   Record own = {};                             // this node's copy on disk, which a promotion may have written
-  std::map<std::string, Notice> notices = {};  // by node, including this one
+  std::map<std::string, Report> reports = {};  // by node, including this one
   std::vector<std::string> members = {};       // nodes that are members now
   std::vector<std::string> seen = {};          // nodes that were members at some time since this node booted
   std::vector<std::string> fenced = {};        // nodes confirmed fenced, see OtherNode::fenced
@@ -112,7 +112,7 @@ struct ReadCluster {};  // answered by SeenCluster
 /// node knows no newer record.
 struct SetSource {
   bool on;
-  std::optional<Notice> first = {};
+  std::optional<Report> first = {};
 };
 /// Keeps clients from beginning or committing further writes, so that no reader outside the cluster can acknowledge
 /// them while the record still names a replica. It ends with the helper.
@@ -168,7 +168,7 @@ struct KillServer {
   std::string why;
 };  // with SIGKILL, never SIGTERM: waiting commits must not be acknowledged
 struct Publish {
-  Notice notice;
+  Report report;
 };
 struct Say {
   enum class Level { info, notice, warning, error } level = Level::notice;
@@ -260,7 +260,7 @@ class SyncCoordinator {
   // As a replica
   void follow(Time now, Effects& out);
   void acknowledge(Time now, bool wanted, Effects& out);
-  void hold_place(Time now, const Notice* primary, Effects& out);
+  void hold_place(Time now, const Report* primary, Effects& out);
   void check_whether_heard(bool waits_in_vain, Effects& out);
   void give_up_place(std::string_view why, Effects& out);
   void note_received();
@@ -276,8 +276,8 @@ class SyncCoordinator {
   void note_backlog(Time now);
   void note_role(Time now, bool writable);
   void note_state(Time now);
-  Notice notice() const;
-  const Notice* notice_of(const std::string& node) const;
+  Report report() const;
+  const Report* report_of(const std::string& node) const;
   std::string identity_of(const std::string& node) const;
   bool is_member(const std::string& node) const;
   bool is_fit(const std::string& node) const;
@@ -314,7 +314,7 @@ class SyncCoordinator {
   Time next_attempt_, next_ending_;
   Duration back_off_;
   std::optional<Time> stalled_since_;
-  std::uint64_t receiving_seen_ = 0;  // Notice::receiving of the invited replica
+  std::uint64_t receiving_seen_ = 0;  // Report::receiving of the invited replica
   std::optional<Time> progress_at_;   // when that was last seen to change
   Time next_question_{};
   Time next_complaint_;
@@ -322,8 +322,8 @@ class SyncCoordinator {
     std::uint64_t alone, lapses;
   };
   std::optional<Counters> counted_;  // at the last sample, if commits had to wait for a replica
-  bool doubts_ = false;              // see Notice::doubts; lasts until commits no longer depend on that replica
-  bool may_inherit_;                 // the notice of an earlier helper may have a doubt, and was not read yet
+  bool doubts_ = false;              // see Report::doubts; lasts until commits no longer depend on that replica
+  bool may_inherit_;                 // the report of an earlier helper may have a doubt, and was not read yet
   Acknowledgers acknowledgers_;
   std::optional<Time> unproven_since_;
   std::string outsiders_;
@@ -339,7 +339,7 @@ class SyncCoordinator {
 
   // State of a replica.
   bool is_draining_ = true;  // unknown until the server has answered
-  unsigned failover_s_ = 0;  // these two are in the notice, and change less often than the samples
+  unsigned failover_s_ = 0;  // these two are in the report, and change less often than the samples
   std::uint64_t receiving_ = 0;
   Time next_receiving_{};
   History received_;  // the most that it had while in sync with the primary of received_epoch_
@@ -351,7 +351,7 @@ class SyncCoordinator {
   std::optional<Time> restarted_at_;   // the receiver, because the primary asked for it
 
   std::optional<Record> override_;
-  std::optional<Notice> published_;
+  std::optional<Report> published_;
 };
 
 }  // namespace systole::mysql

@@ -145,11 +145,11 @@ void SyncCoordinator::doubt(Time now, std::string_view why, Effects& out) {
   out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("{} must leave sync: {}", replica, why)});
 }
 
-/// The cause of a doubt may be gone, so only the last notice tells a new helper of it.
+/// The cause of a doubt may be gone, so only the last report tells a new helper of it.
 void SyncCoordinator::inherit_doubt() {
-  if (!may_inherit_ || (!cluster_.shared && cluster_.notices.empty())) return;  // the read may have failed
+  if (!may_inherit_ || (!cluster_.shared && cluster_.reports.empty())) return;  // the read may have failed
   may_inherit_ = false;
-  const Notice* const last = notice_of(rules_.self);
+  const Report* const last = report_of(rules_.self);
   if (last != nullptr && inherits_doubt(*last, own_)) doubts_ = true;
 }
 

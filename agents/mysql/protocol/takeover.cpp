@@ -65,23 +65,23 @@ bool concerns_connection(const Fault& fault) {
 }
 
 const Fault* find(const DatabaseFacts& facts, const std::string& node) {
-  const auto found = facts.notices.find(node);
-  return found == facts.notices.end() || !found->second.fault ? nullptr : &*found->second.fault;
+  const auto found = facts.reports.find(node);
+  return found == facts.reports.end() || !found->second.fault ? nullptr : &*found->second.fault;
 }
 
 /// Returns why the primary relies on no replica now, whatever the replicas say.
 std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
-  const auto reported = facts.notices.find(facts.record.primary);
-  if (reported == facts.notices.end()) return std::nullopt;
-  const auto& [primary, notice] = *reported;
-  if (!notice.outsiders.empty())
+  const auto reported = facts.reports.find(facts.record.primary);
+  if (reported == facts.reports.end()) return std::nullopt;
+  const auto& [primary, report] = *reported;
+  if (!report.outsiders.empty())
     return Obstacle{
         fmt::format("a replica outside the cluster, at {}, can acknowledge the writes of {}, so no node is in sync",
-                    notice.outsiders, primary),
+                    report.outsiders, primary),
         fmt::format("on {}, run 'STOP REPLICA; SET GLOBAL rpl_semi_sync_{}_enabled=OFF; START REPLICA' and remove that "
                     "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
-                    notice.outsiders, is_mysql(notice.release) ? "replica" : "slave")};
-  if (!notice.doubts) return std::nullopt;
+                    report.outsiders, is_mysql(report.release) ? "replica" : "slave")};
+  if (!report.doubts) return std::nullopt;
   return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
 }
 
@@ -90,16 +90,16 @@ std::optional<std::string> connection_warning(const DatabaseFacts& facts, std::s
   const Fault* const own = find(facts, facts.record.in_sync);
   if (own == nullptr || !concerns_connection(*own)) return std::nullopt;
   const Obstacle obstacle = explain(*own, resource, facts.record.in_sync, facts.record.primary);
-  const auto replica = facts.notices.find(facts.record.in_sync);
-  const bool streams = replica != facts.notices.end() && replica->second.streams;
+  const auto replica = facts.reports.find(facts.record.in_sync);
+  const bool streams = replica != facts.reports.end() && replica->second.streams;
   return fmt::format("{}. The next {} ends the redundancy: {}", obstacle.why, streams ? "reconnect" : "write",
                      obstacle.advice);
 }
 
-bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
+bool awaits_upgrade(const DatabaseFacts& facts, const Report& replica) {
   if (replica.streams || !replica.release.running) return false;
-  const auto primary = facts.notices.find(facts.record.primary);
-  return replica.release.old_tables || (primary != facts.notices.end() && primary->second.release.running &&
+  const auto primary = facts.reports.find(facts.record.primary);
+  return replica.release.old_tables || (primary != facts.reports.end() && primary->second.release.running &&
                                         replica.release.running->series() < primary->second.release.running->series());
 }
 
@@ -115,15 +115,15 @@ std::string how_to_let_clients_in(const std::string& primary) {
 
 std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts) {
   const std::string& primary = facts.record.primary;
-  for (const auto& [node, notice] : facts.notices) {
-    if (notice.epoch != facts.record.epoch) continue;
-    if (notice.canary.state == CanaryReport::State::no_connection)
+  for (const auto& [node, report] : facts.reports) {
+    if (report.epoch != facts.record.epoch) continue;
+    if (report.canary.state == CanaryReport::State::no_connection)
       return Obstacle{fmt::format("clients can probably not connect to the database on {} (from {}: {})", primary, node,
-                                  notice.canary.why),
+                                  report.canary.why),
                       how_to_let_clients_in(primary)};
-    if (notice.canary.state == CanaryReport::State::no_write)
+    if (report.canary.state == CanaryReport::State::no_write)
       return Obstacle{
-          fmt::format("clients cannot write to the database on {} (from {}: {})", primary, node, notice.canary.why),
+          fmt::format("clients cannot write to the database on {} (from {}: {})", primary, node, report.canary.why),
           fmt::format("on {}, 'SHOW PROCESSLIST' shows what writes wait for", primary)};
   }
   return std::nullopt;
@@ -166,26 +166,26 @@ std::optional<Fault> fault_of_replication(const Replication& status) {
 }
 
 std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
-  const auto reported = facts.notices.find(node);
-  return reported == facts.notices.end() ? std::string{} : reported->second.identity;
+  const auto reported = facts.reports.find(node);
+  return reported == facts.reports.end() ? std::string{} : reported->second.identity;
 }
 
 std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
-  const auto reported = facts.notices.find(node);
-  return reported == facts.notices.end() ? 0 : reported->second.metrics.lag_s;
+  const auto reported = facts.reports.find(node);
+  return reported == facts.reports.end() ? 0 : reported->second.metrics.lag_s;
 }
 
 Releases releases_of(const DatabaseFacts& facts) {
   Releases all;
-  for (const auto& [node, notice] : facts.notices)
-    if (notice.kind != Notice::Kind::down) all[node] = notice.release;
+  for (const auto& [node, report] : facts.reports)
+    if (report.kind != Report::Kind::down) all[node] = report.release;
   return all;
 }
 
 std::string who_knows_more(const DatabaseFacts& facts) {
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
-    if (const auto reported = facts.notices.find(node);
-        reported != facts.notices.end() && !agrees_with(reported->second, facts.record))
+    if (const auto reported = facts.reports.find(node);
+        reported != facts.reports.end() && !agrees_with(reported->second, facts.record))
       return node;
   return {};
 }
@@ -193,7 +193,7 @@ std::string who_knows_more(const DatabaseFacts& facts) {
 std::optional<Durability> durability_of(const DatabaseFacts& facts) {
   std::optional<Durability> weakest;
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
-    if (const auto reported = facts.notices.find(node); reported != facts.notices.end())
+    if (const auto reported = facts.reports.find(node); reported != facts.reports.end())
       weakest = std::max(weakest, reported->second.durability);
   return weakest;
 }
@@ -202,8 +202,8 @@ std::vector<std::string> holders(const DatabaseFacts& facts) {
   std::vector<std::string> all;
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
     if (!node.empty() && !is_replaced(facts.record, node, identity_of(facts, node))) all.push_back(node);
-  const auto primary = facts.notices.find(facts.record.primary);
-  if (primary != facts.notices.end() && casts_doubt(primary->second, facts.record))
+  const auto primary = facts.reports.find(facts.record.primary);
+  if (primary != facts.reports.end() && casts_doubt(primary->second, facts.record))
     std::erase(all, facts.record.in_sync);
   return all;
 }
@@ -211,25 +211,25 @@ std::vector<std::string> holders(const DatabaseFacts& facts) {
 std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::string_view resource,
                                              const std::string& node) {
   const Record& record = facts.record;
-  const auto reported = facts.notices.find(node);
-  const Notice notice = reported == facts.notices.end() ? Notice{} : reported->second;
-  const bool runs = notice.kind != Notice::Kind::down;
-  if (!notice.progress.empty()) return Obstacle{fmt::format("{} {}", node, notice.progress), "", true};
-  if (!runs && !notice.wants_copy)
+  const auto reported = facts.reports.find(node);
+  const Report report = reported == facts.reports.end() ? Report{} : reported->second;
+  const bool runs = report.kind != Report::Kind::down;
+  if (!report.progress.empty()) return Obstacle{fmt::format("{} {}", node, report.progress), "", true};
+  if (!runs && !report.wants_copy)
     return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
   if (auto objection = objection_of_primary(facts); objection && node != record.primary) return objection;
   const Fault* const own = find(facts, node);
   if (runs && own != nullptr && own->kind == Fault::Kind::rejoin) return explain(*own, resource, node, record.primary);
-  if (notice.wants_copy) return Obstacle{fmt::format("{} is receiving a new copy of the database", node), "", true};
-  if (notice.why_incomplete.find(either_may_be_right) != std::string::npos)
+  if (report.wants_copy) return Obstacle{fmt::format("{} is receiving a new copy of the database", node), "", true};
+  if (report.why_incomplete.find(either_may_be_right) != std::string::npos)
     return Obstacle{
-        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
+        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
         fmt::format("compare the table on both (recovery.md, 'The two databases differ'), load what {} lacks "
                     "there, and only then run 'systole mysql reseed {}' on {}",
                     record.primary, resource, node)};
-  if (!notice.why_incomplete.empty())
+  if (!report.why_incomplete.empty())
     return Obstacle{
-        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
+        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
         fmt::format("if it does not get a new copy by itself: on {}, run 'systole mysql reseed {}'", node, resource)};
   if (const std::string ahead = who_knows_more(facts); !ahead.empty() && record.in_sync == node)
     return Obstacle{fmt::format("{} has a newer primary record, by which {} may no longer be in sync", ahead, node), "",
@@ -238,40 +238,40 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   const bool can_work = own == nullptr || concerns_connection(*own);
   if (record.in_sync == node && can_work) return std::nullopt;
   if (own != nullptr && own->kind != Fault::Kind::stalled) return explain(*own, resource, node, record.primary);
-  if (awaits_upgrade(facts, notice))
+  if (awaits_upgrade(facts, report))
     return Obstacle{fmt::format("{} cannot follow {} before its upgrade is complete", node, record.primary),
                     fmt::format("on {}, run 'systole mysql upgrade {}'", node, resource)};
   if (!record.in_sync.empty() && record.in_sync != node)
     return Obstacle{fmt::format("{} is not the in-sync replica; {} is", node, record.in_sync), ""};
-  if (!notice.held_up_by.empty())
-    return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", notice.held_up_by, node), "", true};
-  if (notice.behind_s > 0)
-    return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, notice.behind_s), "", true};
+  if (!report.held_up_by.empty())
+    return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", report.held_up_by, node), "", true};
+  if (report.behind_s > 0)
+    return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, report.behind_s), "", true};
   if (const Fault* const primary = find(facts, record.primary); primary != nullptr && !spares_primary(*primary))
     return explain(*primary, resource, record.primary, node);
   if (own != nullptr) return explain(*own, resource, node, record.primary);
-  if (!notice.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
+  if (!report.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
   return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
 }
 
 bool is_closed_to_clients(const DatabaseFacts& facts, const std::string& node) {
-  return std::ranges::any_of(facts.notices,
+  return std::ranges::any_of(facts.reports,
                              [&](const auto& reported) { return has(split(reported.second.closed_ports, ','), node); });
 }
 
 bool has_whole_copy_elsewhere(const DatabaseFacts& facts, const std::string& node) {
-  const auto reported = facts.notices.find(facts.record.primary);
-  return facts.record.primary != node && reported != facts.notices.end() &&
-         reported->second.kind == Notice::Kind::primary;
+  const auto reported = facts.reports.find(facts.record.primary);
+  return facts.record.primary != node && reported != facts.reports.end() &&
+         reported->second.kind == Report::Kind::primary;
 }
 
 std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_view resource) {
   std::vector<std::string> all = release_warnings(releases_of(facts), resource);
-  const auto primary = facts.notices.find(facts.record.primary);
-  const bool leads = primary != facts.notices.end() && primary->second.kind == Notice::Kind::primary;
+  const auto primary = facts.reports.find(facts.record.primary);
+  const bool leads = primary != facts.reports.end() && primary->second.kind == Report::Kind::primary;
   if (const auto warning = leads ? connection_warning(facts, resource) : std::nullopt) all.push_back(*warning);
-  if (const auto replica = facts.notices.find(facts.record.in_sync);
-      replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.is_too_slow &&
+  if (const auto replica = facts.reports.find(facts.record.in_sync);
+      replica != facts.reports.end() && replica->second.kind == Report::Kind::replica && replica->second.is_too_slow &&
       replica->second.held_up_by.empty())
     all.push_back(
         fmt::format("{} has every write, but still has to apply some, such as a long ALTER TABLE: a failover would "
@@ -281,8 +281,8 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     const Obstacle obstacle = explain(*own, resource, facts.record.primary, "");
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
   }
-  const auto is_replica = [](const auto& each) { return each.second.kind == Notice::Kind::replica; };
-  if (leads && !primary->second.outsiders.empty() && std::ranges::none_of(facts.notices, is_replica)) {
+  const auto is_replica = [](const auto& each) { return each.second.kind == Report::Kind::replica; };
+  if (leads && !primary->second.outsiders.empty() && std::ranges::none_of(facts.reports, is_replica)) {
     const Obstacle obstacle = *objection_of_primary(facts);  // a replica would have it as its obstacle
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
   }
@@ -292,38 +292,38 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
         "statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE that waits "
         "for a long transaction: 'SHOW PROCESSLIST' shows them",
         facts.record.primary));
-  for (const auto& [node, notice] : facts.notices) {
+  for (const auto& [node, report] : facts.reports) {
     const Fault* const fault = find(facts, node);
-    if (notice.kind == Notice::Kind::replica && is_closed_to_clients(facts, node))
+    if (report.kind == Report::Kind::replica && is_closed_to_clients(facts, node))
       all.push_back(
           fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
                       "{0} lets them through, usually to TCP port 3306",
                       node));
-    if (notice.canary.state == CanaryReport::State::fails_alone && notice.epoch == facts.record.epoch)
+    if (report.canary.state == CanaryReport::State::fails_alone && report.epoch == facts.record.epoch)
       all.push_back(fmt::format("{} cannot write as clients do ({}), although other writes succeed: {}", node,
-                                notice.canary.why, how_to_let_clients_in(facts.record.primary)));
-    if (notice.canary.state == CanaryReport::State::blind && notice.epoch == facts.record.epoch)
+                                report.canary.why, how_to_let_clients_in(facts.record.primary)));
+    if (report.canary.state == CanaryReport::State::blind && report.epoch == facts.record.epoch)
       all.push_back(
-          fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, notice.canary.why));
-    if (notice.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
+          fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, report.canary.why));
+    if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
-    if (!notice.held_up_by.empty())
+    if (!report.held_up_by.empty())
       all.push_back(
           fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
                       "writes wait. For backups, use a physical copy, or a dump with --single-transaction",
-                      notice.held_up_by, node));
-    if (!notice.events_off.empty())
+                      report.held_up_by, node));
+    if (!report.events_off.empty())
       all.push_back(
           fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
                       "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
-                      node, notice.events_off));
-    if (notice.receipts == Receipts::lost)
+                      node, report.events_off));
+    if (report.receipts == Receipts::lost)
       all.push_back(fmt::format(
           "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
           "are saved: run 'systole mysql receipts' on {0} to see how to apply them again",
           node));
-    if (notice.receipts == Receipts::errant)
+    if (report.receipts == Receipts::errant)
       all.push_back(
           fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "
                       "receipts' on {0} to see them",
@@ -333,23 +333,23 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
 }
 
 std::string uncovered_tables(const DatabaseFacts& facts) {
-  for (const auto& [node, notice] : facts.notices)
-    if (!notice.uncovered.empty()) return notice.uncovered;
+  for (const auto& [node, report] : facts.reports)
+    if (!report.uncovered.empty()) return report.uncovered;
   return {};
 }
 
 std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
   std::vector<std::string> all;
-  for (const auto& [node, notice] : facts.notices)
-    if (!notice.omitted.empty())
+  for (const auto& [node, report] : facts.reports)
+    if (!report.omitted.empty())
       all.push_back(fmt::format("Some tables on {} are not compared with those of the primary and may differ: {}.",
-                                node, notice.omitted));
+                                node, report.omitted));
   return all;
 }
 
 std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
-  const auto reported = facts.notices.find(facts.record.primary);
-  if (reported != facts.notices.end() && reported->second.kind == Notice::Kind::down) return std::nullopt;
+  const auto reported = facts.reports.find(facts.record.primary);
+  if (reported != facts.reports.end() && reported->second.kind == Report::Kind::down) return std::nullopt;
   const std::string& primary = facts.record.primary;
   const Fault* const own = find(facts, primary);
   if (own != nullptr && own->kind == Fault::Kind::disk) {
@@ -357,7 +357,7 @@ std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
     obstacle.heals = true;
     return obstacle;
   }
-  if (reported == facts.notices.end()) return std::nullopt;
+  if (reported == facts.reports.end()) return std::nullopt;
   if (reported->second.at_max_connections)
     return Obstacle{fmt::format("the database on {} refuses clients, because max_connections are open", primary),
                     "'SHOW PROCESSLIST' shows the connections: end some of them, or raise max_connections"};

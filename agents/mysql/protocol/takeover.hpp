@@ -21,10 +21,10 @@ Fault fault_of_connection(unsigned error, std::string_view message);
 Fault fault_of_connection(const Error& error);
 std::optional<Fault> fault_of_replication(const Replication& status);
 
-/// What is known about the servers of a resource. The notices are by node.
+/// What is known about the servers of a resource. The reports are by node.
 struct DatabaseFacts {
   Record record = {};
-  std::map<std::string, Notice> notices = {};
+  std::map<std::string, Report> reports = {};
 };
 
 /// Returns what the node reports about its database; "" if unknown.
@@ -45,7 +45,7 @@ struct Obstacle {
   std::string advice;  // what a person can do; "": nothing
   bool heals = false;  // it ends soon by itself
 };
-/// Marks a Notice::why_incomplete if the replica may have rows that the primary has lost: only a person can decide. It
+/// Marks a Report::why_incomplete if the replica may have rows that the primary has lost: only a person can decide. It
 /// is stored and sent, so do not reword it. It comes first, because long texts are cut.
 inline constexpr std::string_view either_may_be_right = "either one may be right";
 /// Returns why the server on this node cannot take over; nullopt if it can.

@@ -11,7 +11,7 @@
 #include <span>
 #include <utility>
 
-#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/protocol/report.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

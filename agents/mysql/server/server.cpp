@@ -430,7 +430,7 @@ std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, C
   const auto ask = [&](const std::string& query, Deadline until) -> Result<Rows> {
     if (!prepared) return prepared.error();
     const auto answer = server.ask(query, until);
-    if (!answer) {  // the error quotes the query, which can be longer than a notice
+    if (!answer) {  // the error quotes the query, which can be longer than a report
       const std::string& what = answer.error().what;
       const std::size_t end = what.find("': ");
       return Error{answer.error().code, end == std::string::npos ? what : what.substr(end + 3)};

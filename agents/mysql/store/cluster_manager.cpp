@@ -121,13 +121,13 @@ Result<std::vector<std::string>> ClusterManager::members(Time deadline) const {
   return now;
 }
 
-Result<std::map<std::string, Notice>> ClusterManager::notices(Time deadline) const {
-  std::map<std::string, Notice> all;
-  const auto reported = attributes_.everywhere(notice_name(), deadline);
+Result<std::map<std::string, Report>> ClusterManager::reports(Time deadline) const {
+  std::map<std::string, Report> all;
+  const auto reported = attributes_.everywhere(report_name(), deadline);
   if (!reported && reported.error().code == Errc::not_found) return all;
   if (!reported) return reported.error();
   for (const auto& [node, text] : *reported)
-    if (auto notice = parse_notice(text)) all[node] = std::move(*notice);
+    if (auto report = parse_report(text)) all[node] = std::move(*report);
   return all;
 }
 
@@ -146,12 +146,12 @@ Result<void> ClusterManager::store_admin_request(const std::string& node, const 
   return attributes_.set_private(request_attribute(resource_), request ? to_string(*request) : "", node, deadline);
 }
 
-Result<void> ClusterManager::publish(const Notice& notice, Time deadline) const {
-  return attributes_.set_private(notice_name(), to_string(notice), {}, deadline);
+Result<void> ClusterManager::publish(const Report& report, Time deadline) const {
+  return attributes_.set_private(report_name(), to_string(report), {}, deadline);
 }
 
-Result<void> ClusterManager::withdraw_notice(Time deadline) const {
-  return attributes_.set_private(notice_name(), "", {}, deadline);
+Result<void> ClusterManager::withdraw_report(Time deadline) const {
+  return attributes_.set_private(report_name(), "", {}, deadline);
 }
 
 Result<Safeguards> ClusterManager::safeguards(Time deadline) const {

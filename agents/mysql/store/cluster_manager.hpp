@@ -30,10 +30,10 @@ class ClusterManager : public Manager {
   Result<Safeguards> safeguards(Time deadline) const override;
   std::int64_t wall_seconds() const override;
   Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
-  Result<std::map<std::string, Notice>> notices(Time deadline) const override;
+  Result<std::map<std::string, Report>> reports(Time deadline) const override;
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
-  Result<void> publish(const Notice& notice, Time deadline) const override;
-  Result<void> withdraw_notice(Time deadline) const override;
+  Result<void> publish(const Report& report, Time deadline) const override;
+  Result<void> withdraw_report(Time deadline) const override;
   Result<void> publish_history(const History& history, Time deadline) const override;
   Result<void> set_score(std::optional<int> score, Time deadline) const override;
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
@@ -51,7 +51,7 @@ class ClusterManager : public Manager {
  private:
   Result<Safeguards> ask_safeguards(Time deadline) const;
   Outcome create(const Record& wanted, Time deadline) const;
-  std::string notice_name() const { return notice_attribute(resource_); }
+  std::string report_name() const { return report_attribute(resource_); }
 
   const Environment& env_;
   Log& log_;

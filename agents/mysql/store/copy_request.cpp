@@ -46,11 +46,11 @@ std::string copy_answer_name(std::string_view resource) {
 
 Result<void> publish_first_request(const agents::Attributes& attributes, std::string_view resource,
                                    const std::string& request, Time deadline) {
-  const Notice waiting{.kind = Notice::Kind::down, .wants_copy = true};
-  const std::string notice = request.empty() ? std::string{} : to_string(waiting);
-  // Publish the request first: the donor looks for it as soon as it reads the notice.
+  const Report waiting{.kind = Report::Kind::down, .wants_copy = true};
+  const std::string report = request.empty() ? std::string{} : to_string(waiting);
+  // Publish the request first: the donor looks for it as soon as it reads the report.
   if (const auto set = attributes.set_private(copy_request_name(resource), request, {}, deadline); !set) return set;
-  return attributes.set_private(notice_attribute(resource), notice, {}, deadline);
+  return attributes.set_private(report_attribute(resource), report, {}, deadline);
 }
 
 std::vector<std::string> published_answers(const agents::Attributes& attributes, std::string_view resource) {

@@ -29,7 +29,7 @@ std::optional<CopyRequest> parse_copy_request(std::string_view text);
 std::string copy_request_name(std::string_view resource);
 std::string copy_answer_name(std::string_view resource);
 
-/// Publishes the request of a node on which no instance runs yet, and the notice that makes the donor look for it.
+/// Publishes the request of a node on which no instance runs yet, and the report that makes the donor look for it.
 /// `request` comes from to_text(); "" withdraws both.
 Result<void> publish_first_request(const agents::Attributes& attributes, std::string_view resource,
                                    const std::string& request, Time deadline);

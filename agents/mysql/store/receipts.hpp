@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "agents/kit/values.hpp"
-#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/protocol/report.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {

@@ -27,41 +27,41 @@ OcfCode answer(Call& call, const Reply& reply) {
 }
 
 /// Without the agent's login, such a server can still serve its clients.
-Reply start_single(LocalInstance& here) {
-  const Time deadline = here.call.deadline();
+Reply start_single(LocalInstance& local) {
+  const Time deadline = local.call.deadline();
   const auto lock =
-      seize_lock(here.ports(), InstanceState::starting, here.ports().within(here.settings.sql_timeout, deadline));
+      seize_lock(local.ports(), InstanceState::starting, local.ports().within(local.settings.sql_timeout, deadline));
   if (!lock) return failure(lock.error().what);
-  const auto runs = here.server.is_running();
+  const auto runs = local.server.is_running();
   if (!runs) return failure(runs.error().what);
   Result<void> started;
   if (!*runs) {
-    if (Reply prepared = here.server.prepare(*lock, {}, deadline); !prepared.is_ok()) return prepared;
-    const Launch launch{.acknowledges = true, .flushes = here.settings.sync_relay_log.value_or(false)};
-    started = here.server.launch(*lock, launch, deadline);
+    if (Reply prepared = local.server.prepare(*lock, {}, deadline); !prepared.is_ok()) return prepared;
+    const Launch launch{.acknowledges = true, .flushes = local.settings.sync_relay_log.value_or(false)};
+    started = local.server.launch(*lock, launch, deadline);
   }
-  const auto server = started ? here.server.connection(deadline) : started.error();
+  const auto server = started ? local.server.connection(deadline) : started.error();
   if (server) {
     const auto writable = (*server)->run(Phrase::set_writable, Deadline(deadline));
     return writable ? Reply{} : failure(writable.error().what);
   }
   if (server.error().code != Errc::permission) return failure(server.error().what);
-  here.call.log().warning("the server is running, but refuses the agent's login: {}", server.error().what);
+  local.call.log().warning("the server is running, but refuses the agent's login: {}", server.error().what);
   return {};
 }
 
 /// Publishes whether clients may read here, and warns of what the agent cannot fix.
-void after_start(LocalInstance& here, Deadline deadline) {
+void after_start(LocalInstance& local, Deadline deadline) {
   std::optional<LocalServer> server;
-  Facts facts = gather(here.settings, deadline, true, &server);
-  facts.why_incomplete = IncompleteMark(here.settings).note("");
-  here.cluster.publish_readable(judge(facts, {.max_slave_lag_s = here.settings.max_slave_lag_s}).readable, true);
-  if (server) warn_of_dangers(*server, here.settings, here.call, deadline);
+  Facts facts = gather(local.settings, deadline, true, &server);
+  facts.why_incomplete = IncompleteMark(local.settings).note("");
+  local.cluster.publish_readable(judge(facts, {.max_slave_lag_s = local.settings.max_slave_lag_s}).readable, true);
+  if (server) warn_of_dangers(*server, local.settings, local.call, deadline);
 }
 
-Reply attempt_start(LocalInstance& here, const Request& request) {
-  const Reply reply = operations::start(here.ports(), request);
-  if (reply.is_ok() && !reply.continues) after_start(here, Deadline(request.deadline));
+Reply attempt_start(LocalInstance& local, const Request& request) {
+  const Reply reply = operations::start(local.ports(), request);
+  if (reply.is_ok() && !reply.continues) after_start(local, Deadline(request.deadline));
   return reply;
 }
 
@@ -83,33 +83,33 @@ OcfCode MysqlAgent::start(Call& call) {
         "the parameter binary names mysqld_safe, which would restart a failed server without the cluster: starting {} "
         "instead",
         settings.binary);
-  LocalInstance here(call, settings, program_);
-  if (!settings.promotable) return answer(call, start_single(here));
+  LocalInstance local(call, settings, program_);
+  if (!settings.promotable) return answer(call, start_single(local));
   for (const std::string& overruled : overruled_options(program_.options, settings.product))
     call.log().warning("{}", overruled);
   const LongStart start(call);
   if (start.runs()) return OcfCode::ok;
   if (const auto ended = start.end(); !ended) call.log().warning("{}", ended.error().what);
-  const Reply reply = attempt_start(here, here.request());
-  disk_hung_ = here.server.has_disk_hung();
+  const Reply reply = attempt_start(local, local.request());
+  disk_hung_ = local.server.has_disk_hung();
   if (!reply.continues) return answer(call, reply);
-  return answer(call, start.launch(here, [&](LocalInstance& later, const Request& request) {
-    later.server.old_tables() = here.server.old_tables();
+  return answer(call, start.launch(local, [&](LocalInstance& later, const Request& request) {
+    later.server.old_tables() = local.server.old_tables();
     return attempt_start(later, request);
   }));
 }
 
 OcfCode MysqlAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
-  LocalInstance here(call, settings, program_);
+  LocalInstance local(call, settings, program_);
   // When a deleted resource is stopped, the manager may not say that it was promotable.
-  if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
-    const auto lock = seize_lock(here.ports(), InstanceState::stopping, here.ports().within(1s, call.deadline()));
+  if (const auto own = local.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
+    const auto lock = seize_lock(local.ports(), InstanceState::stopping, local.ports().within(1s, call.deadline()));
     if (!lock) call.log().warning("stopping the server without the lock: {}", lock.error().what);
-    const auto ended = here.server.shut_down(false, call.deadline());
+    const auto ended = local.server.shut_down(false, call.deadline());
     return ended ? OcfCode::ok : call.explain(OcfCode::error, ended.error().what);
   }
-  const Reply reply = operations::stop(here.ports(), here.request());
+  const Reply reply = operations::stop(local.ports(), local.request());
   if (reply.is_ok()) flush_unrecovered_tables(call, settings);
   return answer(call, reply);
 }
@@ -117,43 +117,43 @@ OcfCode MysqlAgent::stop(Call& call) {
 OcfCode MysqlAgent::promote(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
-  LocalInstance here(call, settings, program_);
-  const Instance& it = here.ports();
-  const Request request = here.request();
+  LocalInstance local(call, settings, program_);
+  const Instance& instance = local.ports();
+  const Request request = local.request();
   const LongStart start(call);
-  for (const Time end = it.within(it.left_until(request.deadline) / 2); start.runs();)
+  for (const Time end = instance.within(instance.left_until(request.deadline) / 2); start.runs();)
     if (!pause_for(20ms, end))
-      return answer(call, operations::postpone_promotion(it, "the server is still starting", request.deadline));
+      return answer(call, operations::postpone_promotion(instance, "the server is still starting", request.deadline));
   if (start.is_unfinished()) return call.explain(OcfCode::error, "the start has failed");
-  const Time soon = it.within(settings.sql_timeout, request.deadline);
-  if (const auto taken = here.server.take_precedence("the promotion", promotion_grace, soon); !taken)
+  const Time soon = instance.within(settings.sql_timeout, request.deadline);
+  if (const auto taken = local.server.take_precedence("the promotion", promotion_grace, soon); !taken)
     return call.explain(OcfCode::error, taken.error().what);
-  const Reply reply = operations::promote(it, request);
-  here.server.give_up_precedence();
+  const Reply reply = operations::promote(instance, request);
+  local.server.give_up_precedence();
   return answer(call, reply);
 }
 
 OcfCode MysqlAgent::demote(Call& call) {
   const Settings settings = settings_of(call);
-  LocalInstance here(call, settings, program_);
+  LocalInstance local(call, settings, program_);
   if (LongStart(call).runs()) return OcfCode::ok;
   if (const auto process = find_server(settings, program_); !process) {
     if (is_absent(process)) {
-      operations::withdraw_score(here.ports(), call.deadline());
-      here.cluster.withdraw();
+      operations::withdraw_score(local.ports(), call.deadline());
+      local.cluster.withdraw();
     }
     return without_server(call, process);
   }
   // A server whose disk hangs can neither be made read-only nor be shut down. The replica takes over as after a crash.
   if (const auto helper = state_file(call).helper(); helper && helper->disk_hangs) {
-    operations::step_aside(here.ports(), call.deadline());
-    const auto killed = here.server.kill();
+    operations::step_aside(local.ports(), call.deadline());
+    const auto killed = local.server.kill();
     return call.fail(OcfCode::error, "its disk hangs: {}", killed ? "killed the server" : killed.error().what);
   }
   // Do not wait long for a server that hangs: the following stop ends it, and meanwhile the clients wait.
-  if (const auto server = here.server.connection(here.ports().within(settings.ack_timeout, call.deadline())); !server)
+  if (const auto server = local.server.connection(local.ports().within(settings.ack_timeout, call.deadline())); !server)
     return call.explain(OcfCode::error, server.error().what);
-  return answer(call, operations::demote(here.ports(), here.request()));
+  return answer(call, operations::demote(local.ports(), local.request()));
 }
 
 /// The cluster ignores a failure of this action, so it is logged, and the next monitor makes the same request.
@@ -161,14 +161,14 @@ OcfCode MysqlAgent::notify(Call& call) {
   const Settings settings = settings_of(call);
   if (call.meta().notify_operation() != "promote" || is_absent(find_server(settings, program_))) return OcfCode::ok;
   if (LongStart(call).is_unfinished()) return OcfCode::ok;
-  LocalInstance here(call, settings, program_);
+  LocalInstance local(call, settings, program_);
   if (call.meta().notify_type() == "pre") {
-    Request request = here.request();
-    request.deadline = here.ports().within(2 * settings.sql_timeout, request.deadline);
-    operations::prepare_promotion(here.ports(), request);
+    Request request = local.request();
+    request.deadline = local.ports().within(2 * settings.sql_timeout, request.deadline);
+    operations::prepare_promotion(local.ports(), request);
   } else if (const auto promoted = call.meta().notify_nodes("promote");
-             !promoted.empty() && !has(promoted, here.cluster.self())) {
-    request_reconnect(here.ports());  // the cluster starts the clients' address only after this action
+             !promoted.empty() && !has(promoted, local.cluster.self())) {
+    request_reconnect(local.ports());  // the cluster starts the clients' address only after this action
   }
   return OcfCode::ok;
 }

@@ -35,10 +35,10 @@ Limits limits_of(const Call& call, const Settings& settings) {
 
 /// Finds the primary of a read-only server. The cluster is asked only if the record on this node names another one than
 /// the server was told to follow, or if replication cannot connect: the primary's node may have a new address.
-void find_primary(Facts& facts, LocalInstance& here) {
+void find_primary(Facts& facts, LocalInstance& local) {
   if (!facts.variables || !facts.variables->read_only) return;
-  Cluster& cluster = here.cluster;
-  facts.primary_port = here.settings.peer_port();
+  Cluster& cluster = local.cluster;
+  facts.primary_port = local.settings.peer_port();
   const bool connects = facts.replication && facts.replication->io == IoThread::connecting;
   // The receiver reads a new certificate by itself when it reconnects.
   if (connects) [[maybe_unused]]
@@ -49,8 +49,8 @@ void find_primary(Facts& facts, LocalInstance& here) {
     facts.primary_host = cluster.memo().primary_host;
     return;
   }
-  const Instance& it = here.ports();
-  facts.primary = operations::primary_to_follow(it, it.within(tool_timeout, here.call.deadline()));
+  const Instance& instance = local.ports();
+  facts.primary = operations::primary_to_follow(instance, instance.within(tool_timeout, local.call.deadline()));
   if (facts.primary.empty()) return;
   facts.primary_host = cluster.address_of(facts.primary);
   cluster.note_primary(facts.primary, facts.primary_host);
@@ -66,10 +66,10 @@ void take_from_other_manager(Call& call, const ServerProcess& process) {
 
 /// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because operators rarely
 /// read old log lines.
-void handle_helper(LocalInstance& here) {
-  Call& call = here.call;
-  const bool is_alive = here.jobs.may_be_alive(Job::helper);
-  const bool moved = is_alive && here.jobs.has_other_manager(Job::helper);
+void handle_helper(LocalInstance& local) {
+  Call& call = local.call;
+  const bool is_alive = local.jobs.may_be_alive(Job::helper);
+  const bool moved = is_alive && local.jobs.has_other_manager(Job::helper);
   if (call.is_probe() && !moved) return;
   if (const auto read = state_file(call).read(); !read && is_alive)
     return call.log().warning("the state of the resident helper is unknown: {}", read.error().what);
@@ -77,13 +77,13 @@ void handle_helper(LocalInstance& here) {
   if (state && (state->version != helper_version || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
                       moved ? "another cluster manager" : "another version");
-    here.ports().warn_unless(end_jobs(here.ports(), {Job::helper, Job::repair, Job::comparison}), "its jobs");
-    return here.ports().host.start_helper();
+    local.ports().warn_unless(end_jobs(local.ports(), {Job::helper, Job::repair, Job::comparison}), "its jobs");
+    return local.ports().host.start_helper();
   }
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);
   if (state) return;
   call.log().warning("the resident helper was not running: restarted it");
-  const auto launched = launch_helper(here);
+  const auto launched = launch_helper(local);
   if (!launched) call.log().error("the resident helper: {}", launched.error().what);
   agents::report_event(call,
                        "its helper process had stopped, and " +
@@ -138,15 +138,15 @@ OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, c
 /// Closes a replica that was opened for writers, and reads the facts again. This is the only change of the server's
 /// role that a monitor makes, because there may be no helper yet. If the replica cannot be closed, it is reported as
 /// promoted, and the cluster manager demotes it.
-void handle_opened(LocalInstance& here, const ServerProcess& process, std::optional<LocalServer>& server, Facts& facts,
+void handle_opened(LocalInstance& local, const ServerProcess& process, std::optional<LocalServer>& server, Facts& facts,
                    Deadline deadline) {
-  if (!server || !facts.variables || facts.variables->read_only || here.cluster.was_promoted(process)) return;
-  const auto closed = close_opened_replica(*server, here.settings, deadline.within(here.settings.sql_timeout));
-  if (!closed) here.call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
+  if (!server || !facts.variables || facts.variables->read_only || local.cluster.was_promoted(process)) return;
+  const auto closed = close_opened_replica(*server, local.settings, deadline.within(local.settings.sql_timeout));
+  if (!closed) local.call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
-  here.call.log().warning("{}", opened_replica_closed);
-  request_repair(here.ports());  // which finds what clients have written
-  facts = gather(here.settings, deadline, true, &server);
+  local.call.log().warning("{}", opened_replica_closed);
+  request_repair(local.ports());  // which finds what clients have written
+  facts = gather(local.settings, deadline, true, &server);
 }
 
 void end_events(LocalServer& server, Deadline deadline, Log& log) {
@@ -192,27 +192,27 @@ bool restarts_with_copy(const Call& call, const Settings& settings) {
   return !call.is_probe() && is_folder(CopyPlaces(settings).ready());
 }
 
-OcfCode no_server(LocalInstance& here) {
-  Call& call = here.call;
-  const Settings& settings = here.settings;
-  if (settings.promotable && call.is_probe()) operations::probe_stopped(here.ports(), call.deadline());
-  if (settings.promotable && !call.is_probe()) operations::step_aside(here.ports(), call.deadline());
+OcfCode no_server(LocalInstance& local) {
+  Call& call = local.call;
+  const Settings& settings = local.settings;
+  if (settings.promotable && call.is_probe()) operations::probe_stopped(local.ports(), call.deadline());
+  if (settings.promotable && !call.is_probe()) operations::step_aside(local.ports(), call.deadline());
   return restarts_with_copy(call, settings) ? call.explain(OcfCode::not_running, planned_restart)
                                             : OcfCode::not_running;
 }
 
 /// Returns the result of a monitor that has nothing to repair, to publish or to log, and otherwise nullopt. It changes
 /// nothing and runs no program, so the resident helper can do it.
-std::optional<OcfCode> routine_result(LocalInstance& here, const ServerProcess& process, const LocalServer& server,
+std::optional<OcfCode> routine_result(LocalInstance& local, const ServerProcess& process, const LocalServer& server,
                                       Facts facts) {
-  const Call& call = here.call;
-  const Settings& settings = here.settings;
+  const Call& call = local.call;
+  const Settings& settings = local.settings;
   if (!settings.promotable || call.is_probe() || call.meta().check_level() >= 10 || settings.awaits_join)
     return std::nullopt;
   if (!facts.variables || !server.refusal().empty() || (facts.replication && !facts.replication->gap.empty()))
     return std::nullopt;
 
-  const Memo& memo = here.cluster.memo();
+  const Memo& memo = local.cluster.memo();
   facts.primary_host = memo.primary_host;
   facts.primary_port = settings.peer_port();
   const Verdict verdict = judge(facts, limits_of(call, settings));
@@ -220,16 +220,16 @@ std::optional<OcfCode> routine_result(LocalInstance& here, const ServerProcess& 
     return std::nullopt;
 
   const bool events = facts.variables->events;
-  const auto own = here.cluster.own_copy();
+  const auto own = local.cluster.own_copy();
   const bool is_published =
       facts.variables->read_only
           ? memo.writable.empty() && !events && own && own->exists() && own->primary == memo.primary
-          : here.cluster.was_promoted(process) && !memo.published.empty() && memo.events == (events ? "on" : "off");
-  if (!is_published || memo.readable != "1" || here.cluster.is_time_to_repeat()) return std::nullopt;
+          : local.cluster.was_promoted(process) && !memo.published.empty() && memo.events == (events ? "on" : "off");
+  if (!is_published || memo.readable != "1" || local.cluster.is_time_to_repeat()) return std::nullopt;
 
   const auto helper = state_file(call).helper();
   if (!helper || helper->version != helper_version || !helper->complaint.empty() ||
-      here.jobs.has_other_manager(Job::helper))
+      local.jobs.has_other_manager(Job::helper))
     return std::nullopt;
   const auto state = state_file(call).read();
   if (!state || state->repairs.is_open() || MustFollow(settings).may_be_set() || IncompleteMark(settings).may_be_set())
@@ -244,8 +244,8 @@ class RoutineMonitor : public MysqlAgent {
     const auto process = find_server(settings, program_);
     std::optional<LocalServer> server;
     Facts facts = gather(settings, Deadline(call.deadline()), process.has_value(), &server);
-    LocalInstance here(call, settings, program_);
-    if (server && !LongStart(call).monitor()) result = routine_result(here, *process, *server, std::move(facts));
+    LocalInstance local(call, settings, program_);
+    if (server && !LongStart(call).monitor()) result = routine_result(local, *process, *server, std::move(facts));
     return OcfCode::ok;
   }
   std::optional<OcfCode> result;
@@ -264,11 +264,11 @@ std::optional<OcfCode> routine_monitor(Environment env) {
 OcfCode MysqlAgent::monitor(Call& call) {
   const Settings settings = settings_of(call);
   if (!settings.tls.is_used()) sql::leave_tls_alone();
-  LocalInstance here(call, settings, program_);
-  Cluster& cluster = here.cluster;
+  LocalInstance local(call, settings, program_);
+  Cluster& cluster = local.cluster;
   const Deadline deadline(call.deadline());
   const auto process = find_server(settings, program_);
-  if (!process) return is_absent(process) ? no_server(here) : without_server(call, process);
+  if (!process) return is_absent(process) ? no_server(local) : without_server(call, process);
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
   if (const auto code = LongStart(call).monitor()) return *code;
@@ -283,10 +283,10 @@ OcfCode MysqlAgent::monitor(Call& call) {
     return with_refusal(call, settings, *server,
                         deep ? deep_check(*server, settings, call, deadline, OcfCode::ok) : OcfCode::ok);
   }
-  if (const auto code = server ? routine_result(here, *process, *server, facts) : std::nullopt) return *code;
-  handle_opened(here, *process, server, facts, deadline);
-  find_primary(facts, here);
-  const Verdict verdict = monitor_instance(here.ports(), facts, limits_of(call, settings));
+  if (const auto code = server ? routine_result(local, *process, *server, facts) : std::nullopt) return *code;
+  handle_opened(local, *process, server, facts, deadline);
+  find_primary(facts, local);
+  const Verdict verdict = monitor_instance(local.ports(), facts, limits_of(call, settings));
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);
   if (facts.variables && facts.variables->read_only && facts.variables->events)
@@ -297,7 +297,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
     if (const auto reported = announce_tls(settings, *server, cluster, deadline); !reported)
       call.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
   if (code == OcfCode::promoted) cluster.publish_primary();
-  handle_helper(here);
+  handle_helper(local);
   if (code == OcfCode::error || code == OcfCode::not_installed || code == OcfCode::degraded)
     return call.explain(code, verdict.reason);
   if (!verdict.reason.empty()) call.log().warning("{}", verdict.reason);

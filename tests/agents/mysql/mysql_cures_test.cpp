@@ -50,7 +50,7 @@ class Cures : public testing::TestWithParam<Product> {
   DatabaseFacts facts() {
     DatabaseFacts all{.record = rig_->record()};
     for (const char* const node : {"n1", "n2"})
-      all.notices[node] = parse_notice(rig_->attribute(node, "db-report")).value_or(Notice{});
+      all.reports[node] = parse_report(rig_->attribute(node, "db-report")).value_or(Report{});
     return all;
   }
   /// The helper rests longer after a check that was slow.

@@ -160,7 +160,7 @@ TEST(MysqlReplication, keeps_every_write_while_it_reconnects_under_load) {
 TEST(MysqlReplication, is_not_replaced_on_request_while_the_primary_is_silent) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  rig.end_background("n1");  // its notice stays, as until the cluster notices a power failure
+  rig.end_background("n1");  // its report stays, as until the cluster notices a power failure
   rig.kill_server("n1");
   const StateFile state(agents::paths_from(rig.environment("n2", "")), "db");
   ASSERT_TRUE(

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "agents/mysql/protocol/exit_reasons.hpp"
-#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/protocol/report.hpp"
 #include "agents/mysql/store/receipts.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -89,7 +89,7 @@ class Slow : public testing::TestWithParam<Product> {
   }
   int monitor(const std::string& node) { return rig->call(node, "monitor", {{"CRM_meta_interval", "1000"}}).code; }
   std::string progress(const std::string& node) {
-    return parse_notice(rig->attribute(node, "db-report")).value_or(Notice{}).progress;
+    return parse_report(rig->attribute(node, "db-report")).value_or(Report{}).progress;
   }
 
   /// Lets the server finish, and checks that it asks for its promotion then, without having been restarted.

@@ -31,7 +31,7 @@ void make_data_of(Rig& rig, const std::string& node, std::uint32_t version) {
 }
 
 Release release_on(Rig& rig, const std::string& node) {
-  return parse_notice(rig.attribute(node, "db-report")).value_or(Notice{}).release;
+  return parse_report(rig.attribute(node, "db-report")).value_or(Report{}).release;
 }
 
 TEST(MysqlUpgrade, start_upgrades_system_tables_and_the_action_the_rest) {

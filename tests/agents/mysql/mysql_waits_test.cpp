@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/protocol/notice.hpp"
+#include "agents/mysql/protocol/report.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {
@@ -67,8 +67,8 @@ class Pair : public testing::Test {
   }
 
   std::string fault() {
-    const auto notice = parse_notice(rig.attribute("n2", "db-report"));
-    return notice && notice->fault ? to_string(*notice->fault) : "";
+    const auto report = parse_report(rig.attribute("n2", "db-report"));
+    return report && report->fault ? to_string(*report->fault) : "";
   }
 
   Rig rig{{"n1", "n2"}};

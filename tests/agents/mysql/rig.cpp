@@ -308,8 +308,8 @@ Record Rig::record() const {
 }
 
 bool Rig::knows(const std::string& node, const Record& record) const {
-  const auto notice = parse_notice(attribute(node, "db-report"));
-  return notice && notice->epoch == record.epoch && notice->sequence == record.sequence;
+  const auto report = parse_report(attribute(node, "db-report"));
+  return report && report->epoch == record.epoch && report->sequence == record.sequence;
 }
 
 bool Rig::has_in_sync(const std::string& replica) const {

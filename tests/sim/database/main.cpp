@@ -182,13 +182,13 @@ void story_of(const Plan& plan, std::size_t lines) {
   for (const std::string& line : end) fmt::print("{}\n", line);
 }
 
-Report run_one(const Options& options, const Plan& plan, Total& total) {
+RunResult run_one(const Options& options, const Plan& plan, Total& total) {
   std::function<void(const std::string&)> trace;
   if (options.trace)
     trace = [](const std::string& line) {
       if (!is_packet(line)) fmt::print("{}\n", line);
     };
-  Report report = World(plan, trace).run();
+  RunResult report = World(plan, trace).run();
   for (const auto& [what, times] : report.rare) total.rare[what] += times;
   total.events += report.events;
   total.writes += report.writes;
@@ -210,7 +210,7 @@ Report run_one(const Options& options, const Plan& plan, Total& total) {
 void sweep(const Options& options, Plan plan, Total& total) {
   using enum Harm::Kind;
   plan.is_sweep = true;
-  for (const Report unharmed = run_one(options, plan, total); const std::string& call : unharmed.calls) {
+  for (const RunResult unharmed = run_one(options, plan, total); const std::string& call : unharmed.calls) {
     if (!total.swept.insert(call).second) continue;
     if (options.counters) fmt::print("seed {}: {}\n", plan.seed, call);
     plan.call = call;

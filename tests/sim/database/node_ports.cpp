@@ -136,20 +136,20 @@ Result<bool> Process::fenced(const std::string& node, std::int64_t, Time deadlin
   return all ? Result<bool>(all->contains(node)) : all.error();
 }
 
-Result<std::map<std::string, Notice>> Process::notices(Time deadline) const {
-  return parsed(everywhere("notices", mysql::notice_attribute(resource), deadline), mysql::parse_notice);
+Result<std::map<std::string, Report>> Process::reports(Time deadline) const {
+  return parsed(everywhere("reports", mysql::report_attribute(resource), deadline), mysql::parse_report);
 }
 
 Result<std::map<std::string, std::string>> Process::histories(Time deadline) const {
   return everywhere("histories", "db-history", deadline);
 }
 
-Result<void> Process::publish(const Notice& notice, Time deadline) const {
-  return tell("publish", private_attribute(mysql::notice_attribute(resource), to_string(notice)), deadline);
+Result<void> Process::publish(const Report& report, Time deadline) const {
+  return tell("publish", private_attribute(mysql::report_attribute(resource), to_string(report)), deadline);
 }
 
-Result<void> Process::withdraw_notice(Time deadline) const {
-  return tell("withdraw_notice", private_attribute(mysql::notice_attribute(resource), ""), deadline);
+Result<void> Process::withdraw_report(Time deadline) const {
+  return tell("withdraw_report", private_attribute(mysql::report_attribute(resource), ""), deadline);
 }
 
 Result<void> Process::publish_history(const mysql::History& history, Time deadline) const {

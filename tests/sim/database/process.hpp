@@ -140,10 +140,10 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<mysql::Safeguards> safeguards(Time deadline) const override;
   std::int64_t wall_seconds() const override { return to_ms(time().time_since_epoch()) / 1000; }
   Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
-  Result<std::map<std::string, Notice>> notices(Time deadline) const override;
+  Result<std::map<std::string, Report>> reports(Time deadline) const override;
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
-  Result<void> publish(const Notice& notice, Time deadline) const override;
-  Result<void> withdraw_notice(Time deadline) const override;
+  Result<void> publish(const Report& report, Time deadline) const override;
+  Result<void> withdraw_report(Time deadline) const override;
   Result<void> publish_history(const mysql::History& history, Time deadline) const override;
   Result<void> set_score(std::optional<int> score, Time deadline) const override;
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;

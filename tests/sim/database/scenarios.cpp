@@ -91,9 +91,9 @@ void World::play_release_not_stored() {
 /// The invited replica no longer receives anything, and a reader outside the cluster acknowledges the barrier.
 void World::play_outsider_acknowledges(int n, int replica) {
   const auto is_invited = [&] {
-    const auto notices = cluster_.attribute(n, mysql::notice_attribute(resource));
-    const auto notice = notices.contains(node(n).name) ? mysql::parse_notice(notices.at(node(n).name)) : std::nullopt;
-    return notice && notice->invites == node(replica).name;
+    const auto reports = cluster_.attribute(n, mysql::report_attribute(resource));
+    const auto report = reports.contains(node(n).name) ? mysql::parse_report(reports.at(node(n).name)) : std::nullopt;
+    return report && report->invites == node(replica).name;
   };
   if (!run_until(5s, is_invited) || clients_of(n) > 0) return;
   cut_for(6s, ways_of(n), true);

@@ -101,7 +101,7 @@ int World::index_of(const std::string& name) const {
   return -1;
 }
 
-Report World::run() {
+RunResult World::run() {
   const CountProbes counting(cluster_.report_.rare);
   say(plan_.text());
   every(20ms, [this] { replication_tick(); });
@@ -268,8 +268,8 @@ bool World::reports(int n) {
 bool World::promises_takeover(int n) {
   mysql::DatabaseFacts facts{.record = cluster_.record(n)};
   if (!node(n).is_promoted || facts.record.primary != node(n).name || facts.record.in_sync.empty()) return false;
-  for (const auto& [name, text] : cluster_.attribute(n, mysql::notice_attribute(resource)))
-    if (const auto notice = mysql::parse_notice(text)) facts.notices[name] = *notice;
+  for (const auto& [name, text] : cluster_.attribute(n, mysql::report_attribute(resource)))
+    if (const auto report = mysql::parse_report(text)) facts.reports[name] = *report;
   return !obstacle_to_takeover(facts, resource, facts.record.in_sync);
 }
 
@@ -314,12 +314,12 @@ void World::check_redundancy() {
 
 std::string World::state_of(int n) {
   const Node& here = node(n);
-  return fmt::format("{}: {}{}, own {}, cib {}, clients {}, waiting {}, relay {}, score {}{}{}{}, notice {}", here.name,
+  return fmt::format("{}: {}{}, own {}, cib {}, clients {}, waiting {}, relay {}, score {}{}{}{}, report {}", here.name,
                      here.server.alive ? "runs" : "down", here.server.read_only ? "" : " writable", to_string(here.own),
                      to_string(cluster_.record(n)), clients_of(n), here.server.waiters.size(), here.server.relay.size(),
                      cluster_.attribute(n, score_attribute)[here.name], here.server.must_follow ? ", must follow" : "",
                      here.server.needs_copy ? ", needs a copy" : "", here.helper ? "" : ", no helper",
-                     cluster_.attribute(n, mysql::notice_attribute(resource))[here.name]);
+                     cluster_.attribute(n, mysql::report_attribute(resource))[here.name]);
 }
 
 /// Returns the first node whose server accepts writes; -1: there is none.

@@ -19,9 +19,9 @@
 
 namespace systole::sim_database {
 
-using mysql::Notice;
 using mysql::Outcome;
 using mysql::Record;
+using mysql::Report;
 
 /// A transaction. Its GTID consists of `server` and `seq`; `id` is unique even if a server reuses a GTID.
 struct Trx {
@@ -142,7 +142,7 @@ struct Node {
   Duration disk{};                               // the longest delay of a write
 };
 
-struct Report {
+struct RunResult {
   std::optional<std::string> verdict;
   Time at{};
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0;
@@ -153,7 +153,7 @@ struct Report {
 class World {
  public:
   World(Plan plan, std::function<void(const std::string&)> trace);
-  Report run();
+  RunResult run();
 
  private:
   friend class Cluster;
@@ -297,7 +297,7 @@ class World {
   Dice& dice_ = cluster_.dice_;
   const Time& now_ = cluster_.now_;
   const bool& storming_ = cluster_.storming_;
-  Report report_;
+  RunResult report_;
 
   std::vector<Node> nodes_;  // the witness is the last one
   int databases_ = 2, voters_ = 2;

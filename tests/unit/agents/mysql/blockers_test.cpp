@@ -131,9 +131,9 @@ TEST(Blockers, frees_the_reserved_connection_and_the_extra_port) {
 }
 
 TEST(Blockers, the_status_names_the_session_instead_of_guessing) {
-  const Notice notice{.kind = Notice::Kind::replica, .behind_s = 20, .held_up_by = "session 7 (a@b)"};
-  ASSERT_EQ(parse_notice(to_string(notice)), notice);
-  const auto warnings = warnings_of({.record = {.primary = "n1", .in_sync = "n2"}, .notices = {{"n2", notice}}}, "db");
+  const Report report{.kind = Report::Kind::replica, .behind_s = 20, .held_up_by = "session 7 (a@b)"};
+  ASSERT_EQ(parse_report(to_string(report)), report);
+  const auto warnings = warnings_of({.record = {.primary = "n1", .in_sync = "n2"}, .reports = {{"n2", report}}}, "db");
   ASSERT_EQ(warnings.size(), 1U);
   EXPECT_NE(warnings[0].find("session 7 (a@b)"), std::string::npos);
 }

@@ -58,8 +58,8 @@ TEST_F(CanaryTest, that_cannot_run_says_so) {
   run(5s, Kind::unknown);
   EXPECT_EQ(state(), State::quiet) << "the machine may have stood still";
   run(5s, Kind::unknown);
-  const Notice notice = *parse_notice(to_string(Notice{.canary = canary_.report()}));
-  EXPECT_EQ(warnings_of({.notices = {{"n2", notice}}}, "db").size(), 1U);
+  const Report report = *parse_report(to_string(Report{.canary = canary_.report()}));
+  EXPECT_EQ(warnings_of({.reports = {{"n2", report}}}, "db").size(), 1U);
   EXPECT_TRUE(changes_.empty()) << "it is not an outage";
   run(2s, Kind::served);
   EXPECT_EQ(state(), State::quiet);
@@ -147,12 +147,12 @@ TEST_F(CanaryTest, without_a_write_it_believes_that_commits_wait) {
 TEST_F(CanaryTest, its_report_counts_only_for_the_present_primary) {
   run(10s, Kind::no_connection);
   DatabaseFacts facts{.record = {.epoch = 2, .primary = "n1"}};
-  facts.notices["n1"] = {.kind = Notice::Kind::primary, .epoch = 2};
-  facts.notices["n2"] =
-      *parse_notice(to_string(Notice{.kind = Notice::Kind::replica, .epoch = 2, .canary = canary_.report()}));
+  facts.reports["n1"] = {.kind = Report::Kind::primary, .epoch = 2};
+  facts.reports["n2"] =
+      *parse_report(to_string(Report{.kind = Report::Kind::replica, .epoch = 2, .canary = canary_.report()}));
   ASSERT_TRUE(fault_of_primary(facts));
   EXPECT_NE(fault_of_primary(facts)->why.find("it says why"), std::string::npos);
-  facts.notices["n2"].epoch = 1;
+  facts.reports["n2"].epoch = 1;
   EXPECT_FALSE(fault_of_primary(facts));
 }
 

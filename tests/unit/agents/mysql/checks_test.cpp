@@ -99,12 +99,12 @@ TEST(Checks, many_keyless_tables_take_few_queries) {
 }
 
 DatabaseFacts pair_with(const CheckReport& replica) {
-  const auto published = [](Notice::Kind kind, const CheckReport& checks) {
-    return *parse_notice(to_string(Notice{.kind = kind, .checks = checks}));
+  const auto published = [](Report::Kind kind, const CheckReport& checks) {
+    return *parse_report(to_string(Report{.kind = kind, .checks = checks}));
   };
   return {.record = {.primary = "n1", .in_sync = "n2"},
-          .notices = {{"n1", published(Notice::Kind::primary, {.capacity = {8000, 4096}})},
-                      {"n2", published(Notice::Kind::replica, replica)}}};
+          .reports = {{"n1", published(Report::Kind::primary, {.capacity = {8000, 4096}})},
+                      {"n2", published(Report::Kind::replica, replica)}}};
 }
 
 TEST(Checks, a_replica_is_compared_with_its_primary) {

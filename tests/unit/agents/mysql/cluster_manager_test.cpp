@@ -76,7 +76,7 @@ TEST_F(InTheCluster, only_members_that_know_no_newer_record_count_as_seen) {
   const SeenCluster seen = check_cluster(shared(), own, soon());
   EXPECT_EQ(seen.shared, old_one);
   EXPECT_EQ(seen.members, (std::vector<std::string>{"n1", "n2", "n3", "n4"}));
-  EXPECT_EQ(seen.notices.size(), 4U);
+  EXPECT_EQ(seen.reports.size(), 4U);
   EXPECT_EQ(seen.seen, (std::vector<std::string>{"n1", "n2"}));
   EXPECT_FALSE(seen.majority);
 }
@@ -222,7 +222,7 @@ TEST_F(InTheCluster, nothing_is_made_up_when_no_tool_answers) {
   const SeenCluster seen = check_cluster(shared(), own, soon());
   EXPECT_FALSE(seen.shared);
   EXPECT_TRUE(seen.members.empty());
-  EXPECT_TRUE(seen.notices.empty());
+  EXPECT_TRUE(seen.reports.empty());
   EXPECT_TRUE(seen.seen.empty());
 }
 

@@ -296,10 +296,10 @@ TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
 
 class EndedPrimary : public Action {
  protected:
-  /// Returns whether n1, whose server has ended, leaves the primary's role to n2, which published this notice.
-  bool steps_aside(const std::string& notice) {
+  /// Returns whether n1, whose server has ended, leaves the primary's role to n2, which published this report.
+  bool steps_aside(const std::string& report) {
     fake("attrd_updater",
-         notice.empty() ? "exit 105" : fmt::format(R"(echo 'name="db-report" host="n2" value="{}"')", notice));
+         report.empty() ? "exit 105" : fmt::format(R"(echo 'name="db-report" host="n2" value="{}"')", report));
     std::filesystem::remove(folder_ + "/calls");
     with_ports([](const Instance& it, const Request&) { operations::step_aside(it, soon()); });
     const auto called = read_file(folder_ + "/calls");

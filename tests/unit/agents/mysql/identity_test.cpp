@@ -95,16 +95,16 @@ class Helper : public ::testing::Test {
 TEST_F(Helper, a_replaced_replica_leaves_sync_while_its_primary_runs) {
   begin(both, "cc");
   EXPECT_EQ(written(), std::nullopt) << "no primary waits for it";
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 3, .sequence = 1, .identity = "aa"};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 3, .sequence = 1, .identity = "aa"};
   EXPECT_EQ(to_string(written().value_or(Record{})), "e=3 q=2 p=n2 s=- i=aa");
 }
 
 TEST_F(Helper, databases_are_named_once_every_helper_can_read_it) {
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1};
   begin("e=3 q=1 p=n1 s=n2", "bb");
-  cluster_.notices["n2"] = {.kind = Notice::Kind::replica, .streams = true, .epoch = 3, .sequence = 1};
+  cluster_.reports["n2"] = {.kind = Report::Kind::replica, .streams = true, .epoch = 3, .sequence = 1};
   EXPECT_EQ(written(), std::nullopt);
-  cluster_.notices["n2"].identity = "aa";
+  cluster_.reports["n2"].identity = "aa";
   EXPECT_EQ(to_string(written().value_or(Record{})), "e=3 q=2 p=n1 s=n2 i=bb j=aa");
 }
 

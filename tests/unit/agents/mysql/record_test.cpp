@@ -63,17 +63,17 @@ TEST(Record, a_promotion_keeps_the_replica_of_the_same_primary_only) {
   EXPECT_EQ(to_string(with_in_sync(before, "")), "e=3 q=10 p=n2 s=-");
 }
 
-TEST(Notice, reads_what_it_writes_and_nothing_else) {
-  const Notice notice{
-      .kind = Notice::Kind::primary, .streams = false, .stalled = true, .invites = "n2", .epoch = 7, .sequence = 12};
-  EXPECT_EQ(to_string(notice), "primary 7.12 stalled invites=n2");
-  EXPECT_EQ(parse_notice(to_string(notice)), notice);
-  const Notice replica{
-      .kind = Notice::Kind::replica, .streams = true, .disk_nearly_full = true, .epoch = 7, .sequence = 12};
-  EXPECT_EQ(parse_notice(to_string(replica)), replica);
-  EXPECT_EQ(parse_notice(to_string(Notice{})), Notice{});
+TEST(Report, reads_what_it_writes_and_nothing_else) {
+  const Report report{
+      .kind = Report::Kind::primary, .streams = false, .stalled = true, .invites = "n2", .epoch = 7, .sequence = 12};
+  EXPECT_EQ(to_string(report), "primary 7.12 stalled invites=n2");
+  EXPECT_EQ(parse_report(to_string(report)), report);
+  const Report replica{
+      .kind = Report::Kind::replica, .streams = true, .disk_nearly_full = true, .epoch = 7, .sequence = 12};
+  EXPECT_EQ(parse_report(to_string(replica)), replica);
+  EXPECT_EQ(parse_report(to_string(Report{})), Report{});
   for (const char* const text : {"", "primary", "primary 7", "king 7.12", "primary 7.x"})
-    EXPECT_EQ(parse_notice(text), std::nullopt) << text;
+    EXPECT_EQ(parse_report(text), std::nullopt) << text;
 }
 
 }  // namespace

@@ -10,11 +10,11 @@ class AdminRequests : public testing::Test {
  protected:
   using Stage = AdminRequest::Stage;
 
-  /// Takes a step with this record and these notices. "": the node reports nothing.
+  /// Takes a step with this record and these reports. "": the node reports nothing.
   Stage step(const char* record, const char* n1, const char* n2) {
     facts.database = {.record = parse_record(record).value()};
     for (const auto& [node, text] : {std::pair{"n1", n1}, {"n2", n2}})
-      if (const auto notice = parse_notice(text)) facts.database.notices[node] = *notice;
+      if (const auto report = parse_report(text)) facts.database.reports[node] = *report;
     request = next_step(request, facts);
     EXPECT_EQ(parse_admin_request(to_string(request)), request);
     return request.stage;

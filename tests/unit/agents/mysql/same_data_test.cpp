@@ -189,7 +189,7 @@ class InSync : public ::testing::Test {
   SeenServer server_{.alive = true, .answers = true, .streams = true, .acknowledges = true};
   SeenCluster cluster_{.shared = record_,
                        .own = record_,
-                       .notices = {{"n1", {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 1}}},
+                       .reports = {{"n1", {.kind = Report::Kind::primary, .epoch = 1, .sequence = 1}}},
                        .members = {"n1", "n2"},
                        .seen = {"n1", "n2"}};
   SyncCoordinator coordinator_{{.self = "n2", .instances = 2}, record_, now_};
@@ -207,7 +207,7 @@ TEST_F(InSync, a_replica_with_a_gap_leaves_sync_immediately) {
 TEST_F(InSync, a_replica_with_a_gap_cannot_replace_a_lost_primary) {
   look();
   cluster_.members = {"n2"};
-  cluster_.notices.clear();
+  cluster_.reports.clear();
   EXPECT_EQ(written(look()), nullptr);
   server_.why_incomplete = "table shop.orders differs";
   EXPECT_NE(written(look()), nullptr);
@@ -218,13 +218,13 @@ TEST_F(InSync, a_replica_with_a_gap_cannot_replace_a_lost_primary) {
 
 TEST_F(InSync, a_gap_is_told_to_the_other_nodes) {
   server_.why_incomplete = "streams & 'copy'\nof \xc3\xa4";
-  std::optional<Notice> reported;
+  std::optional<Report> reported;
   for (const SyncEffect& effect : look())
-    if (const auto* const publish = std::get_if<Publish>(&effect)) reported = publish->notice;
+    if (const auto* const publish = std::get_if<Publish>(&effect)) reported = publish->report;
   ASSERT_TRUE(reported);
   EXPECT_FALSE(reported->streams);
   EXPECT_FALSE(reported->wants_copy);
-  EXPECT_EQ(parse_notice(to_string(*reported)), *reported);
+  EXPECT_EQ(parse_report(to_string(*reported)), *reported);
   EXPECT_EQ(reported->why_incomplete, "streams ? ?copy? of ??");
 }
 

@@ -128,7 +128,7 @@ TEST_F(Story, an_old_record_does_not_kill_a_newly_promoted_server) {
 TEST_F(Story, a_dead_replica_leaves_sync_while_its_primary_runs) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 1};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 1, .sequence = 1};
   look();
   server_ = {.alive = false};
   const Effects out = look();
@@ -149,7 +149,7 @@ TEST_F(Story, a_replica_whose_primary_is_gone_keeps_its_place) {
 TEST_F(Story, a_disconnected_replica_leaves_sync_after_reconnecting_fails) {
   begin("e=1 q=1 p=n2 s=n1", Durability::lossless, false);
   make_replica();
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .stalled = true, .invites = "n1", .epoch = 1, .sequence = 1};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .stalled = true, .invites = "n1", .epoch = 1, .sequence = 1};
   look();
   make_replica(false);
   bool restarted = false;
@@ -169,7 +169,7 @@ TEST_F(Story, a_streaming_replica_leaves_sync_if_its_primary_stays_stalled) {
   for (const bool stalled : {true, false}) {
     begin("e=1 q=1 p=n2 s=n1", Durability::lossless, false);
     make_replica();
-    cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .stalled = stalled, .epoch = 1, .sequence = 1};
+    cluster_.reports["n2"] = {.kind = Report::Kind::primary, .stalled = stalled, .epoch = 1, .sequence = 1};
     const Time begun = now_;
     Effects out;
     for (int i = 0; i < 300 && find<WriteRecord>(out) == nullptr; ++i) out = look();
@@ -183,13 +183,13 @@ TEST_F(Story, a_streaming_replica_leaves_sync_if_its_primary_stays_stalled) {
 TEST_F(Story, only_the_invited_replica_acknowledges) {
   begin("e=1 q=0 p=n2 s=-");
   make_replica();
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n3", .epoch = 1, .sequence = 0};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n3", .epoch = 1, .sequence = 0};
   look();
   const Effects off = look();
   ASSERT_NE(find<Acknowledge>(off), nullptr);
   EXPECT_FALSE(find<Acknowledge>(off)->on);
   server_.acknowledges = false;
-  cluster_.notices["n2"].invites = "n1";
+  cluster_.reports["n2"].invites = "n1";
   look(1s);
   const Effects on = look();
   ASSERT_NE(find<Acknowledge>(on), nullptr);
@@ -221,7 +221,7 @@ TEST_F(Story, with_two_databases_slow_cluster_reads_still_allow_acknowledging) {
   begin("e=1 q=0 p=n2 s=-");
   make_replica();
   server_.acknowledges = false;
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
   ASSERT_NE(find<ReadCluster>(notify(server_)), nullptr);
   const Time then = now_;
   now_ += 4s;
@@ -237,7 +237,7 @@ TEST_F(Story, with_three_databases_acknowledging_needs_a_fresh_cluster_read) {
   begin("e=1 q=0 p=n2 s=-", Durability::lossless, true, 3);
   make_replica();
   server_.acknowledges = false;
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
   const Effects asked = notify(server_);
   ASSERT_NE(find<ReadCluster>(asked), nullptr);
   const Time then = now_;
@@ -309,7 +309,7 @@ TEST_F(Story, a_replica_flushes_its_relay_log_only_while_in_sync) {
   begin("e=1 q=0 p=n2 s=-");
   coordinator_.emplace(SyncRules{.self = "n1", .instances = 2, .flushes = true}, own_, now_);
   make_replica();
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
   for (int i = 0; i < 20; ++i) EXPECT_EQ(find<Flush>(look()), nullptr) << "it still catches up";
   cluster_.shared = parse_record("e=1 q=1 p=n2 s=n1");
   Effects out;
@@ -363,16 +363,16 @@ TEST_F(Story, a_lagging_replica_reports_coarse_lag_and_is_not_invited) {
   for (const unsigned behind : {5, 9, 10, 11, 15, 19, 20, 39, 45, 30, 12, 8, 6, 5, 4, 8}) {
     server_.behind = std::chrono::seconds(behind);
     const Effects out = look();
-    if (const auto* const publish = find<Publish>(out)) reported.push_back(publish->notice.behind_s);
+    if (const auto* const publish = find<Publish>(out)) reported.push_back(publish->report.behind_s);
   }
   EXPECT_EQ(reported, (std::vector<unsigned>{10, 20, 40, 20, 10, 0}));
   begin("e=1 q=0 p=n1 s=-");
   make_primary();
   replica_streams(1);
-  cluster_.notices["n2"].behind_s = 10;
+  cluster_.reports["n2"].behind_s = 10;
   server_.clients = 1;
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<SetSource>(look()), nullptr);
-  cluster_.notices["n2"].behind_s = 0;
+  cluster_.reports["n2"].behind_s = 0;
   bool invited = false;
   for (int i = 0; i < 50; ++i) invited = invited || find<SetSource>(look()) != nullptr;
   EXPECT_TRUE(invited);

@@ -26,7 +26,7 @@ class ProofStory : public Story {
   }
   void follow_in_sync() {
     begin("e=1 q=1 p=n2 s=n1");
-    cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 1};
+    cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 1, .sequence = 1};
     make_replica();
     server_.received = GtidList{{0, 9, 210}};
     run(1s);
@@ -42,7 +42,7 @@ class ProofStory : public Story {
         if (const auto* hold = std::get_if<HoldWrites>(&effect)) server_.holds_writes = hold->on;
         if (const auto* source = std::get_if<SetSource>(&effect)) server_.source_on = source->on;
         if (const auto* repair = std::get_if<RepairHistory>(&effect)) server_.replicated = repair->replicated;
-        if (const auto* publish = std::get_if<Publish>(&effect)) notice_ = *parse_notice(to_string(publish->notice));
+        if (const auto* publish = std::get_if<Publish>(&effect)) report_ = *parse_report(to_string(publish->report));
         if (const auto* write = std::get_if<WriteRecord>(&effect))
           std::ranges::move(written(*write), std::back_inserter(all));
       }
@@ -55,7 +55,7 @@ class ProofStory : public Story {
            cluster_.shared->in_sync.empty() && !server_.source_on && !server_.holds_writes;
   }
 
-  Notice notice_;
+  Report report_;
 };
 
 TEST_F(ProofStory, a_second_acknowledging_reader_ends_sync_and_is_named) {
@@ -64,14 +64,14 @@ TEST_F(ProofStory, a_second_acknowledging_reader_ends_sync_and_is_named) {
   server_.clients = 2;
   EXPECT_TRUE(leaves_sync_at_once());
   EXPECT_EQ(find<CommitBarrier>(run(30s)), nullptr);
-  const DatabaseFacts facts{.record = *cluster_.shared, .notices = {{"n1", notice_}, {"n2", cluster_.notices["n2"]}}};
+  const DatabaseFacts facts{.record = *cluster_.shared, .reports = {{"n1", report_}, {"n2", cluster_.reports["n2"]}}};
   const Obstacle obstacle = obstacle_to_takeover(facts, "db", "n2").value();
   EXPECT_TRUE(has_facts(obstacle.advice, {"10.0.0.9", "rpl_semi_sync_slave_enabled=OFF"}));
   EXPECT_FALSE(obstacle.heals);
   server_.readers.pop_back();
   server_.clients = 1;
   EXPECT_NE(find<CommitBarrier>(run(10s)), nullptr);
-  EXPECT_EQ(notice_.outsiders, "");
+  EXPECT_EQ(report_.outsiders, "");
 }
 
 TEST_F(ProofStory, an_outsider_in_the_replicas_place_ends_sync) {
@@ -88,7 +88,7 @@ TEST_F(ProofStory, a_reader_that_asks_for_semi_sync_late_is_noticed) {
   run(1s);
   server_.clients = 2;
   EXPECT_TRUE(leaves_sync_at_once());
-  EXPECT_EQ(notice_.outsiders, "10.0.0.9");
+  EXPECT_EQ(report_.outsiders, "10.0.0.9");
 }
 
 TEST_F(ProofStory, asynchronous_outsiders_and_reconnects_change_nothing) {
@@ -113,7 +113,7 @@ TEST_F(ProofStory, a_replica_that_looks_like_an_outsider_gets_in_sync) {
   ASSERT_NE(find<WriteRecord>(confirmed), nullptr);
   written(*find<WriteRecord>(confirmed));
   EXPECT_EQ(find<WriteRecord>(run(10s)), nullptr);
-  EXPECT_EQ(notice_.outsiders, "");
+  EXPECT_EQ(report_.outsiders, "");
 }
 
 /// The replica has the barrier, but may not have received yet what the outsider has acknowledged since.
@@ -147,9 +147,9 @@ TEST_F(ProofStory, a_short_reconnect_does_not_ask_the_replica_to_leave) {
   server_.clients = 0;
   server_.readers.clear();
   run(500ms);
-  EXPECT_FALSE(notice_.stalled);
+  EXPECT_FALSE(report_.stalled);
   run(1s);
-  EXPECT_TRUE(notice_.stalled);
+  EXPECT_TRUE(report_.stalled);
 }
 
 TEST_F(ProofStory, a_source_turned_off_by_hand_proves_no_release) {
@@ -180,45 +180,45 @@ TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   server_.clients = 1;  // the doubt outlasts its cause
   EXPECT_EQ(find<WriteRecord>(run(10s)), nullptr);
   EXPECT_TRUE(server_.holds_writes);
-  const Notice reported = notice_;
+  const Report reported = report_;
   follow_in_sync();
-  cluster_.notices["n2"] = reported;
+  cluster_.reports["n2"] = reported;
   run(2s);
   EXPECT_EQ(cluster_.shared->in_sync, "");
 }
 
 TEST_F(ProofStory, a_new_helper_keeps_the_doubt_of_the_last_one) {
   for (const bool demoted : {false, true}) {
-    cluster_.notices.clear();
+    cluster_.reports.clear();
     lead_in_sync(false);
     ++server_.alone;
     run(200ms);
-    const auto last = std::exchange(notice_, {});
+    const auto last = std::exchange(report_, {});
     begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
     server_.writable = !demoted;
     server_.holds_writes = false;
-    cluster_.notices.clear();
+    cluster_.reports.clear();
     cluster_.shared.reset();
     EXPECT_EQ(find<Publish>(run(2s)), nullptr) << "the notices cannot be read";
     cluster_.shared = own_;
-    cluster_.notices["n1"] = last;
+    cluster_.reports["n1"] = last;
     run(2s);
-    EXPECT_TRUE(casts_doubt(notice_, own_));
+    EXPECT_TRUE(casts_doubt(report_, own_));
     EXPECT_EQ(server_.holds_writes, !demoted);
     cluster_.shared = with_in_sync(own_, "");
     replica_streams(1);
-    cluster_.notices["n2"].sequence = cluster_.shared->sequence;
+    cluster_.reports["n2"].sequence = cluster_.shared->sequence;
     run(2s);
-    EXPECT_FALSE(notice_.doubts) << "the replica has given up its place";
+    EXPECT_FALSE(report_.doubts) << "the replica has given up its place";
     EXPECT_FALSE(server_.holds_writes);
   }
 }
 
 TEST_F(ProofStory, a_new_helper_ignores_a_doubt_about_an_earlier_record) {
-  cluster_.notices["n1"] = *parse_notice("primary 1.0 doubts");
+  cluster_.reports["n1"] = *parse_report("primary 1.0 doubts");
   lead_in_sync();
-  EXPECT_EQ(notice_.kind, Notice::Kind::primary);
-  EXPECT_FALSE(notice_.doubts);
+  EXPECT_EQ(report_.kind, Report::Kind::primary);
+  EXPECT_FALSE(report_.doubts);
   EXPECT_EQ(cluster_.shared->in_sync, "n2");
 }
 
@@ -254,7 +254,7 @@ TEST_F(ProofStory, a_closed_log_is_recorded_before_the_restart) {
   lead_in_sync(false);
   server_.log_closed = true;
   EXPECT_EQ(find<KillServer>(run(5s)), nullptr) << "the replica still has its place";
-  EXPECT_TRUE(notice_.doubts);
+  EXPECT_TRUE(report_.doubts);
 }
 
 TEST_F(ProofStory, a_new_helper_notices_an_earlier_rewind) {
@@ -301,7 +301,7 @@ TEST_F(ProofStory, a_delayed_replica_leaves_sync_and_is_not_invited) {
   server_.delays = true;
   run(200ms);
   EXPECT_EQ(cluster_.shared->in_sync, "");
-  EXPECT_FALSE(notice_.streams);
+  EXPECT_FALSE(report_.streams);
 }
 
 TEST_F(ProofStory, the_source_of_a_replica_is_turned_off) {
@@ -317,22 +317,22 @@ TEST_F(ProofStory, an_invitation_outlasts_the_restart_that_it_causes) {
   server_ = {.answers = true, .writable = true};
   run(2s);
   cluster_.members.emplace_back("n3");
-  cluster_.notices["n3"] = cluster_.notices["n2"];
-  cluster_.notices["n2"].streams = false;
+  cluster_.reports["n3"] = cluster_.reports["n2"];
+  cluster_.reports["n2"].streams = false;
   run(5s);
-  EXPECT_EQ(notice_.invites, "n2");
+  EXPECT_EQ(report_.invites, "n2");
   run(10s);
-  EXPECT_EQ(notice_.invites, "n3") << "n2 has not returned";
-  cluster_.notices["n3"].streams = false;
+  EXPECT_EQ(report_.invites, "n3") << "n2 has not returned";
+  cluster_.reports["n3"].streams = false;
   server_.clients = 1;
   look(2s);
   run(60s);
-  EXPECT_EQ(notice_.invites, "n3") << "no other replica is better";
+  EXPECT_EQ(report_.invites, "n3") << "no other replica is better";
 }
 
 TEST_F(ProofStory, an_invited_replica_does_not_interrupt_its_reconnect) {
   begin("e=1 q=0 p=n2 s=-");
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1};
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n1", .epoch = 1};
   server_ = {.answers = true};
   EXPECT_EQ(find<Acknowledge>(run(5s)), nullptr);
   server_.streams = true;
@@ -366,8 +366,8 @@ TEST(Proof, a_crashed_primary_yields_or_replaces_its_replicas_data) {
 }
 
 TEST(Proof, tables_outside_crash_recovery_are_named_with_the_cure) {
-  const Notice notice{.kind = Notice::Kind::replica, .uncovered = "shop.old (MyISAM), shop.cache (MEMORY)"};
-  const auto warnings = warnings_of({.notices = {{"n2", *parse_notice(to_string(notice))}}}, "db");
+  const Report report{.kind = Report::Kind::replica, .uncovered = "shop.old (MyISAM), shop.cache (MEMORY)"};
+  const auto warnings = warnings_of({.reports = {{"n2", *parse_report(to_string(report))}}}, "db");
   ASSERT_EQ(warnings.size(), 1U);
   EXPECT_TRUE(has_facts(warnings[0], {"shop.old (MyISAM), shop.cache (MEMORY)", "ENGINE=InnoDB"}));
 }

@@ -33,7 +33,7 @@ TEST_F(ReleaseStory, a_replica_stays_in_sync_only_while_more_arrives) {
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1};
   for (int sample = 0; sample < 600; ++sample) {
     server_.longest_wait += 100ms;
-    if (sample % 3 == 2) cluster_.notices["n2"].receiving += 1000;
+    if (sample % 3 == 2) cluster_.reports["n2"].receiving += 1000;
     ASSERT_EQ(find<WriteRecord>(look()), nullptr);
     ASSERT_EQ(coordinator_->state(), SyncState::sync);
   }
@@ -42,14 +42,14 @@ TEST_F(ReleaseStory, a_replica_stays_in_sync_only_while_more_arrives) {
 }
 
 TEST_F(ReleaseStory, a_stopped_member_is_asked_to_leave_sync_during_stalls) {
-  for (const auto kind : {Notice::Kind::down, Notice::Kind::replica}) {
+  for (const auto kind : {Report::Kind::down, Report::Kind::replica}) {
     begin("e=1 q=1 p=n1 s=n2", Durability::crash_safe, false);
-    cluster_.notices["n2"] = {.kind = kind, .epoch = 1, .sequence = 1};
+    cluster_.reports["n2"] = {.kind = kind, .epoch = 1, .sequence = 1};
     make_primary();
     server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};
     int questions = 0;
     for (int i = 0; i < 80; ++i) questions += find<AskStopped>(look()) != nullptr;
-    EXPECT_EQ(questions, kind == Notice::Kind::down ? 2 : 1) << "in 8 s";
+    EXPECT_EQ(questions, kind == Report::Kind::down ? 2 : 1) << "in 8 s";
   }
 }
 
@@ -136,7 +136,7 @@ TEST_F(ReleaseStory, a_cleanly_stopped_replica_does_not_block_writers) {
   server_.source_on = true;
   // The replica gives up its place and reports this. Then its node leaves, so that no other evidence is possible.
   cluster_.shared = parse_record("e=1 q=2 p=n1 s=-");
-  cluster_.notices["n2"] = {.kind = Notice::Kind::down, .epoch = 1, .sequence = 2};
+  cluster_.reports["n2"] = {.kind = Report::Kind::down, .epoch = 1, .sequence = 2};
   Effects out;
   for (int i = 0; i < 20 && find<SetSource>(out) == nullptr; ++i) {
     out = look();
@@ -158,7 +158,7 @@ TEST_F(ReleaseStory, a_replica_may_announce_late_that_it_left_sync) {
     EXPECT_EQ(find<SetSource>(write != nullptr ? written(*write) : out), nullptr);
   }
   EXPECT_EQ(cluster_.shared->sequence, 3U) << "the primary has written once more what it had only read";
-  cluster_.notices["n2"] = {.kind = Notice::Kind::down, .epoch = 1, .sequence = 2};
+  cluster_.reports["n2"] = {.kind = Report::Kind::down, .epoch = 1, .sequence = 2};
   Effects out;
   for (int i = 0; i < 20 && find<SetSource>(out) == nullptr; ++i) out = look();
   EXPECT_NE(find<SetSource>(out), nullptr);
@@ -175,7 +175,7 @@ TEST_F(ReleaseStory, a_restarted_helper_needs_evidence_for_an_existing_release) 
     EXPECT_EQ(find<SetSource>(write != nullptr ? written(*write) : out), nullptr);
   }
   cluster_.members = {"n1", "n2"};
-  cluster_.notices["n2"] = {.kind = Notice::Kind::replica, .streams = true, .epoch = 1, .sequence = 3};
+  cluster_.reports["n2"] = {.kind = Report::Kind::replica, .streams = true, .epoch = 1, .sequence = 3};
   Effects done;
   for (int i = 0; i < 3 && find<SetSource>(done) == nullptr; ++i) done = look();
   ASSERT_NE(find<SetSource>(done), nullptr) << "n2 itself goes by the record that does not name it";
@@ -197,8 +197,8 @@ TEST_F(Story, silence_releases_writers_only_while_the_cluster_is_unguarded) {
   const Effects out = look(1s);
   EXPECT_NE(find<WriteRecord>(out), nullptr);
   ASSERT_NE(find<Publish>(out), nullptr);
-  const auto& published = std::get<Publish>(out.back()).notice;
-  EXPECT_EQ(parse_notice(to_string(published)).value().durability, Durability::crash_safe);
+  const auto& published = std::get<Publish>(out.back()).report;
+  EXPECT_EQ(parse_report(to_string(published)).value().durability, Durability::crash_safe);
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ using Kind = Fault::Kind;
 
 DatabaseFacts facts(const std::string& in_sync, const char* replica = "replica 3.7 streams") {
   return {.record = {.epoch = 3, .sequence = 7, .primary = "n1", .in_sync = in_sync},
-          .notices = {{"n1", *parse_notice("primary 3.7")}, {"n2", *parse_notice(replica)}}};
+          .reports = {{"n1", *parse_report("primary 3.7")}, {"n2", *parse_report(replica)}}};
 }
 
 std::string why(const DatabaseFacts& known, const std::string& node = "n2") {
@@ -36,7 +36,7 @@ TEST(Takeover, is_for_the_replica_in_sync) {
 TEST(Takeover, is_no_longer_awaited_once_the_replica_is_stalled) {
   DatabaseFacts known = facts("", "replica 3.7");
   EXPECT_TRUE(obstacle_to_takeover(known, "db", "n2")->heals);
-  known.notices["n2"].fault = *parse_fault(to_string(Fault{.kind = Kind::stalled, .text = "nothing arrives"}));
+  known.reports["n2"].fault = *parse_fault(to_string(Fault{.kind = Kind::stalled, .text = "nothing arrives"}));
   EXPECT_FALSE(obstacle_to_takeover(known, "db", "n2")->heals);
   EXPECT_TRUE(has_facts(obstacle_to_takeover(known, "db", "n2")->advice, {"n2", "systole mysql reseed db"}));
   known.record.in_sync = "n2";
@@ -46,38 +46,38 @@ TEST(Takeover, is_no_longer_awaited_once_the_replica_is_stalled) {
 
 TEST(Takeover, is_not_for_a_server_with_applier_or_disk_errors) {
   DatabaseFacts known = facts("n2");
-  known.notices["n2"].fault = Fault{.kind = Kind::network, .text = "the primary is gone"};
+  known.reports["n2"].fault = Fault{.kind = Kind::network, .text = "the primary is gone"};
   EXPECT_EQ(why(known), "");
-  known.notices["n2"].fault = Fault{.kind = Kind::applier, .text = "error 1062: Duplicate entry"};
+  known.reports["n2"].fault = Fault{.kind = Kind::applier, .text = "error 1062: Duplicate entry"};
   EXPECT_TRUE(has_facts(why(known), {"n2", "error 1062"}));
-  known.notices["n2"].fault = Fault{.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
+  known.reports["n2"].fault = Fault{.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
   EXPECT_NE(why(known), "");
 }
 
 TEST(Takeover, does_not_follow_from_a_folder_without_permissions) {
   DatabaseFacts known = facts("n2");
-  known.notices["n1"].fault = Fault{.kind = Kind::folder, .text = "/var/lib/mysql: Permission denied"};
+  known.reports["n1"].fault = Fault{.kind = Kind::folder, .text = "/var/lib/mysql: Permission denied"};
   EXPECT_FALSE(fault_of_primary(known)) << "it can still write to its tables";
   ASSERT_EQ(warnings_of(known, "db").size(), 1U);
   EXPECT_TRUE(has_facts(warnings_of(known, "db").front(), {"n1", "/var/lib/mysql: Permission denied"}));
-  known.notices["n2"].fault = known.notices["n1"].fault;
+  known.reports["n2"].fault = known.reports["n1"].fault;
   EXPECT_TRUE(has_facts(why(known), {"n2", "Permission denied"}));
 }
 
 TEST(Takeover, is_not_for_a_partial_copy) {
   DatabaseFacts known = facts("n2");
-  known.notices["n2"].why_incomplete = "replicate-do-db is set";
+  known.reports["n2"].why_incomplete = "replicate-do-db is set";
   EXPECT_TRUE(has_facts(why(known), {"n2", "n1", "replicate-do-db"}));
 }
 
 TEST(Takeover, by_an_older_series_needs_its_upgrade) {
   DatabaseFacts known = facts("", "replica 3.7");
-  known.notices["n1"].release.running = Version{11, 8, 9};
-  known.notices["n2"].release.running = Version{11, 8, 2};
+  known.reports["n1"].release.running = Version{11, 8, 9};
+  known.reports["n2"].release.running = Version{11, 8, 2};
   EXPECT_TRUE(obstacle_to_takeover(known, "db", "n2").value().heals);
   for (const Release& release :
        {Release{.running = Version{10, 11, 6}}, Release{.running = Version{11, 8, 9}, .old_tables = true}}) {
-    known.notices["n2"].release = release;
+    known.reports["n2"].release = release;
     const Obstacle obstacle = obstacle_to_takeover(known, "db", "n2").value();
     EXPECT_FALSE(obstacle.heals);
     EXPECT_TRUE(has_facts(obstacle.advice, {"on n2", "systole mysql upgrade db"}));
@@ -86,7 +86,7 @@ TEST(Takeover, by_an_older_series_needs_its_upgrade) {
 
 TEST(Takeover, by_a_replaced_machine_needs_a_join) {
   DatabaseFacts known = facts("");
-  known.notices["n2"].fault = Fault{.kind = Kind::awaits_join, .text = std::string(not_joined)};
+  known.reports["n2"].fault = Fault{.kind = Kind::awaits_join, .text = std::string(not_joined)};
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(has_facts(obstacle->why, {"n2", "copy of db"}));
@@ -96,8 +96,8 @@ TEST(Takeover, by_a_replaced_machine_needs_a_join) {
 TEST(Takeover, leaves_tables_behind_that_no_comparison_covers) {
   DatabaseFacts known = facts("n2");
   EXPECT_TRUE(uncompared_tables(known).empty());
-  known.notices["n2"].omitted = "shop.old (MyISAM), shop.log (it is too large and has no primary key)";
-  known.notices["n2"] = *parse_notice(to_string(known.notices["n2"]));
+  known.reports["n2"].omitted = "shop.old (MyISAM), shop.log (it is too large and has no primary key)";
+  known.reports["n2"] = *parse_report(to_string(known.reports["n2"]));
   ASSERT_EQ(uncompared_tables(known).size(), 1U);
   EXPECT_NE(uncompared_tables(known)[0].find("n2"), std::string::npos);
   EXPECT_NE(uncompared_tables(known)[0].find("shop.old (MyISAM), shop.log (it is too large and has no primary key)."),
@@ -107,17 +107,17 @@ TEST(Takeover, leaves_tables_behind_that_no_comparison_covers) {
 TEST(Takeover, of_a_primary_that_cannot_write_is_asked_for) {
   DatabaseFacts known = facts("n2");
   EXPECT_FALSE(fault_of_primary(known));
-  known.notices["n1"].fault = Fault{.kind = Kind::login, .text = "n2 refuses us"};
+  known.reports["n1"].fault = Fault{.kind = Kind::login, .text = "n2 refuses us"};
   EXPECT_FALSE(fault_of_primary(known));
-  known.notices["n1"].fault = Fault{.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
+  known.reports["n1"].fault = Fault{.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
   ASSERT_TRUE(fault_of_primary(known));
 }
 
 TEST(Takeover, does_not_help_clients_that_are_refused_or_locked_out) {
-  for (const char* const notice : {"primary 3.7 refuses", "primary 3.7 locked"}) {
+  for (const char* const report : {"primary 3.7 refuses", "primary 3.7 locked"}) {
     DatabaseFacts known = facts("n2");
-    known.notices["n1"] = *parse_notice(notice);
-    EXPECT_EQ(to_string(known.notices["n1"]), notice);
+    known.reports["n1"] = *parse_report(report);
+    EXPECT_EQ(to_string(known.reports["n1"]), report);
     ASSERT_TRUE(fault_of_primary(known));
     EXPECT_FALSE(fault_of_primary(known)->heals);
   }
@@ -125,19 +125,19 @@ TEST(Takeover, does_not_help_clients_that_are_refused_or_locked_out) {
 
 TEST(Takeover, is_asked_for_if_clients_probably_cannot_connect) {
   DatabaseFacts known = facts("n2");
-  known.notices["n1"].closed_ports = "n2";
+  known.reports["n1"].closed_ports = "n2";
   EXPECT_FALSE(fault_of_primary(known));
   ASSERT_EQ(warnings_of(known, "db").size(), 1U) << "they could not after a failover";
   EXPECT_TRUE(has_facts(warnings_of(known, "db")[0], {"failover", "connect to n2"}));
-  known.notices["n2"].closed_ports = "n1,n3";
-  known.notices["n2"] = *parse_notice(to_string(known.notices["n2"]));
+  known.reports["n2"].closed_ports = "n1,n3";
+  known.reports["n2"] = *parse_report(to_string(known.reports["n2"]));
   ASSERT_TRUE(fault_of_primary(known));
   EXPECT_TRUE(has_facts(fault_of_primary(known)->why, {"clients", "database on n1"}));
 }
 
 TEST(Takeover, by_a_joiner_awaiting_its_first_copy_needs_no_advice) {
   DatabaseFacts known = facts("");
-  known.notices["n2"] = {.kind = Notice::Kind::down, .wants_copy = true};
+  known.reports["n2"] = {.kind = Report::Kind::down, .wants_copy = true};
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(obstacle->heals);
@@ -147,8 +147,8 @@ TEST(Takeover, by_a_joiner_awaiting_its_first_copy_needs_no_advice) {
 TEST(Takeover, that_waits_for_a_long_statement_is_announced) {
   DatabaseFacts known = facts("n2");
   EXPECT_TRUE(warnings_of(known, "db").empty());
-  known.notices["n2"].failover_s = 40;
-  known.notices["n2"].is_too_slow = true;
+  known.reports["n2"].failover_s = 40;
+  known.reports["n2"].is_too_slow = true;
   ASSERT_EQ(warnings_of(known, "db").size(), 1U);
   EXPECT_TRUE(has_facts(warnings_of(known, "db")[0], {"n2", "40 s"}));
   EXPECT_FALSE(obstacle_to_takeover(known, "db", "n2")) << "it has every write";
@@ -156,29 +156,29 @@ TEST(Takeover, that_waits_for_a_long_statement_is_announced) {
 
 TEST(Takeover, by_a_replica_that_cannot_rejoin_names_the_cause) {
   DatabaseFacts known = facts("");
-  known.notices["n2"].wants_copy = true;  // it asks again and again
-  known.notices["n2"].fault = Fault{.kind = Kind::rejoin, .text = "the copy needs 1.6 GB, but only 577.7 MB are free"};
-  known.notices["n2"] = *parse_notice(to_string(known.notices["n2"]));
+  known.reports["n2"].wants_copy = true;  // it asks again and again
+  known.reports["n2"].fault = Fault{.kind = Kind::rejoin, .text = "the copy needs 1.6 GB, but only 577.7 MB are free"};
+  known.reports["n2"] = *parse_report(to_string(known.reports["n2"]));
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(has_facts(obstacle->why, {"n2 cannot rejoin n1", "1.6 GB"}));
   EXPECT_FALSE(obstacle->heals);
 }
 
-/// A helper publishes its notice again whenever it reads another one back.
+/// A helper publishes its report again whenever it reads another one back.
 TEST(Fault, of_any_bytes_survives_in_a_notice) {
   for (const std::string& text :
        {std::string("'a~b%41' lacks: <ü> \xff\x7f\\ v=2\1"), std::string(300, '\xe2'), std::string()}) {
-    const Notice notice{.fault = Fault{Kind::awaits_join, words_for_fault(text)}, .metrics = {1, 2, 3}};
-    const std::string value = to_string(notice);
-    EXPECT_EQ(parse_notice(value), notice) << value;
+    const Report report{.fault = Fault{Kind::awaits_join, words_for_fault(text)}, .metrics = {1, 2, 3}};
+    const std::string value = to_string(report);
+    EXPECT_EQ(parse_report(value), report) << value;
     EXPECT_TRUE(std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~' && c != '"'; })) << value;
   }
 }
 
-TEST(Notice, of_a_later_version_counts_only_if_it_is_compatible) {
-  EXPECT_EQ(parse_notice("down 0.0 v=1 new=4 lag=-1 since=x expires"), Notice{});
-  EXPECT_EQ(parse_notice("down 0.0 v=2"), std::nullopt);
+TEST(Report, of_a_later_version_counts_only_if_it_is_compatible) {
+  EXPECT_EQ(parse_report("down 0.0 v=1 new=4 lag=-1 since=x expires"), Report{});
+  EXPECT_EQ(parse_report("down 0.0 v=2"), std::nullopt);
 }
 
 TEST(Fault, travels_as_one_bounded_line) {

@@ -33,7 +33,7 @@ TEST(History, keeps_each_15_minute_maximum_for_seven_days) {
 TEST(History, has_no_point_for_an_unknown_value) {
   health::Situation now;
   now.cluster.leader = "n1";
-  now.databases["db"].notices["n2"].kind = mysql::Notice::Kind::replica;  // that does not stream
+  now.databases["db"].reports["n2"].kind = mysql::Report::Kind::replica;  // that does not stream
   History history(History::hour);
   history.add(now, {{{"db", "n1"}, {.writes_per_s = 7}}, {{"db", "n2"}, {.disk = DiskSpace{25, 100}}}}, 12'000);
   EXPECT_EQ(Json::parse(history.text())["series"], Json::parse(R"([

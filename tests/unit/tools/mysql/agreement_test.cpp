@@ -59,7 +59,7 @@ MysqlView mysql_view(const Shop& shop, const Situation& situation) {
   if (const auto found = situation.databases.find("db"); found != situation.databases.end()) {
     view.record = view.own = found->second.record;
     view.shared = view.record;
-    view.notices = found->second.notices;
+    view.reports = found->second.reports;
   }
   return view;
 }
@@ -90,7 +90,7 @@ TEST(Agreement, of_all_commands_on_a_replica_that_cannot_take_over) {
       for (const std::string& text : {stands_by.text, moves.text, waits.text})
         EXPECT_NE(text.find(ending.why), std::string::npos) << "'" << ending.why << "' is not in: " << text;
       for (const std::string& text : {switched.text, mysql_status})
-        EXPECT_NE(text.find(view.notices.contains("n2") ? ending.why : no_copy), std::string::npos)
+        EXPECT_NE(text.find(view.reports.contains("n2") ? ending.why : no_copy), std::string::npos)
             << "'" << ending.why << "' is not in: " << text;
     }
   }

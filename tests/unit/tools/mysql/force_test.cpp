@@ -47,9 +47,9 @@ TEST(MysqlForce, can_be_repeated_while_the_server_is_stopped) {
 TEST(MysqlForce, can_be_repeated_after_an_interrupted_promotion) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=-")};
   view.shared = view.own = view.record;
-  view.notices["n1"] = *mysql::parse_notice("replica 3.1");
+  view.reports["n1"] = *mysql::parse_report("replica 3.1");
   EXPECT_TRUE(meaning_of_force(view));
-  view.notices["n1"].kind = mysql::Notice::Kind::primary;
+  view.reports["n1"].kind = mysql::Report::Kind::primary;
   EXPECT_FALSE(meaning_of_force(view));
 }
 
@@ -70,7 +70,7 @@ TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_s
   std::string status = mysql_status_text(view);
   EXPECT_TRUE(has(status, "NO PRIMARY yet")) << status;
   EXPECT_FALSE(has(status, "every acknowledged write") || has(status, "force")) << status;
-  for (const char* const node : {"n1", "n2"}) view.cluster.notices[node] = mysql::down_notice(view.record, "");
+  for (const char* const node : {"n1", "n2"}) view.cluster.reports[node] = mysql::down_report(view.record, "");
   status = mysql_status_text(view);
   EXPECT_TRUE(has(status, "NO PRIMARY yet: n1 and n2 have every acknowledged write, and the cluster promotes one"))
       << status;
@@ -84,8 +84,8 @@ TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_s
 TEST(MysqlStatus, advises_waiting_for_a_long_promotion) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1")};
   view.shared = view.own = view.record;
-  view.notices["n1"] = *mysql::parse_notice("replica 3.1");
-  view.notices["n1"].progress = "is applying";
+  view.reports["n1"] = *mysql::parse_report("replica 3.1");
+  view.reports["n1"].progress = "is applying";
   view.cluster.majority = true;
   const std::string status = mysql_status_text(view);
   EXPECT_TRUE(has(status, "n1 is applying. No action") && !has(status, "force")) << status;
@@ -120,11 +120,11 @@ TEST(MysqlStatus, promises_nothing_if_the_cluster_does_not_answer) {
 TEST(MysqlForce, is_refused_while_the_other_database_runs) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1")};
   view.shared = view.own = view.record;
-  view.notices["n2"].kind = mysql::Notice::Kind::primary;
+  view.reports["n2"].kind = mysql::Report::Kind::primary;
   EXPECT_FALSE(meaning_of_force(view));
-  view.notices["n2"].stalled = true;
+  view.reports["n2"].stalled = true;
   EXPECT_TRUE(meaning_of_force(view)) << "its writers wait for this node";
-  view.notices["n2"].kind = mysql::Notice::Kind::down;
+  view.reports["n2"].kind = mysql::Report::Kind::down;
   EXPECT_TRUE(meaning_of_force(view));
 }
 
@@ -132,7 +132,7 @@ TEST(MysqlForce, is_refused_while_the_other_database_runs) {
 TEST(MysqlForce, is_refused_for_a_replaced_database_unless_restored) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1 i=aa j=bb")};
   view.shared = view.own = view.record;
-  view.notices["n1"].identity = "cc";
+  view.reports["n1"].identity = "cc";
   EXPECT_EQ(mysql::holders(facts_of(view)), std::vector<std::string>{"n2"});
   const auto refused = meaning_of_force(view);
   ASSERT_FALSE(refused);

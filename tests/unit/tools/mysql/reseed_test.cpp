@@ -15,8 +15,8 @@ using tests::has_facts;
 MysqlView healthy_pair() {
   MysqlView view{.resource = "db", .self = "n2", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2 i=aa j=bb")};
   view.shared = view.own = view.record;
-  view.notices["n1"] = {.kind = mysql::Notice::Kind::primary, .epoch = 3, .sequence = 1, .identity = "aa"};
-  view.notices["n2"] = {.kind = mysql::Notice::Kind::replica, .epoch = 3, .sequence = 1, .identity = "bb"};
+  view.reports["n1"] = {.kind = mysql::Report::Kind::primary, .epoch = 3, .sequence = 1, .identity = "aa"};
+  view.reports["n2"] = {.kind = mysql::Report::Kind::replica, .epoch = 3, .sequence = 1, .identity = "bb"};
   return view;
 }
 
@@ -40,16 +40,16 @@ TEST(MysqlReseed, never_replaces_the_primary) {
 
 TEST(MysqlReseed, needs_another_database_with_every_write) {
   MysqlView view = healthy_pair();
-  view.notices["n1"].kind = mysql::Notice::Kind::down;
+  view.reports["n1"].kind = mysql::Report::Kind::down;
   EXPECT_NE(refusal(view), "");
   view = healthy_pair();
-  view.notices.erase("n1");
+  view.reports.erase("n1");
   EXPECT_NE(refusal(view), "");
   view = healthy_pair();
-  view.notices["n1"].identity = "cc";
+  view.reports["n1"].identity = "cc";
   EXPECT_NE(refusal(view), "") << "n1 got a new disk";
   view = healthy_pair();
-  view.notices["n1"].fault = mysql::Fault{.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
+  view.reports["n1"].fault = mysql::Fault{.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
   EXPECT_NE(refusal(view), "") << "n2 is about to take over";
   view = healthy_pair();
   view.cut_off = true;

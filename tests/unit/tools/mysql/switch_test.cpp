@@ -14,14 +14,14 @@ namespace {
 
 using tests::has_facts;
 
-using mysql::Notice;
+using mysql::Report;
 
 MysqlView healthy() {
   const mysql::Record record{.epoch = 3, .sequence = 7, .primary = "n1", .in_sync = "n2"};
   MysqlView view{.resource = "db", .self = "n1", .record = record, .shared = record, .own = record};
-  view.notices["n1"].kind = Notice::Kind::primary;
-  view.notices["n2"].kind = Notice::Kind::replica;
-  view.notices["n2"].streams = true;
+  view.reports["n1"].kind = Report::Kind::primary;
+  view.reports["n2"].kind = Report::Kind::replica;
+  view.reports["n2"].streams = true;
   return view;
 }
 
@@ -48,22 +48,22 @@ TEST(MysqlSwitch, is_refused_to_a_node_that_may_lack_acknowledged_writes) {
 
 TEST(MysqlSwitch, is_refused_while_the_pair_is_not_healthy) {
   MysqlView stalled = healthy();
-  stalled.notices["n1"].stalled = true;
+  stalled.reports["n1"].stalled = true;
   EXPECT_TRUE(has_facts(refusal_of(stalled), {"writers", "n2"}));
   MysqlView broken = healthy();
-  broken.notices["n2"].streams = false;
+  broken.reports["n2"].streams = false;
   EXPECT_TRUE(has_facts(refusal_of(broken), {"n2", "changes"}));
   MysqlView gone = healthy();
-  gone.notices.erase("n2");
+  gone.reports.erase("n2");
   EXPECT_TRUE(has_facts(refusal_of(gone), {"database", "n2"}));
   MysqlView down = healthy();
-  down.notices.erase("n1");
+  down.reports.erase("n1");
   EXPECT_TRUE(has_facts(refusal_of(down), {"n1", "primary"}));
 }
 
 TEST(MysqlSwitch, waits_briefly_for_obstacles_to_clear) {
   MysqlView starting = healthy();
-  starting.notices.erase("n1");
+  starting.reports.erase("n1");
   MysqlOptions options;
   options.to = "n1";
   ToolContext here;

@@ -20,16 +20,16 @@ constexpr mysql::Version v10{10, 11, 6}, v10_patched{10, 11, 9}, v11{11, 8, 2};
 UpgradeFacts pair_on(const std::string& self, mysql::Version n1, mysql::Version n2) {
   MysqlView view{.resource = "db", .self = self, .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
   view.shared = view.own = view.record;
-  view.notices["n1"] = {.kind = mysql::Notice::Kind::primary, .epoch = 3, .sequence = 1, .release = {.running = n1}};
-  view.notices["n2"] = {
-      .kind = mysql::Notice::Kind::replica, .streams = true, .epoch = 3, .sequence = 1, .release = {.running = n2}};
+  view.reports["n1"] = {.kind = mysql::Report::Kind::primary, .epoch = 3, .sequence = 1, .release = {.running = n1}};
+  view.reports["n2"] = {
+      .kind = mysql::Report::Kind::replica, .streams = true, .epoch = 3, .sequence = 1, .release = {.running = n2}};
   const mysql::Version own = self == "n1" ? n1 : n2;
   return {.view = view, .installed = own, .data = {.system_tables = own, .checked = own}};
 }
 
 UpgradeFacts with_n2_in_standby(UpgradeFacts facts) {
   facts.view.record.in_sync.clear();
-  facts.view.notices["n2"] = {};
+  facts.view.reports["n2"] = {};
   facts.standby = {"n2"};
   return facts;
 }
@@ -64,9 +64,9 @@ TEST(MysqlUpgrade, changes_nothing_before_or_after_an_upgrade) {
 
 TEST(MysqlUpgrade, refuses_a_replica_that_needs_a_copy) {
   UpgradeFacts facts = with_begin(pair_on("n2", v10, v10));
-  facts.view.notices["n2"].why_incomplete = "a table is missing";
+  facts.view.reports["n2"].why_incomplete = "a table is missing";
   EXPECT_TRUE(has_facts(refusal_for(facts), {"n2", "copy"}));
-  facts.view.notices["n2"].release.running = v11;  // going back needs the standby
+  facts.view.reports["n2"].release.running = v11;  // going back needs the standby
   EXPECT_EQ(steps_for(facts), Steps{Step::enter_standby});
 }
 
@@ -80,12 +80,12 @@ TEST(MysqlUpgrade, begins_on_the_replica) {
 
 TEST(MysqlUpgrade, keeps_the_replica_while_the_primary_does_not_work) {
   UpgradeFacts facts = with_begin(pair_on("n2", v10, v10));
-  facts.view.notices["n1"].stalled = true;
+  facts.view.reports["n1"].stalled = true;
   EXPECT_NE(refusal_for(facts), "");
-  facts.view.notices.erase("n1");
+  facts.view.reports.erase("n1");
   EXPECT_NE(refusal_for(facts), "");
   facts = with_begin(pair_on("n2", v10, v10));
-  facts.view.notices["n1"].fault = mysql::Fault{.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
+  facts.view.reports["n1"].fault = mysql::Fault{.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
   EXPECT_NE(refusal_for(facts), "");
 }
 
@@ -125,7 +125,7 @@ TEST(MysqlUpgrade, completes_a_server_that_was_started_without_it) {
   facts = pair_on("n1", v11, v11);
   facts.data.checked = v10;
   EXPECT_EQ(steps_for(facts), Steps{Step::upgrade_tables});
-  facts.view.notices["n2"].release.old_tables = true;
+  facts.view.reports["n2"].release.old_tables = true;
   EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
 }
 
@@ -133,7 +133,7 @@ TEST(MysqlUpgrade, switches_over_only_to_a_complete_replica) {
   UpgradeFacts facts = pair_on("n1", v10, v11);
   EXPECT_EQ(steps_for(facts), (Steps{Step::switch_over, Step::enter_standby}));
   EXPECT_TRUE(has_facts(advice_for(facts), {"MariaDB 11.8", "Next, on n1"}));
-  facts.view.notices["n2"].release.old_tables = true;
+  facts.view.reports["n2"].release.old_tables = true;
   EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
   facts = pair_on("n1", v10, v11);
   facts.view.record.in_sync.clear();
@@ -150,7 +150,7 @@ TEST(MysqlUpgrade, names_the_node_that_is_next) {
 TEST(MysqlUpgrade, does_not_call_a_missing_replica_complete) {
   UpgradeFacts facts = with_n2_in_standby(pair_on("n1", v11, v11));
   facts.standby.clear();
-  facts.view.notices.erase("n2");
+  facts.view.reports.erase("n2");
   EXPECT_TRUE(has_facts(advice_for(facts), {"no replica is in sync"}));
 }
 
@@ -164,13 +164,13 @@ TEST(MysqlUpgrade, continues_after_a_failover_to_the_newer_node) {
 
 TEST(MysqlUpgrade, restarts_a_replaced_program_as_a_replica) {
   UpgradeFacts facts = pair_on("n2", v10, v10);
-  facts.view.notices["n2"].release.replaced = true;
+  facts.view.reports["n2"].release.replaced = true;
   EXPECT_EQ(steps_for(facts), (Steps{Step::enter_standby, Step::leave_standby, Step::catch_up}));
   facts = pair_on("n1", v10, v11);
   facts.installed = v11;
   EXPECT_EQ(steps_for(facts),
             (Steps{Step::switch_over, Step::enter_standby, Step::leave_standby, Step::upgrade_tables, Step::catch_up}));
-  facts.view.notices["n2"].release.running = v10;
+  facts.view.reports["n2"].release.running = v10;
   EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
 }
 
@@ -191,9 +191,9 @@ TEST(MysqlVersions, forbid_a_copy_between_series) {
   EXPECT_NE(why_versions_forbid_reseed(with_n2_in_standby(pair_on("n2", v10, v10)).view, v11), "");
   MysqlView view = pair_on("n2", v10, v10).view;
   EXPECT_TRUE(has_facts(why_versions_forbid_reseed(view, v11), {"n2", "replaced"}));
-  view.notices["n1"].release.installed = v11;
+  view.reports["n1"].release.installed = v11;
   EXPECT_TRUE(has_facts(why_versions_forbid_reseed(view, v10), {"n1", "replaced"}));
-  view.notices["n1"].release = {};
+  view.reports["n1"].release = {};
   EXPECT_TRUE(has_facts(why_versions_forbid_reseed(view, v10), {"n1", "unknown"}));
 }
 
@@ -205,9 +205,9 @@ TEST(MysqlVersions, forbid_a_switchover_to_a_newer_series) {
 
 TEST(MysqlVersions, forbid_a_restart_into_another_series) {
   MysqlView view = pair_on("n1", v10, v10).view;
-  view.notices["n2"].release.installed = v10_patched;
+  view.reports["n2"].release.installed = v10_patched;
   EXPECT_EQ(why_versions_forbid_restart(view), "");
-  view.notices["n2"].release.installed = v11;
+  view.reports["n2"].release.installed = v11;
   EXPECT_NE(why_versions_forbid_restart(view), "");
 }
 
@@ -215,8 +215,8 @@ TEST(MysqlVersions, are_in_the_status_with_what_is_unfinished) {
   MysqlView view = pair_on("n1", v10, v10).view;
   EXPECT_TRUE(has_facts(mysql_status_text(view), {"MariaDB 10.11.6\n"}));
   EXPECT_EQ(mysql::warnings_of(facts_of(view), "db"), std::vector<std::string>{});
-  view.notices["n1"].release = {.running = v10, .replaced = true, .installed = v11};
-  view.notices["n2"].release = {.running = v11, .old_tables = true};
+  view.reports["n1"].release = {.running = v10, .replaced = true, .installed = v11};
+  view.reports["n2"].release = {.running = v11, .old_tables = true};
   const std::vector<std::string> warnings = mysql::warnings_of(facts_of(view), "db");
   ASSERT_EQ(warnings.size(), 3U);
   EXPECT_TRUE(has_facts(warnings[0], {"10.11.6 on n1", "11.8.2 on n2", "upgrade db' on n1"}));
@@ -225,11 +225,11 @@ TEST(MysqlVersions, are_in_the_status_with_what_is_unfinished) {
 }
 
 TEST(MysqlVersions, travel_in_the_notice) {
-  const mysql::Notice notice{.kind = mysql::Notice::Kind::replica,
+  const mysql::Report report{.kind = mysql::Report::Kind::replica,
                              .why_incomplete = "runs=1.2.3 differs",
                              .release = {.running = v10, .replaced = true, .installed = v11, .old_tables = true}};
-  EXPECT_EQ(mysql::parse_notice(to_string(notice)), notice);
-  EXPECT_EQ(mysql::parse_notice("replica 3.1 streams")->release, mysql::Release{}) << "of an earlier agent";
+  EXPECT_EQ(mysql::parse_report(to_string(report)), report);
+  EXPECT_EQ(mysql::parse_report("replica 3.1 streams")->release, mysql::Release{}) << "of an earlier agent";
 }
 
 }  // namespace

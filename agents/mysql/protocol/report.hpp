@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The notice is a node's report on its database: one private node attribute, which disappears with the node. It is one
+// What a node publishes about its database is one private node attribute, which disappears with the node. It is one
 // of the four stores (docs/database-controller.md).
 #pragma once
 
@@ -68,7 +68,7 @@ struct Metrics {
 };
 
 /// What a node reports to the others about its database.
-struct Notice {
+struct Report {
   enum class Kind { down, replica, primary };
   Kind kind = Kind::down;
   bool streams = false;             // replica: it receives, and applies without errors
@@ -106,29 +106,29 @@ struct Notice {
   int pid = 0;                 // of its server, which shows a restart
   std::string request = {};    // the open request that this node carries out, in words
   std::string successor = {};  // primary: the replica that is to ask for its promotion
-  bool operator==(const Notice&) const = default;
+  bool operator==(const Report&) const = default;
 };
 /// Returns the name of the attribute.
-std::string notice_attribute(std::string_view resource);
+std::string report_attribute(std::string_view resource);
 /// The text is the kind, the version of the record, and a word for each field that is set: "replica 3.7 streams".
-std::string to_string(const Notice& notice);
-/// Ignores unknown words, so that nodes can be upgraded one by one. A notice with the word v=2 or higher, which this
+std::string to_string(const Report& report);
+/// Ignores unknown words, so that nodes can be upgraded one by one. A report with the word v=2 or higher, which this
 /// version must not rely on, is as invalid as any other text: its node counts as one that has published nothing.
-std::optional<Notice> parse_notice(std::string_view text);
-/// Returns as much of a text as a notice can contain.
-std::string words_for_notice(std::string_view text);
-/// Returns the notice of a node on which no server runs.
-Notice down_notice(const Record& own, const std::string& identity);
+std::optional<Report> parse_report(std::string_view text);
+/// Returns as much of a text as a report can contain.
+std::string words_for_report(std::string_view text);
+/// Returns the report of a node on which no server runs.
+Report down_report(const Record& own, const std::string& identity);
 /// Returns whether the node's start continues in the background, so that it has not published its history yet.
-inline bool is_starting(const Notice& notice) {
-  return notice.kind == Notice::Kind::down && !notice.progress.empty();
+inline bool is_starting(const Report& report) {
+  return report.kind == Report::Kind::down && !report.progress.empty();
 }
-/// Returns whether the notice doubts the in-sync replica of this version of the record.
-bool casts_doubt(const Notice& notice, const Record& record);
-/// Returns whether a node with this copy of the record must repeat the doubt of its own last notice. The notice can be
+/// Returns whether the report doubts the in-sync replica of this version of the record.
+bool casts_doubt(const Report& report, const Record& record);
+/// Returns whether a node with this copy of the record must repeat the doubt of its own last report. The report can be
 /// ahead of the copy, which names a replica until its release is certain.
-bool inherits_doubt(const Notice& last, const Record& own);
+bool inherits_doubt(const Report& last, const Record& own);
 /// Returns the value of OtherNode::agrees.
-bool agrees_with(const Notice& notice, const Record& record);
+bool agrees_with(const Report& report, const Record& record);
 
 }  // namespace systole::mysql

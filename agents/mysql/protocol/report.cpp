@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Conversion between a Notice and the value of a node attribute. The words are short, because every node stores them.
+// Conversion between a Report and the value of a node attribute. The words are short, because every node stores them.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,47 +19,47 @@ constexpr std::size_t lacks_bytes_max = 256, fault_bytes_max = 200;
 constexpr char blank = '~';  // stands for ' ' in a text that must be one word
 
 // In the order of the enumerations.
-constexpr std::array<std::string_view, 3> notice_kinds{"down", "replica", "primary"};
+constexpr std::array<std::string_view, 3> report_kinds{"down", "replica", "primary"};
 constexpr std::array<std::string_view, 10> fault_kinds{"other", "applier", "login",   "unjoined", "network",
                                                        "disk",  "folder",  "stalled", "rejoin",   "manifest"};
 
 /// Calls `field` with the word and the value of each field that is a flag, a number or a text.
 template <class AnyNotice, class Field>
-void for_plain_fields(AnyNotice& notice, Field field) {
-  field("streams", notice.streams);
-  field("behind", notice.behind_s);
-  field("failover", notice.failover_s);
-  field("slow", notice.is_too_slow);
-  field("receiving", notice.receiving);
-  field("progress", notice.progress);
-  field("stalled", notice.stalled);
-  field("doubts", notice.doubts);
-  field("outsiders", notice.outsiders);
-  field("invites", notice.invites);
-  field("copy", notice.wants_copy);
-  field("scarce", notice.disk_nearly_full);
-  field("refuses", notice.at_max_connections);
-  field("locked", notice.locked);
-  field("blocked", notice.blocked);
-  field("shut", notice.closed_ports);
-  field("id", notice.identity);
-  field("compared", notice.compared);
-  field("omits", notice.omitted);
-  field("uncovered", notice.uncovered);
-  field("keyless", notice.checks.keyless);
-  field("unchecked", notice.checks.unchecked);
-  field("cpu", notice.checks.capacity.millicores);
-  field("pool", notice.checks.capacity.buffer_pool_mib);
-  field("held", notice.held_up_by);
-  field("off", notice.events_off);
-  field("replaced", notice.release.replaced);
-  field("old-tables", notice.release.old_tables);
-  field("since", notice.metrics.since_s);
-  field("lag", notice.metrics.lag_s);
-  field("expires", notice.metrics.expires_s);
-  field("pid", notice.pid);
-  field("request", notice.request);
-  field("successor", notice.successor);
+void for_plain_fields(AnyNotice& report, Field field) {
+  field("streams", report.streams);
+  field("behind", report.behind_s);
+  field("failover", report.failover_s);
+  field("slow", report.is_too_slow);
+  field("receiving", report.receiving);
+  field("progress", report.progress);
+  field("stalled", report.stalled);
+  field("doubts", report.doubts);
+  field("outsiders", report.outsiders);
+  field("invites", report.invites);
+  field("copy", report.wants_copy);
+  field("scarce", report.disk_nearly_full);
+  field("refuses", report.at_max_connections);
+  field("locked", report.locked);
+  field("blocked", report.blocked);
+  field("shut", report.closed_ports);
+  field("id", report.identity);
+  field("compared", report.compared);
+  field("omits", report.omitted);
+  field("uncovered", report.uncovered);
+  field("keyless", report.checks.keyless);
+  field("unchecked", report.checks.unchecked);
+  field("cpu", report.checks.capacity.millicores);
+  field("pool", report.checks.capacity.buffer_pool_mib);
+  field("held", report.held_up_by);
+  field("off", report.events_off);
+  field("replaced", report.release.replaced);
+  field("old-tables", report.release.old_tables);
+  field("since", report.metrics.since_s);
+  field("lag", report.metrics.lag_s);
+  field("expires", report.metrics.expires_s);
+  field("pid", report.pid);
+  field("request", report.request);
+  field("successor", report.successor);
 }
 
 std::string as_word(std::string text) {
@@ -73,7 +73,7 @@ std::string from_word(std::string_view word) {
   return text;
 }
 
-/// A server's message can quote any bytes of a row, and must not keep the cluster from taking the notice.
+/// A server's message can quote any bytes of a row, and must not keep the cluster from taking the report.
 std::string percent_encoded(std::string_view text) {
   std::string word;
   for (const char c : text) {
@@ -96,13 +96,13 @@ std::string percent_decoded(std::string_view word) {
   return text;
 }
 
-bool take_version(Notice& notice, std::string_view word) {
+bool take_version(Report& report, std::string_view word) {
   const std::size_t dot = word.find('.');
   if (dot == std::string_view::npos) return false;
   const auto epoch = parse_int<std::uint64_t>(word.substr(0, dot));
   const auto sequence = parse_int<std::uint64_t>(word.substr(dot + 1));
-  notice.epoch = epoch.value_or(0);
-  notice.sequence = sequence.value_or(0);
+  report.epoch = epoch.value_or(0);
+  report.sequence = sequence.value_or(0);
   return epoch && sequence;
 }
 
@@ -113,8 +113,8 @@ constexpr std::array<std::pair<CanaryReport::State, std::string_view>, 5> canary
      {CanaryReport::State::fails_alone, "canary-fails"},
      {CanaryReport::State::blind, "canary-blind"}}};
 
-void take_word(Notice& notice, std::string_view key, const std::string& value) {
-  for_plain_fields(notice, [&]<class T>(std::string_view name, T& field) {
+void take_word(Report& report, std::string_view key, const std::string& value) {
+  for_plain_fields(report, [&]<class T>(std::string_view name, T& field) {
     if (name != key) return;
     if constexpr (std::is_same_v<T, bool>)
       field = true;
@@ -123,13 +123,13 @@ void take_word(Notice& notice, std::string_view key, const std::string& value) {
     else
       field = std::max(parse_int<T>(value).value_or(0), T{0});
   });
-  if (key == "receipts") notice.receipts = value == "lost" ? Receipts::lost : Receipts::errant;
-  if (const auto durability = parse_durability(key)) notice.durability = durability;
-  if (key == "runs") notice.release.running = parse_version(value);
-  if (key == "installed") notice.release.installed = parse_version(value);
-  if (key == "fault") notice.fault = parse_fault(percent_decoded(value));
+  if (key == "receipts") report.receipts = value == "lost" ? Receipts::lost : Receipts::errant;
+  if (const auto durability = parse_durability(key)) report.durability = durability;
+  if (key == "runs") report.release.running = parse_version(value);
+  if (key == "installed") report.release.installed = parse_version(value);
+  if (key == "fault") report.fault = parse_fault(percent_decoded(value));
   for (const auto& [state, name] : canary_keys)
-    if (name == key) notice.canary = {state, value};
+    if (name == key) report.canary = {state, value};
 }
 
 }  // namespace
@@ -157,76 +157,76 @@ std::optional<Fault> parse_fault(std::string_view text) {
       .text = words_for_fault(text.substr(end))};
 }
 
-std::string notice_attribute(std::string_view resource) {
+std::string report_attribute(std::string_view resource) {
   return fmt::format("{}-report", resource);
 }
 
-std::string to_string(const Notice& notice) {
+std::string to_string(const Report& report) {
   std::string text =
-      fmt::format("{} {}.{}", notice_kinds.at(static_cast<std::size_t>(notice.kind)), notice.epoch, notice.sequence);
+      fmt::format("{} {}.{}", report_kinds.at(static_cast<std::size_t>(report.kind)), report.epoch, report.sequence);
   const auto add = [&]<class T>(std::string_view key, const T& value) {
     if (value == T{}) return;
     text += fmt::format(" {}", key);
     if constexpr (!std::is_same_v<T, bool>) text += "=" + as_word(fmt::to_string(value));
   };
-  for_plain_fields(notice, add);
-  if (notice.receipts != Receipts::none) text += notice.receipts == Receipts::lost ? " receipts=lost" : " receipts";
-  if (notice.durability) add(to_string(*notice.durability), true);
-  if (notice.release.running) add("runs", to_string(*notice.release.running));
-  if (notice.release.installed) add("installed", to_string(*notice.release.installed));
-  if (notice.fault) add("fault", percent_encoded(to_string(*notice.fault)));
+  for_plain_fields(report, add);
+  if (report.receipts != Receipts::none) text += report.receipts == Receipts::lost ? " receipts=lost" : " receipts";
+  if (report.durability) add(to_string(*report.durability), true);
+  if (report.release.running) add("runs", to_string(*report.release.running));
+  if (report.release.installed) add("installed", to_string(*report.release.installed));
+  if (report.fault) add("fault", percent_encoded(to_string(*report.fault)));
   for (const auto& [state, key] : canary_keys)
-    if (notice.canary.state == state) text += fmt::format(" {}={}", key, as_word(notice.canary.why));
-  if (!notice.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, notice.why_incomplete);
+    if (report.canary.state == state) text += fmt::format(" {}={}", key, as_word(report.canary.why));
+  if (!report.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, report.why_incomplete);
   return text;
 }
 
-std::string words_for_notice(std::string_view text) {
+std::string words_for_report(std::string_view text) {
   std::string all = join(words(text.substr(0, lacks_bytes_max)), " ");
   for (char& c : all)
     if (c < ' ' || c > '~' || c == '"' || c == '\'' || c == '<' || c == '>' || c == '&' || c == blank) c = '?';
   return all;
 }
 
-std::optional<Notice> parse_notice(std::string_view text) {
-  Notice notice;
+std::optional<Report> parse_report(std::string_view text) {
+  Report report;
   if (const std::size_t at = text.find(lacks_mark); at != std::string_view::npos) {
-    notice.why_incomplete = words_for_notice(text.substr(at + lacks_mark.size()));
+    report.why_incomplete = words_for_report(text.substr(at + lacks_mark.size()));
     text = text.substr(0, at);
   }
   const std::vector<std::string> all = words(text);
-  if (all.size() < 2 || !take_version(notice, all[1])) return std::nullopt;
-  const auto* const kind = std::ranges::find(notice_kinds, all[0]);
-  if (kind == notice_kinds.end()) return std::nullopt;
-  notice.kind = static_cast<Notice::Kind>(kind - notice_kinds.begin());
+  if (all.size() < 2 || !take_version(report, all[1])) return std::nullopt;
+  const auto* const kind = std::ranges::find(report_kinds, all[0]);
+  if (kind == report_kinds.end()) return std::nullopt;
+  report.kind = static_cast<Report::Kind>(kind - report_kinds.begin());
   for (std::size_t i = 2; i < all.size(); ++i) {
     const std::string_view word = all[i], key = word.substr(0, word.find('='));
     if (key == "v" && word != "v=1") return std::nullopt;
-    take_word(notice, key, from_word(word.substr(std::min(key.size() + 1, word.size()))));
+    take_word(report, key, from_word(word.substr(std::min(key.size() + 1, word.size()))));
   }
-  return notice;
+  return report;
 }
 
-Notice down_notice(const Record& own, const std::string& identity) {
-  return {.kind = Notice::Kind::down, .epoch = own.epoch, .sequence = own.sequence, .identity = identity};
+Report down_report(const Record& own, const std::string& identity) {
+  return {.kind = Report::Kind::down, .epoch = own.epoch, .sequence = own.sequence, .identity = identity};
 }
 
-bool casts_doubt(const Notice& notice, const Record& record) {
-  return notice.doubts && notice.epoch == record.epoch && notice.sequence == record.sequence;
+bool casts_doubt(const Report& report, const Record& record) {
+  return report.doubts && report.epoch == record.epoch && report.sequence == record.sequence;
 }
 
-bool inherits_doubt(const Notice& last, const Record& own) {
+bool inherits_doubt(const Report& last, const Record& own) {
   return last.doubts && !own.in_sync.empty() &&
          std::tie(last.epoch, last.sequence) >= std::tie(own.epoch, own.sequence);
 }
 
-bool agrees_with(const Notice& notice, const Record& record) {
-  return std::tie(notice.epoch, notice.sequence) <= std::tie(record.epoch, record.sequence);
+bool agrees_with(const Report& report, const Record& record) {
+  return std::tie(report.epoch, report.sequence) <= std::tie(record.epoch, record.sequence);
 }
 
 OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, const Record& record) {
-  const auto reported = cluster.notices.find(node);
-  const bool has_reported = reported != cluster.notices.end();
+  const auto reported = cluster.reports.find(node);
+  const bool has_reported = reported != cluster.reports.end();
   return {.member = has(cluster.members, node),
           .agrees = has_reported && agrees_with(reported->second, record),
           .disagrees = has_reported && !agrees_with(reported->second, record),
