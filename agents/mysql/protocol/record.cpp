@@ -99,8 +99,7 @@ Record after_promotion_of(const std::string& node, const Record& before, const s
           .sequence = 0,
           .primary = node,
           .in_sync = resumes ? before.in_sync : std::string{},
-          // Only if the record had one before: helpers of an earlier version cannot read it.
-          .primary_id = before.primary_id.empty() ? std::string{} : identity,
+          .primary_id = identity,
           .in_sync_id = resumes ? before.in_sync_id : std::string{},
           .rewinds = before.rewinds};
 }
@@ -108,7 +107,7 @@ Record after_promotion_of(const std::string& node, const Record& before, const s
 Record with_in_sync(const Record& before, const std::string& node, const std::string& identity) {
   Record after = written_again(before);
   after.in_sync = node;
-  after.in_sync_id = before.primary_id.empty() ? std::string{} : identity;
+  after.in_sync_id = identity;
   return after;
 }
 

@@ -6,8 +6,7 @@
 // Of two records, the one with the higher (epoch, sequence) is always the valid one. After a partition of a cluster
 // with a weaker durability both can be equal; then the other fields decide, so that all nodes choose the same record.
 //
-// A node keeps its name when its disk is replaced. So the record also identifies the databases, once all nodes have a
-// version that supports this. Pure.
+// A node keeps its name when its disk is replaced. So the record also identifies the databases. Pure.
 #pragma once
 
 #include <cstdint>

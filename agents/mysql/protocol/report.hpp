@@ -92,7 +92,7 @@ struct Report {
   std::string held_up_by = {};      // replica: the session that keeps it from applying transactions
   std::string events_off = {};      // primary: the events whose state on the former primary is unknown
   std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
-  std::string identity = {};              // of its database; "": unknown, because the helper has an earlier version
+  std::string identity = {};              // of its database; "": unknown
   bool doubts =
       false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
   std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges

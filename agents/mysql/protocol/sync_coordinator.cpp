@@ -232,7 +232,7 @@ void SyncCoordinator::lead(Time now, Effects& out) {
   }
   if (!now_true.exists()) {
     // The server was promoted before there were records. Write the first one only if the cluster is known to have none.
-    if (cluster_.shared) write(after_promotion_of(rules_.self, Record{}), false, out);
+    if (cluster_.shared) write(after_promotion_of(rules_.self, Record{}, rules_.identity), false, out);
     return;
   }
   if (now_true.rewinds < rewinds_ && leaving_.empty()) write(with_rewind(now_true), true, out);
@@ -240,26 +240,12 @@ void SyncCoordinator::lead(Time now, Effects& out) {
   lead_in_sync(now, out);
 }
 
-/// Adds the identities of the databases to a record without them, as soon as all helpers can read them.
-bool SyncCoordinator::name_databases(Effects& out) {
-  const bool all_know = !rules_.identity.empty() && std::ranges::none_of(cluster_.reports, [&](const auto& each) {
-    return each.second.kind != Report::Kind::down && each.second.identity.empty();
-  });
-  Record named = written_again(record());
-  if (named.primary_id.empty() && all_know) named.primary_id = rules_.identity;
-  if (!named.primary_id.empty() && !named.in_sync.empty() && named.in_sync_id.empty())
-    named.in_sync_id = identity_of(named.in_sync);
-  if (named == written_again(record())) return false;
-  write(named, true, out);
-  return true;
-}
-
 void SyncCoordinator::lead_alone(Time now, Effects& out) {
   stalled_since_.reset();
   if (!doubts_) hold_writes(false, out);
   if (joining_ == Joining::confirm && !writing_) return confirm(now, out);
   if (joining_ != Joining::no || writing_) return;
-  if (!go_alone(now, out) || repair_history(out) || name_databases(out)) return;
+  if (!go_alone(now, out) || repair_history(out)) return;
   if (!invite(now, out)) return;
   // Exactly one replica may acknowledge, because an acknowledgement does not say which one sent it.
   if (now < next_attempt_ || server_.clients != 1) return;
@@ -367,7 +353,7 @@ void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
   if (!must_leave && server_.clients > 0) {
     stalled_since_.reset();
     hold_writes(false, out);
-    if (!writing_) name_databases(out);
+
     return;
   }
   if (!stalled_since_) {

@@ -235,7 +235,6 @@ class SyncCoordinator {
 
   void decide(Time now, Effects& out);
   void lead(Time now, Effects& out);
-  bool name_databases(Effects& out);
   void lead_alone(Time now, Effects& out);
   bool go_alone(Time now, Effects& out);
   bool is_out(const std::string& node) const;
