@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The part of SyncCoordinator that proves at every sample of a primary what "in sync" relies on: only the cluster's
-// replica can acknowledge, every commit waits for it, and the history continues. If a proof fails, the replica may lack
-// acknowledged writes. It then loses its place, and gets it back only by a new barrier. See ADR 44.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "agents/mysql/protocol/sync_coordinator.hpp"
+#include "agents/mysql/protocol/sync_roles.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
@@ -29,35 +26,36 @@ std::optional<std::string> first_not_continued(const SeenServer& server) {
 
 }  // namespace
 
-void SyncCoordinator::prove(Time now, Effects& out) {
-  if (!leads()) {
+void SyncProof::prove(Time now, SyncEffects& out) {
+  if (!view_.leads()) {
     counted_.reset();
     return history_.reset();
   }
-  if (!server_.answers) return;
+  if (!view_.server.answers) return;
   check_readers(now, out);
   watch_for_lone_commits(now, out);
   check_history(now, out);
 }
 
-void SyncCoordinator::check_readers(Time now, Effects& out) {
-  Acknowledgers::Verdict verdict = acknowledgers_.sample(server_.clients, server_.readers);
+void SyncProof::check_readers(Time now, SyncEffects& out) {
+  Acknowledgers::Verdict verdict = acknowledgers_.sample(view_.server.clients, view_.server.readers);
   if (now - outsiders_seen_at_ >= outsider_remembered) outsiders_.clear();
   if (verdict.proven) return unproven_since_.reset();
   // During an attempt, the confirmation shows who a single acknowledging reader is.
-  const bool is_crowded = server_.clients > 1;
-  if (is_crowded || joining_ == Joining::no)
+  const bool is_crowded = view_.server.clients > 1;
+  if (is_crowded || !admission_.is_under_way())
     doubt(now, "another reader of the binary log may have acknowledged writes", out);
   if (!unproven_since_) unproven_since_ = now;
   // A dead connection of a replica is counted for a while. One that stays is another program on its machine.
-  if (is_crowded && verdict.outsiders.empty() && rules_.instances < 3 && now - *unproven_since_ >= rules_.join_lag)
-    for (const Reader& reader : server_.readers)
+  if (is_crowded && verdict.outsiders.empty() && view_.rules.instances < 3 &&
+      now - *unproven_since_ >= view_.rules.join_lag)
+    for (const Reader& reader : view_.server.readers)
       if (!has(verdict.outsiders, reader.host)) verdict.outsiders.push_back(reader.host);
-  if (verdict.outsiders.empty() || (!is_crowded && !doubts_ && is_fit(invited_))) return;
+  if (verdict.outsiders.empty() || (!is_crowded && !doubts_ && view_.is_fit(admission_.invited()))) return;
   const bool is_new = outsiders_.empty();
   outsiders_ = join(verdict.outsiders, " or ");
   outsiders_seen_at_ = now;
-  if (is_crowded) next_attempt_ = std::max(next_attempt_, now + outsider_remembered);
+  if (is_crowded) admission_.postpone(now + outsider_remembered);
   if (!is_new) return;
   probe("outside replica noticed");
   out.push_back(
@@ -69,31 +67,32 @@ void SyncCoordinator::check_readers(Time now, Effects& out) {
 
 /// Finds commits that were acknowledged although no replica has them, for example after KILL QUERY of a waiting
 /// session. The counters also show what was changed and changed back between two samples.
-void SyncCoordinator::watch_for_lone_commits(Time now, Effects& out) {
-  if (!server_.source_on || (record().in_sync.empty() && joining_ != Joining::confirm)) return counted_.reset();
-  const auto before = std::exchange(counted_, Counters{.alone = server_.alone, .lapses = server_.lapses});
+void SyncProof::watch_for_lone_commits(Time now, SyncEffects& out) {
+  if (!view_.server.source_on || (view_.record().in_sync.empty() && !admission_.is_past_barrier()))
+    return counted_.reset();
+  const auto before = std::exchange(counted_, Counters{.alone = view_.server.alone, .lapses = view_.server.lapses});
   if (!before) return;
-  const bool is_alone = server_.alone > before->alone;
-  if (is_alone && !doubts_ && !record().in_sync.empty()) {
+  const bool is_alone = view_.server.alone > before->alone;
+  if (is_alone && !doubts_ && !view_.record().in_sync.empty()) {
     probe("lone commits noticed");
     out.push_back(Say{.level = Say::Level::error,
                       .text = fmt::format("{} commits were acknowledged that no replica has: a client killed the query "
                                           "of a waiting session, or an administrator switched semi-sync off",
-                                          server_.alone - before->alone)});
+                                          view_.server.alone - before->alone)});
   }
-  if (server_.lapses > before->lapses) return doubt(now, "semi-sync was switched off, or has timed out", out);
+  if (view_.server.lapses > before->lapses) return doubt(now, "semi-sync was switched off, or has timed out", out);
   if (is_alone) doubt(now, "commits did not wait for it", out);
 }
 
 /// The binary log of a primary only grows, and its gtid_slave_pos stays as it was at the promotion.
-void SyncCoordinator::check_history(Time now, Effects& out) {
-  const auto lost = history_ ? first_lost(history_->logged, server_.logged) : first_not_continued(server_);
-  const auto unlogged = history_ ? diverged(server_.purged, history_->logged) : std::nullopt;
-  if (!history_) history_ = {.logged = {}, .replicated = server_.replicated};
-  history_->logged = server_.logged;
+void SyncProof::check_history(Time now, SyncEffects& out) {
+  const auto lost = history_ ? first_lost(history_->logged, view_.server.logged) : first_not_continued(view_.server);
+  const auto unlogged = history_ ? diverged(view_.server.purged, history_->logged) : std::nullopt;
+  if (!history_) history_ = {.logged = {}, .replicated = view_.server.replicated};
+  history_->logged = view_.server.logged;
   if (lost || unlogged) {
-    *history_ = {.logged = server_.logged, .replicated = {}, .rewound = true};
-    rewinds_ = record().rewinds + 1;
+    *history_ = {.logged = view_.server.logged, .replicated = {}, .rewound = true};
+    rewinds_ = view_.record().rewinds + 1;
   }
   if (unlogged) {
     out.push_back(Say{.level = Say::Level::warning,
@@ -108,53 +107,54 @@ void SyncCoordinator::check_history(Time now, Effects& out) {
                                           "PURGE BINARY LOGS instead",
                                           *lost)});
     doubt(now, "the history went backwards", out);
-  } else if (server_.log_closed && !std::exchange(history_->closed, true)) {
-    rewinds_ = record().rewinds + 1;
+  } else if (view_.server.log_closed && !std::exchange(history_->closed, true)) {
+    rewinds_ = view_.record().rewinds + 1;
     out.push_back(Say{.level = Say::Level::error,
                       .text = "the server has closed its binary log after an error, see its own log. All replicas lack "
                               "the writes since then, and need a new copy"});
     doubt(now, "the binary log is closed", out);
-  } else if (position_of(server_.replicated) != position_of(history_->replicated)) {
+  } else if (position_of(view_.server.replicated) != position_of(history_->replicated)) {
     doubt(now, "gtid_slave_pos was set on the primary", out);
   }
 }
 
 /// Returns whether the history is not sound yet. Call this only while commits wait for no replica.
-bool SyncCoordinator::repair_history(Effects& out) {
+bool SyncProof::repair_history(SyncEffects& out) {
   if (history_ && history_->closed) {
     // The restart hides the gap in the log, so the cluster's record must show it first.
-    if (cluster_.shared && cluster_.shared->rewinds >= rewinds_)
+    if (view_.cluster.shared && view_.cluster.shared->rewinds >= rewinds_)
       out.push_back(KillServer{"the server must be restarted, because only that opens its binary log again"});
     return true;
   }
-  if (history_ && (history_->rewound || position_of(server_.replicated) != position_of(history_->replicated))) {
+  if (history_ && (history_->rewound || position_of(view_.server.replicated) != position_of(history_->replicated))) {
     out.push_back(
         RepairHistory{.replicated = history_->replicated, .rewound = std::exchange(history_->rewound, false)});
-    server_.replicated = history_->replicated;  // if that fails, the next sample shows it
+    view_.server.replicated = history_->replicated;  // if that fails, the next sample shows it
     return true;
   }
-  return record().rewinds < rewinds_;
+  return view_.record().rewinds < rewinds_;
 }
 
-void SyncCoordinator::doubt(Time now, std::string_view why, Effects& out) {
-  if (joining_ != Joining::no) return give_up_joining(now, why, out);
-  const std::string& replica = leaving_.empty() ? record().in_sync : leaving_;
-  if (doubts_ || record().primary != rules_.self || replica.empty()) return;
+void SyncProof::doubt(Time now, std::string_view why, SyncEffects& out) {
+  if (admission_.is_under_way()) return admission_.give_up(now, why, out);
+  const std::string& replica = view_.leaving.empty() ? view_.record().in_sync : view_.leaving;
+  if (doubts_ || view_.record().primary != view_.rules.self || replica.empty()) return;
   doubts_ = true;
-  hold_writes(true, out);
+  view_.hold_writes(true, out);
   out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("{} must leave sync: {}", replica, why)});
 }
 
 /// The cause of a doubt may be gone, so only the last report tells a new helper of it.
-void SyncCoordinator::inherit_doubt() {
-  if (!may_inherit_ || (!cluster_.shared && cluster_.reports.empty())) return;  // the read may have failed
+void SyncProof::inherit_doubt() {
+  if (!may_inherit_ || (!view_.cluster.shared && view_.cluster.reports.empty())) return;  // the read may have failed
   may_inherit_ = false;
-  const Report* const last = report_of(rules_.self);
-  if (last != nullptr && inherits_doubt(*last, own_)) doubts_ = true;
+  const Report* const last = view_.report_of(view_.rules.self);
+  if (last != nullptr && inherits_doubt(*last, view_.own)) doubts_ = true;
 }
 
-void SyncCoordinator::hold_writes(bool on, Effects& out) {
-  if (server_.answers && std::exchange(server_.holds_writes, on) != on) out.push_back(HoldWrites{on});
+void SyncProof::vouch() {
+  acknowledgers_.vouch();
+  outsiders_.clear();
 }
 
 }  // namespace systole::mysql

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "agents/mysql/protocol/sync_roles.hpp"
+#include "common/base/probe.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+/// A sample checks where a reader comes from, and a confirmation only its account, so only the ids are compared.
+bool are_same_connections(const std::vector<Reader>& before, const std::vector<Reader>& now) {
+  const auto is_in = [](const std::vector<Reader>& all, const Reader& one) {
+    return std::ranges::count(all, one.id, &Reader::id) > 0;
+  };
+  return std::ranges::all_of(before, [&](const Reader& each) { return is_in(now, each); }) &&
+         std::ranges::all_of(now, [&](const Reader& each) { return !each.from_node || is_in(before, each); });
+}
+
+}  // namespace
+
+Admission::Admission(SyncView& view, Time begin)
+    : view_(view),
+      invited_at_(begin),  // an earlier helper may have invited a replica
+      next_attempt_(begin),
+      next_ending_(begin),
+      back_off_(view.rules.back_off_first) {}
+
+void Admission::end(std::string in_sync) {
+  joining_ = Joining::no;
+  invited_ = std::move(in_sync);
+}
+
+void Admission::note_progress(Time now) {
+  if (const Report* const replica = view_.report_of(invited_))
+    if (std::exchange(receiving_seen_, replica->receiving) != replica->receiving) progress_at_ = now;
+}
+
+bool Admission::is_ready(Time now, bool has_outsiders, SyncEffects& out) {
+  if (!invite(now, has_outsiders, out)) return false;
+  // Exactly one replica may acknowledge, because an acknowledgement does not say which one sent it.
+  if (now < next_attempt_ || view_.server.clients != 1) return false;
+  // The replica that was invited before may not know yet that it no longer is.
+  return view_.rules.instances <= 2 || now >= invited_at_ + 2 * view_.rules.ack_permit_ttl;
+}
+
+void Admission::commit_barrier(SyncEffects& out) {
+  joining_ = Joining::barrier;
+  barrier_readers_ = view_.server.readers;
+  out.push_back(CommitBarrier{});
+}
+
+void Admission::back_off(Time now) {
+  next_attempt_ = now + back_off_;
+  back_off_ = std::min(back_off_ * 2, view_.rules.back_off_last);
+}
+
+/// Selects the replica to bring in sync, and returns whether it is ready. With three instances, the server could count
+/// the former in-sync replica beside the invited one, so all connections are closed first. No writer waits for any of
+/// them.
+bool Admission::invite(Time now, bool has_outsiders, SyncEffects& out) {
+  const std::string chosen = candidate(now);
+  const bool another = chosen != invited_;
+  if (another) invited_at_ = now;
+  invited_ = chosen;
+  if (!view_.is_fit(invited_)) return false;
+  const bool too_many = !has_outsiders && view_.server.clients > (another ? 0U : 1U);
+  if (view_.rules.instances < 3 || !too_many || now < next_ending_) return true;
+  next_ending_ = now + 2 * view_.rules.ack_permit_ttl;
+  out.push_back(EndStreams{});
+  return false;
+}
+
+/// Returns the replica to invite: the last one if it is still fit, or else the first by name. To accept an invitation,
+/// a replica restarts its receiver, and does not stream meanwhile. So that alone does not end the invitation.
+std::string Admission::candidate(Time now) const {
+  if (view_.is_fit(invited_)) return invited_;
+  const Report* const reported = view_.report_of(invited_);
+  const bool reconnects = reported != nullptr && reported->kind == Report::Kind::replica && !reported->streams &&
+                          reported->why_incomplete.empty() && view_.is_member(invited_);
+  if (reconnects && now < invited_at_ + view_.rules.join_lag) return invited_;
+  for (const auto& [node, report] : view_.cluster.reports)
+    if (view_.is_fit(node)) return node;
+  return reconnects ? invited_ : std::string{};
+}
+
+void Admission::on(Time now, const BarrierEnded& ended, SyncEffects& out) {
+  if (joining_ != Joining::barrier) return;
+  if (!ended.acknowledged) return give_up(now, "it does not acknowledge", out);
+  joining_ = Joining::confirm;
+  confirming_ = confirm_due_ = false;
+  barrier_at_ = now;
+}
+
+/// The invited replica acknowledges already, so no writer waits while it applies what it has received.
+void Admission::confirm(Time now, SyncEffects& out) {
+  if (view_.server.clients != 1 || is_late(now)) return give_up(now, "it no longer acknowledges writes", out);
+  if (confirming_ || !confirm_due_) return;
+  confirming_ = true;
+  confirm_due_ = false;
+  out.push_back(Confirm{invited_});
+}
+
+bool Admission::on(Time now, const Confirmed& confirmed, SyncEffects& out) {
+  if (joining_ != Joining::confirm) return false;
+  confirming_ = false;
+  if (!confirmed.in_sync) {
+    if (now - barrier_at_ < view_.rules.join_lag) return false;  // ask again
+    // Such an attempt keeps no writer waiting, so the next one can follow soon, in case the cause was removed.
+    if (!confirmed.why_not.empty()) back_off_ = std::min(back_off_, view_.rules.back_off_unasked);
+    give_up(now, confirmed.why_not.empty() ? "it does not apply the received transactions in time" : confirmed.why_not,
+            out);
+    return false;
+  }
+  // While the replica had no connection, another reader may have acknowledged writes that follow the barrier. The
+  // replica still says that it acknowledges then.
+  if (!are_same_connections(barrier_readers_, confirmed.readers)) {
+    give_up(now, "a replica has disconnected since the barrier", out);
+    return false;
+  }
+  joining_ = Joining::no;
+  back_off_ = view_.rules.back_off_first;
+  return true;
+}
+
+/// A replica acknowledges a transaction at its end, so a commit may wait for as long as more of it arrives there. The
+/// news of that is late itself, hence the double timeout.
+bool Admission::is_late(Time now) const {
+  return view_.server.longest_wait >= view_.rules.ack_timeout &&
+         (!progress_at_ || now - *progress_at_ >= 2 * view_.rules.ack_timeout);
+}
+
+void Admission::give_up(Time now, std::string_view why, SyncEffects& out) {
+  probe("joining given up");
+  joining_ = Joining::no;
+
+  out.push_back(
+      Say{.level = Say::Level::warning,
+          .text = fmt::format("{} is not in sync yet: {}. Retrying in {} s", invited_, why, to_ms(back_off_) / 1000)});
+  back_off(now);
+}
+
+}  // namespace systole::mysql

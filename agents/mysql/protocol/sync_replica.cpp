@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "agents/mysql/protocol/sync_roles.hpp"
+
+namespace systole::mysql {
+
+void ReplicaSync::note_sample(Time now, const SeenServer& before) {
+  const SeenServer& seen = view_.server;
+  if (seen.answers && !seen.acknowledges && before.acknowledges) silent_since_ = now;
+  if (seen.answers && (!seen.applies || seen.streams)) is_draining_ = false;
+  note_received();
+  note_backlog(now);
+  const bool flows = seen.alive && seen.answers && seen.streams && !seen.applier_failed;
+  broken_since_ = flows || view_.leads() ? std::nullopt : std::optional(broken_since_.value_or(now));
+}
+
+bool ReplicaSync::is_urgent() const {
+  const Report* const primary = view_.report_of(view_.record().primary);
+  const bool awaits_turn = !view_.leads() && primary != nullptr && !primary->request.empty();
+  return awaits_turn || unheard_since_ || (broken_since_ && view_.record().in_sync == view_.rules.self);
+}
+
+void ReplicaSync::describe(Report& report, bool was_behind) const {
+  const SeenServer& server = view_.server;
+  report.kind = Report::Kind::replica;
+  report.streams =
+      server.answers && server.streams && !server.applier_failed && !server.delays && server.why_incomplete.empty();
+  report.uncovered = words_for_report(server.uncovered);
+  report.why_incomplete = words_for_report(server.why_incomplete);
+  report.compared = server.compared;
+  report.omitted = words_for_report(server.omitted);
+  report.behind_s = behind_in_steps(was_behind);
+  report.failover_s = failover_s_;
+  const Duration limit = view_.rules.failover_time_max;
+  report.is_too_slow = limit > 0s && std::chrono::seconds(failover_s_) > limit;
+  if (is_draining() && server.answers)
+    report.progress =
+        fmt::format("is applying the writes that it has received, which needs {} s or more", std::max(failover_s_, 1U));
+  report.receiving = receiving_;
+  report.wants_copy = server.wants_copy;
+}
+
+void ReplicaSync::follow(Time now, SyncEffects& out) {
+  const Record& now_true = view_.record();
+  // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
+  // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.
+  if (view_.server.answers && view_.server.will_acknowledge && (view_.server.acknowledges || !view_.cluster.shared))
+    out.push_back(RevokeAckOnReconnect{});
+  if (!now_true.exists() || now_true.primary == view_.rules.self || !view_.cluster.shared || !view_.read_at) return;
+  const bool in_sync = is_in_sync(now_true, view_.rules.self, view_.rules.identity);
+  const bool flushes = flushes_relay_log(view_.rules.flushes, view_.durability());
+  sets_flushing_ = sets_flushing_ || flushes;
+  if (sets_flushing_ && view_.server.answers) {
+    const bool on = flushes && in_sync;
+    if (view_.server.flushes != on) out.push_back(Flush{on});
+    if (on && has_flushed_ && !view_.server.flushes)
+      out.push_back(Say{.level = Say::Level::warning, .text = "sync_relay_log was changed, and is 1 again"});
+    has_flushed_ = on && view_.server.flushes;
+  }
+  if (view_.server.streams && view_.server.source_on) {  // its applier would wait for an acknowledgement forever
+    out.push_back(Say{.level = Say::Level::warning,
+                      .text = "rpl_semi_sync_master_enabled was turned on for this replica, and is off again"});
+    view_.set_source(false, out);
+  }
+  const Report* const primary = view_.report_of(now_true.primary);
+  if (in_sync) return hold_place(now, primary, out);
+  const bool replaced = now_true.in_sync == view_.rules.self;
+  if (replaced && primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(now_true.primary))
+    return give_up_place("the primary record refers to another database than the one on this node", out);
+  const bool wanted = primary != nullptr && primary->kind == Report::Kind::primary &&
+                      primary->epoch == now_true.epoch && primary->invites == view_.rules.self;
+  // Another restart would only interrupt a receiver that is still connecting.
+  if (!wanted || view_.server.streams) acknowledge(now, wanted, out);
+}
+
+/// A replica starts to acknowledge only if the cluster was asked after the replica last stopped doing so.
+void ReplicaSync::acknowledge(Time now, bool wanted, SyncEffects& out) {
+  if (!view_.server.alive || !view_.server.answers || view_.server.acknowledges == wanted) return;
+  if (!wanted) return out.push_back(Acknowledge{.on = false});
+  // With two instances, no other replica can have been invited meanwhile, so a slow machine gets more time.
+  const Time until = view_.asked_at + (view_.rules.instances > 2 ? 1 : 10) * view_.rules.ack_permit_ttl;
+  if (!view_.reading && view_.asked_at > silent_since_ && now <= until)
+    return out.push_back(Acknowledge{.on = true, .until = until});
+  view_.next_read = std::min(view_.next_read, now);
+}
+
+void ReplicaSync::hold_place(Time now, const Report* primary, SyncEffects& out) {
+  if (!view_.server.why_incomplete.empty()) return give_up_place(view_.server.why_incomplete, out);
+  if (primary != nullptr && casts_doubt(*primary, view_.record())) return give_up_place(doubted_by_primary, out);
+  if (view_.server.answers && !contains(view_.server.received, received_))
+    return give_up_place("a restart or reset of replication has discarded transactions that it had received", out);
+  if (view_.server.streams) acknowledge(now, true, out);
+  const bool primary_lives =
+      primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(view_.record().primary);
+  const bool waits = primary_lives && primary->stalled && primary->epoch == view_.record().epoch &&
+                     primary->sequence == view_.record().sequence;
+  check_whether_heard(waits && !broken_since_ && view_.server.acknowledges, out);
+  if (primary_lives && view_.server.delays) return give_up_place("MASTER_DELAY would delay a failover", out);
+  if (!primary_lives || !broken_since_) return restarted_at_.reset();
+  // A replica keeps its place if its primary is gone, because it is the one to be promoted.
+  if (!view_.server.alive) return give_up_place("its server has exited", out);
+  if (view_.server.applier_failed) return give_up_place("its applier stopped with an error", out);
+  if (!waits || now - *broken_since_ < view_.rules.ack_timeout) return;
+  if (!restarted_at_) {
+    restarted_at_ = now;
+    if (!view_.server.answers) return;
+    out.push_back(Say{.text = "the primary is waiting for this replica: restarting the receiver"});
+    return out.push_back(Acknowledge{.on = true});
+  }
+  if (now - *restarted_at_ >= view_.rules.ack_timeout) give_up_place("it receives no transactions", out);
+}
+
+/// Detects acknowledgements that were lost with their connection. They are not sent again, and two commits that wait
+/// for them block all others. Only a change of the record can release these.
+void ReplicaSync::check_whether_heard(bool waits_in_vain, SyncEffects& out) {
+  if (!waits_in_vain || !view_.read_at) return unheard_since_.reset();
+  if (!unheard_since_) unheard_since_ = *view_.read_at;
+  if (*view_.read_at - *unheard_since_ >= 2 * view_.rules.ack_timeout)
+    give_up_place("the primary is waiting for acknowledgements that were lost with their connection", out);
+}
+
+void ReplicaSync::give_up_place(std::string_view why, SyncEffects& out) {
+  if (view_.writing || !view_.cluster.shared || !view_.read_at) return;
+  out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("this replica is no longer in sync: {}", why)});
+  view_.write(with_in_sync(view_.record(), ""), true, out);
+}
+
+/// Remembers how much this replica has received, and so may have acknowledged, since it is in sync with this primary.
+void ReplicaSync::note_received() {
+  if (!view_.is_in_sync_replica() || received_epoch_ != view_.record().epoch) received_ = {};
+  received_epoch_ = view_.record().epoch;
+  if (view_.is_in_sync_replica()) received_ = merged(received_, view_.server.received);
+}
+
+/// Returns the lag in steps that double, and 0 again only below half of the limit, because each change is sent to all
+/// nodes.
+unsigned ReplicaSync::behind_in_steps(bool was) const {
+  const Duration bound = view_.rules.apply_lag_max;
+
+  if (bound <= 0ns || view_.server.behind <= (was ? bound / 2 : bound)) return 0;
+  Duration step = bound;
+  while (step * 2 <= view_.server.behind) step *= 2;
+  return static_cast<unsigned>(std::max<std::int64_t>(1, to_ms(step) / 1000));
+}
+
+void ReplicaSync::note_backlog(Time now) {
+  const auto time = std::chrono::round<std::chrono::seconds>(view_.rules.lost_after + view_.server.apply_time);
+  const auto seconds = static_cast<unsigned>(std::max<std::int64_t>(time.count(), view_.rules.lost_after > 0s ? 1 : 0));
+  const unsigned high = std::max(seconds, failover_s_), low = std::min(seconds, failover_s_);
+  if (view_.server.answers && (view_.server.apply_time == 0s || 4 * low <= 3 * high)) failover_s_ = seconds;
+  if (now < next_receiving_ || receiving_ == view_.server.receiving) return;
+  receiving_ = view_.server.receiving;
+  next_receiving_ = now + view_.rules.ack_timeout / 4;
+}
+
+}  // namespace systole::mysql
