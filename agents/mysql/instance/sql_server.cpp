@@ -105,7 +105,7 @@ Result<History> SqlServer::follow(const Lock&, const std::string& node, const Ma
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
     const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
-    return flavor_.follow(server, settings_, primary, route, cluster_.receipts(), acknowledges, end, call_.log());
+    return mysql::follow(server, settings_, {primary, route, cluster_.receipts()}, acknowledges, end, call_.log());
   });
 }
 

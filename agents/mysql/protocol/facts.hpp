@@ -20,6 +20,9 @@ struct Coordinates {
   bool operator==(const Coordinates&) const = default;
 };
 
+/// The primary's log file while a drain applies the relay log by file and position.
+inline constexpr std::string_view no_log_file = "none.000001";
+
 enum class IoThread { stopped, connecting, running };
 
 /// One row of SHOW SLAVE STATUS, or SHOW REPLICA STATUS.
@@ -57,7 +60,7 @@ struct Replication {
     return is_comparable ? received_to.position - std::min(received_to.position, applied_to.position) : relay_bytes;
   }
   /// Returns whether a drain of the relay log was interrupted, or did not finish in time.
-  bool drain_interrupted() const { return !by_gtid && received_to.file == "none.000001"; }
+  bool drain_interrupted() const { return !by_gtid && received_to.file == no_log_file; }
   /// Returns a value that changes whenever something arrives from the primary, also a heartbeat.
   std::string progress() const {
     return host + " " + received_to.file + " " + std::to_string(received_to.position) + " " +

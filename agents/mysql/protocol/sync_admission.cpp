@@ -137,7 +137,6 @@ bool Admission::is_late(Time now) const {
 void Admission::give_up(Time now, std::string_view why, SyncEffects& out) {
   probe("joining given up");
   joining_ = Joining::no;
-
   out.push_back(
       Say{.level = Say::Level::warning,
           .text = fmt::format("{} is not in sync yet: {}. Retrying in {} s", invited_, why, to_ms(back_off_) / 1000)});

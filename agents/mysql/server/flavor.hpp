@@ -40,14 +40,20 @@ class Flavor {
 
   /// See Server::history().
   virtual Result<History> history(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
-  /// See drain_received().
+  /// See FollowSteps::received().
+  virtual Result<History> received(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
+  /// See Server::drain().
   virtual Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
   /// Stops both threads at once, and keeps the relay log.
   virtual Result<void> stop_replication(LocalServer& server, Deadline deadline) const = 0;
-  /// See mysql::follow().
-  virtual Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                                 const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
-                                 Deadline deadline, Log& log) const = 0;
+
+  // See FollowSteps. `change` is the result of mysql::change_primary().
+  virtual Result<void> convert_position(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                        Deadline deadline, Log& log) const = 0;
+  virtual Result<void> check_fit(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                 const PeerHistory& peer, Deadline deadline) const = 0;
+  virtual Result<void> change_primary(LocalServer& server, const Settings& settings, const Variables& own,
+                                      const std::string& change, Deadline deadline, Log& log) const = 0;
 
   /// Finds the transactions in binary logs or relay logs that a primary with this state does not have.
   virtual Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary,

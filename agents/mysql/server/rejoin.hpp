@@ -26,6 +26,10 @@ namespace systole::mysql {
 Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline);
 
+/// See DrainSteps::logged_only_maintenance().
+Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settings, const GtidList& known,
+                                     Deadline deadline);
+
 /// How a rejoin has ended. Only facts about the database are outcomes; what may pass is an error, and is tried again.
 struct RejoinOutcome {
   std::string needs_copy = {};  // why the errant transactions cannot be rolled back; "": the server can follow now

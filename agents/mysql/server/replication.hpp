@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Follows a primary, and applies everything that was received before this server stops following. One rule holds
-// everywhere: never start both replication threads from a standstill while the relay log holds transactions that are
-// not applied. That start deletes the relay log, which may be their only copy.
+// The statements with which a server of either product asks another one, and follows it.
 #pragma once
 
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+#include "agents/mysql/protocol/follow.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/server/receipt_folder.hpp"
 #include "agents/mysql/server/server.hpp"
@@ -25,18 +24,6 @@ struct PrimaryAddress {
 /// Returns where the receiver connects in order to reach the primary. It is called while the receiver is stopped.
 using Route = std::function<Result<PrimaryAddress>(const PrimaryAddress&)>;
 
-/// The history of another server, as it reports it.
-struct PeerHistory {
-  History state = {};     // for diverged(): all that it has, also if the commit still waits, and who wrote it
-  History position = {};  // everything that it has applied or written
-  bool writable = false;  // it is a primary, and not just a server that answers
-  History logged = {};    // what it can send to a replica
-  Version version = {};
-  std::optional<std::uint32_t> server_id = {};
-  bool acknowledges = false;  // as a replica, on its present connection
-  History written = {};       // the part of `state` that its binary log confirms
-};
-
 Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
 /// Asks the other server over TCP, as replication_user.
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline);
@@ -46,11 +33,6 @@ Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& 
 
 /// Marks the database as incomplete, and returns errc::diverged.
 Error needs_copy(const Settings& settings, const std::string& why);
-/// Returns errc::diverged for a database that has these transactions.
-Error divergence(std::string_view errant, const PrimaryAddress& primary);
-/// Errc::protocol: the primary is of a newer series.
-Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
-                          Deadline deadline);
 
 /// Returns the GTID position that corresponds to `place` in the other server's binary log.
 /// Errc::not_found: that server does not have this place.
@@ -68,37 +50,19 @@ Result<MappedLogs> map_logs(const std::string& index_path, const Settings& setti
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
 
-/// Returns all that this server has, and who wrote it: gtid_binlog_state, gtid_slave_pos and what was received.
-Result<GtidList> history_here(LocalServer& server, const Settings& settings, Deadline deadline);
-
-/// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
-Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settings, const GtidList& known,
-                                     Deadline deadline);
-
-/// Call this before the server is launched. After a power failure, the files with its replication settings can be
-/// empty, or name a relay log that was deleted since. That would keep it from applying its relay log.
-Result<void> remove_unflushed_settings(const Settings& settings);
-
-/// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
-/// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
-/// because it was deleted, or a crash has removed the transactions before it (RelayGap).
-Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline);
-
 /// Returns the name of a table that the server wants rebuilt or repaired, with the reason; "" if there is none. `types`
 /// is an SQL list of values of TABLE_TYPE.
 Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline);
 
-/// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
-/// replica may acknowledge. The server loses its MASTER_DELAY, and is converted if it follows the primary by file and
-/// position. Received transactions that the primary does not have are saved in a receipt.
-/// errc::diverged: this server's history is not a part of the primary's; the replication settings are unchanged.
-/// Errc::protocol: this node must be upgraded first, because the primary is of a newer series, or a system-versioned
-/// table of an older one; MariaDB 11.5 has changed how such a table marks its current rows.
-/// Any other error: the primary cannot be asked now, or is read-only because an address in the CIB is older than the
-/// last failover; try again later.
-Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, const MayAcknowledge& acknowledges, Deadline deadline, Log& log,
-                        const Route& route);
+/// The primary to follow, the way to it, and where received transactions that it does not have are saved.
+struct Upstream {
+  PrimaryAddress primary;
+  Route route;
+  ReceiptPlace receipts;
+};
+/// See follow_primary().
+Result<History> follow(LocalServer& server, const Settings& settings, const Upstream& upstream,
+                       const MayAcknowledge& acknowledges, Deadline deadline, Log& log);
 
 /// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt
 /// if there are none.

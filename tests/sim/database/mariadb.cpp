@@ -207,7 +207,7 @@ void World::forget_replication(int n) {
   Server& server = node(n).server;
   server.receiver = {};
   server.relay.clear();
-  server.applier = server.applier_failed = server.relay_damaged = server.delays = false;
+  server.applier = server.applier_failed = server.relay_damaged = server.delays = server.applies_files = false;
 }
 
 /// The replica's setting applies only to the connection that is made here, if any.
@@ -329,15 +329,6 @@ void World::apply_some(int n) {
     later.last_commit = now_;
     apply_some(n);
   });
-}
-
-void World::apply_all(int n) {
-  Server& server = node(n).server;
-  server.log.insert(server.log.end(), server.relay.begin(), server.relay.end());
-  server.relay.clear();
-  server.replicated = position_of(server);
-  server.committed = server.log.size();
-  server.last_commit = now_;
 }
 
 /// Closes a connection at each end that notices a failure: a reset if the link works, otherwise silence for

@@ -86,6 +86,7 @@ Harm Process::draw_harm(std::string_view effect) const {
     harm = plan.harm;
     world_.storm_end_ = std::min(world_.storm_end_, time() + 10s);
   } else if (dice.chance(1, effect == "sample" || effect == "repairs" ? 2000
+                            : effect == "poll"                        ? 600
                             : name_ == "helper"                       ? 300
                             : name_ == "monitor"                      ? 300
                                                                       : 80)) {

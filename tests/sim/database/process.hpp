@@ -51,6 +51,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   bool blocks_writers() const { return blocks_writers_; }
 
  private:
+  class Statements;
   enum class Port { server, manager, disk, host };
   /// Returns the error with which the call ends instead of taking effect, if any.
   std::optional<Error> reach(Port port, Harm harm, Time deadline) const;
@@ -81,6 +82,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<int> connect_to_primary(const std::string& node, Time deadline) const;
   bool close_opened();
   void end_lock();
+  Result<mysql::History> drain_until(Time deadline);
   Harm draw_harm(std::string_view effect) const;
   [[noreturn]] void die() const;
   Node& here() const { return world_.node(n_); }

@@ -32,6 +32,7 @@ mysql::Facts Process::facts_now(const std::string& primary) const {
                              : receiver.running ? connecting
                                                 : stopped,
                        .sql_running = server.applier,
+                       .by_gtid = !server.applies_files,
                        .io_errno = receiver.diverged ? 1236U : 0U,
                        .sql_errno = server.applier_failed ? 1205U : 0U,
                        .io_error = receiver.diverged ? "the replica has diverged" : "",

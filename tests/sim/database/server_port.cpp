@@ -13,12 +13,19 @@ using mysql::GtidList;
 
 namespace {
 
+/// MySQL does not count the commits that wait.
+GtidList applied_by(const Server& server, bool is_mysql) {
+  if (!is_mysql) return position_of(server);
+  return server.committed == 0 ? GtidList{} : GtidList{gtid_of(server.log.at(server.committed - 1))};
+}
+
+}  // namespace
+
 mysql::Gtid gtid_of(const Trx& trx) {
   return {.domain = 0, .server = trx.server, .sequence = trx.seq};
 }
 
-/// Returns the last transaction of each server, the newest one last.
-GtidList state_of(const Server& server, bool only_committed = false) {
+GtidList state_of(const Server& server, bool only_committed) {
   GtidList state;
   const std::size_t end = only_committed ? std::max(server.committed, server.log_begin) : server.log.size();
   for (const Trx& trx : std::span(server.log).first(end).subspan(server.log_begin)) {
@@ -27,14 +34,6 @@ GtidList state_of(const Server& server, bool only_committed = false) {
   }
   return state;
 }
-
-/// MySQL does not count the commits that wait.
-GtidList applied_by(const Server& server, bool is_mysql) {
-  if (!is_mysql) return position_of(server);
-  return server.committed == 0 ? GtidList{} : GtidList{gtid_of(server.log.at(server.committed - 1))};
-}
-
-}  // namespace
 
 GtidList position_of(const Server& server) {
   return server.log.empty() ? GtidList{} : GtidList{gtid_of(server.log.back())};
@@ -208,58 +207,11 @@ Result<void> Process::start_applier(const Lock& lock, Time deadline) {
   return start_receiver(lock, deadline);
 }
 
-Result<mysql::History> Process::follow(const Lock&, const std::string& node,
-                                       const mysql::MayAcknowledge& may_acknowledge, Time deadline) {
-  return call(Port::server, "follow", deadline, [&]() -> Result<mysql::History> {
-    end_lock();
-    const auto primary = connect_to(node, ports_.within(3s, deadline));
-    if (!primary) return primary.error();
-    const bool acknowledges = may_acknowledge();
-    sim_database::Server& server = database();
-    if (!server.alive || server.frozen) return Error{Errc::not_connected, "the server does not answer"};
-    if (world_.node(*primary).server.read_only) return Error{Errc::not_connected, node + " is read-only"};
-    if (!index_after(world_.node(*primary).server, server.log.empty() ? nullptr : &server.log.back()))
-      return Error{mysql::errc::diverged, "this database has a transaction that the primary never had"};
-    world_.stop_receiver(n_);
-    if (!server.relay.empty() && world_.has_trx(*primary, server.relay.back().id, false)) {
-      world_.count(server.relay_damaged || server.applier_failed ? "relay log wiped" : "drain before following");
-      if (!server.relay_damaged && !server.applier_failed) world_.apply_all(n_);
-      if (!server.relay.empty()) server.must_follow = true;
-    }
-    server.relay.clear();
-    server.relay_damaged = server.needs_copy = server.delays = false;
-    server.slave_enabled = acknowledges;
-    server.target = position_of(world_.node(*primary).server);
-    world_.start_replication(n_, *primary);
-    return position_of(world_.node(*primary).server);
-  });
-}
-
 bool Process::catch_up(const mysql::History& position, Time deadline) {
   const auto has_all = [&] {
     return database().receiver.conn != 0 && contains(position_of(database()), position.list);
   };
   return call(Port::server, "catch_up", deadline, [&] { return await(has_all, deadline); }).has_value();
-}
-
-Result<mysql::History> Process::drain(const Lock&, Time deadline) {
-  return call(Port::server, "drain", deadline, [&]() -> Result<mysql::History> {
-    sim_database::Server& server = database();
-    world_.stop_receiver(n_);
-    end_lock();
-    server.delays = false;
-    if (server.relay_damaged) {
-      world_.count("drain impossible");
-      return Error{Errc::corrupt, "received transactions are neither applied nor in the relay log"};
-    }
-    if (const auto done = await([&] { return server.relay.empty() || !server.applier; }, deadline); !done)
-      return done.error();
-    if (server.relay.empty()) return position_of(server);
-    if (server.applier_failed) return Error{mysql::errc::not_applied, "received transactions cannot be applied"};
-    world_.count("drain from files");
-    world_.apply_all(n_);
-    return position_of(server);
-  });
 }
 
 Result<mysql::Server::Abandoned> Process::abandon_received(const Lock&, Time deadline) {

@@ -86,9 +86,13 @@ struct Server {
   bool unsure = false;  // promoted although its in-sync replica did not answer: what clients read is not guaranteed
   Receiver receiver;
   bool applier = false, applier_failed = false, applying = false;
+  bool applies_files = false;  // by file and position
   Duration apply_time = 1ms;
 };
 
+mysql::Gtid gtid_of(const Trx& trx);
+/// Returns the last transaction of each server, the newest one last.
+mysql::GtidList state_of(const Server& server, bool only_committed = false);
 mysql::GtidList position_of(const Server& server);
 /// Returns the index in the log after the transaction with this GTID, if the binary log has it. A replica without
 /// any transaction starts where the binary log begins.
@@ -217,7 +221,6 @@ class World {
   void deliver(std::uint64_t id);
   void on_ack(std::uint64_t id, std::size_t count);
   void apply_some(int n);
-  void apply_all(int n);
   void replication_tick();
   void tick_conn(std::uint64_t id, Conn& conn);
   bool has_outsider(int n) const;

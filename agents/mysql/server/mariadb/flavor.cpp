@@ -1,6 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/server/flavor.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "agents/mysql/protocol/drain.hpp"
+#include "agents/mysql/server/data_version.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
+#include "agents/mysql/server/owner.hpp"
+#include "common/base/handles.hpp"
+#include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -8,6 +23,152 @@ namespace {
 Result<History> as_history(Result<GtidList> list) {
   if (!list) return list.error();
   return History(std::move(*list));
+}
+
+constexpr unsigned er_master_info = 1201;  // the files with the replication settings are damaged
+
+class SqlDrainSteps final : public DrainSteps {
+ public:
+  SqlDrainSteps(LocalServer& server, const Settings& settings, Deadline deadline)
+      : server_(server), settings_(settings), deadline_(deadline) {}
+
+  Result<Variables> variables() override { return server_.variables(deadline_); }
+  Result<std::optional<Replication>> replication() override { return server_.replication(deadline_); }
+  Result<RelayScan> scan(const Variables& variables, const GtidList& applied) override {
+    const auto logs = map_relay_logs(variables, settings_);
+    if (!logs) return logs.error();
+    const auto list = [&](const LogFile& file, std::uint64_t from,
+                          std::size_t count) -> Result<std::vector<ListedEvent>> {
+      const std::string name = server_.quoted(std::filesystem::path(file.path).filename().string());
+      const auto rows =
+          server_.ask(fmt::format("SHOW RELAYLOG EVENTS IN {} FROM {} LIMIT {}", name, from, count), deadline_);
+      if (!rows) return Error{rows.error().code == Errc::not_found ? Errc::io : rows.error().code, rows.error().what};
+      std::vector<ListedEvent> events;
+      for (std::size_t row = 0; row < rows->rows.size(); ++row)
+        events.push_back({.offset = parse_int<std::uint64_t>(rows->text(row, "Pos")).value_or(0),
+                          .type = rows->text(row, "Event_type"),
+                          .info = rows->text(row, "Info")});
+      return events;
+    };
+    return scan_relay_log(logs->files, applied, list);
+  }
+  Result<bool> logged_only_maintenance(const GtidList& known) override {
+    return mysql::logged_only_maintenance(server_, settings_, known, deadline_);
+  }
+  bool pause() override { return pause_for(poll_pause, deadline_.at()); }
+
+  Result<void> stop_receiver() override { return server_.stop_receiver(deadline_); }
+  Result<void> stop_replication() override { return server_.run(Phrase::stop_both, deadline_); }
+  Result<void> start_applier() override { return server_.run(Phrase::start_applier, deadline_); }
+
+  /// The applier needs a host. MASTER_LOG_FILE has no effect here, but the parallel applier of 10.11 crashes if it is
+  /// empty: it compares the numbers after the dots in the names.
+  Result<void> apply_from(const LogPlace& place, bool has_settings) override {
+    const auto changed =
+        server_.ask(fmt::format("CHANGE MASTER TO {}MASTER_USE_GTID=NO, MASTER_LOG_FILE='{}', MASTER_LOG_POS=4, "
+                                "RELAY_LOG_FILE={}, RELAY_LOG_POS={}",
+                                has_settings ? "" : "MASTER_HOST='none.invalid', ", no_log_file,
+                                server_.quoted(std::filesystem::path(place.path).filename().string()), place.offset),
+                    deadline_);
+    if (changed) return {};
+    return Error{changed.error().number == er_master_info ? Errc::corrupt : changed.error().code, changed.error().what};
+  }
+  Result<void> return_to_gtids() override {
+    return server_.run("CHANGE MASTER TO MASTER_USE_GTID=slave_pos", deadline_);
+  }
+  Result<void> set_strict(bool on) override {
+    return server_.run(fmt::format("SET GLOBAL gtid_strict_mode={}", on ? "ON" : "OFF"), deadline_);
+  }
+  Result<unsigned> set_workers(unsigned count) override {
+    const auto before = server_.ask("SELECT @@global.slave_parallel_threads", deadline_);
+    if (!before) return before.error();
+    if (const auto set = server_.run(fmt::format("SET GLOBAL slave_parallel_threads={}", count), deadline_); !set)
+      return set.error();
+    return parse_int<unsigned>(before->value()).value_or(0);
+  }
+
+ private:
+  LocalServer& server_;
+  const Settings& settings_;
+  const Deadline deadline_;
+};
+
+/// CHANGE MASTER does not flush the files without which the server cannot apply its relay log.
+Result<void> flush_replication_settings(const Settings& settings) {
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  for (const char* const name : {"/master.info", "/relay-log.info"}) {
+    const std::string path = settings.datadir + name;
+    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    if (file ? ::fsync(file.get()) != 0 : errno != ENOENT) return errno_error(fmt::format("flushing '{}'", path));
+  }
+  return flush_folder(settings.datadir);
+}
+
+/// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
+Result<void> check_versioned_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
+  const auto running = running_version(server.connection(), deadline);
+  if (!running) return running.error();
+  if (const auto data = read_data_version(settings); data && !data->needs_upgrade_for(*running)) return {};
+  const auto table = find_outdated_table(server, "'SYSTEM VERSIONED'", deadline);
+  if (!table) return table.error();
+  if (table->empty()) return {};
+  return Error{Errc::protocol, "replication begins when 'systole mysql upgrade' has rebuilt " + *table};
+}
+
+/// After a power failure, the files with the replication settings can be empty, or name a relay log that was deleted
+/// since. That would keep the server from applying its relay log.
+Result<void> remove_unflushed_settings(const Settings& settings) {
+  for (const char* const name : {"/master.info", "/relay-log.info"}) {
+    std::error_code missing;
+    if (std::filesystem::file_size(settings.datadir + name, missing) != 0) continue;
+    if (const auto removed = Owner(settings).remove_file(settings.datadir + name); !removed) return removed;
+  }
+  const std::string info = settings.datadir + "/relay-log.info";
+  const auto text = Owner(settings).read_file(info);
+  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
+  const std::vector<std::string> lines = split(*text, '\n');
+  std::error_code unknown;
+  if (lines.size() < 2 || std::filesystem::exists(std::filesystem::path(settings.datadir) / lines[1], unknown) ||
+      unknown)
+    return {};
+  return Owner(settings).remove_file(info);  // a drain finds its place by GTID
+}
+
+/// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops
+/// its replication. Its own gtid_slave_pos may be anything, such as empty after a dump was loaded. If its binary log
+/// has transactions that the primary never had, it gets a copy: they may be that dump, so they must not be rolled back.
+Result<void> convert_to_gtids(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                              Deadline deadline, Log& log) {
+  auto status = server.replication(deadline);
+  if (!status) return status.error();
+  if (!*status || (*status)->by_gtid || (*status)->applied_to.file.empty()) return {};
+  if ((*status)->drain_interrupted()) return {};
+  const auto own = server.variables(deadline);
+  if (!own) return own.error();
+  const auto peer = ask_primary(settings, primary, deadline);  // last, because replication is still running
+  if (!peer) return peer.error();
+  for (const Gtid& gtid : own->binlog_state)
+    if (!has_transaction(peer->state.list, gtid))
+      return needs_copy(settings, fmt::format("it replicated by file and position, and its binary log has transaction "
+                                              "{}, which the primary never had",
+                                              to_string(gtid)));
+  if ((*status)->host != primary.host && (*status)->primary_id != peer->server_id)
+    return needs_copy(
+        settings, fmt::format("it replicated by file and position from {}, which is not the primary", (*status)->host));
+  if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
+  if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped;
+  status = server.replication(deadline);
+  if (!status) return status.error();
+  if (!*status) return {};
+  const Coordinates& place = (*status)->applied_to;
+  const auto position = ask_position_at(settings, primary, place, deadline);
+  if (!position)
+    return position.error().code == Errc::not_found ? needs_copy(settings, position.error().what) : position.error();
+  const std::string text = to_string(merged(own->binlog_position, *position));
+  if (const auto set = server.run("SET GLOBAL gtid_slave_pos=" + server.quoted(text), deadline); !set) return set;
+  log.notice("replication by file and position is converted: {}:{} is GTID '{}'", place.file, place.position, text);
+  return {};
 }
 
 class MariadbFlavor final : public Flavor {
@@ -33,21 +194,59 @@ class MariadbFlavor final : public Flavor {
   bool acknowledges_at_shutdown() const override { return false; }
 
   Result<History> history(LocalServer& server, const Settings& settings, Deadline deadline) const override {
-    return as_history(history_here(server, settings, deadline));
+    const auto all = received(server, settings, deadline);
+    if (!all) return all;
+    const auto variables = server.variables(deadline);
+    if (!variables) return variables.error();
+    GtidList list = variables->history();
+    list.insert(list.end(), all->list.begin(), all->list.end());
+    std::ranges::sort(list);
+    list.erase(std::unique(list.begin(), list.end()), list.end());
+    return History(std::move(list));
+  }
+
+  Result<History> received(LocalServer& server, const Settings& settings, Deadline deadline) const override {
+    SqlDrainSteps steps(server, settings, deadline);
+    return as_history(received_by(steps));
   }
 
   Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
-    return as_history(drain_received(server, settings, deadline));
+    SqlDrainSteps steps(server, settings, deadline);
+    return as_history(drain_received(steps));
   }
 
   Result<void> stop_replication(LocalServer& server, Deadline deadline) const override {
     return server.run(Phrase::stop_both, deadline);
   }
 
-  Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                         const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
-                         Deadline deadline, Log& log) const override {
-    return as_history(mysql::follow(server, settings, primary, receipts, acknowledges, deadline, log, route));
+  Result<void> convert_position(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                Deadline deadline, Log& log) const override {
+    return convert_to_gtids(server, settings, primary, deadline, log);
+  }
+
+  Result<void> check_fit(LocalServer& server, const Settings& settings, const PrimaryAddress&, const PeerHistory&,
+                         Deadline deadline) const override {
+    return check_versioned_tables(server, settings, deadline);
+  }
+
+  Result<void> change_primary(LocalServer& server, const Settings& settings, const Variables& own,
+                              const std::string& change, Deadline deadline, Log& log) const override {
+    // What this server wrote as a primary counts as replicated. MASTER_DEMOTE_TO_SLAVE would count only transactions
+    // with the present server_id, which is a new one after each start.
+    if (!contains(own.replicated, own.binlog_position)) {
+      const auto set = server.run("SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(own.applied())), deadline);
+      if (!set) return set;
+    }
+    const std::string statement = change + ", MASTER_DELAY=0";
+    auto changed = server.ask(statement, deadline);
+    // After a power failure, the files with the old replication settings can be damaged. They are not needed any more.
+    if (!changed && changed.error().number == er_master_info) {
+      log.warning("the server's replication settings are damaged; creating them again: {}", changed.error().what);
+      if (const auto reset = server.run(Phrase::forget_replication, deadline); !reset) return reset;
+      changed = server.ask(statement, deadline);
+    }
+    if (!changed) return changed.error();
+    return flush_replication_settings(settings);
   }
 
   Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary,

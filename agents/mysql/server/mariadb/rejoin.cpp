@@ -117,6 +117,15 @@ GtidList with_tail(GtidList before, const ErrantTransactions& errant) {
 
 }  // namespace
 
+Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settings, const GtidList& known,
+                                     Deadline deadline) {
+  const auto logs = map_binary_logs(server, settings, deadline);
+  if (!logs) return logs.error();
+  const auto errant = find_errant(logs->files, known);
+  if (!errant && errant.error().code == Errc::io) return errant.error();
+  return errant && errant->is_only_maintenance();  // logs that are incomplete or encrypted prove nothing
+}
+
 Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline) {
   // The primary is asked last: if replication runs, this server may get new transactions at any moment.

@@ -143,18 +143,6 @@ Error applier_failure(const Own& own) {
               number == 0 ? "the applier has stopped" : fmt::format("error {}: {}", number, own.status->sql_error))};
 }
 
-/// Fails if this server has a transaction that the primary never had. The primary is asked last, because replication
-/// may still be running.
-Result<PeerHistory> compare_with(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                                 Deadline deadline) {
-  const auto applied = server.applied(deadline);
-  if (!applied) return applied.error();
-  auto peer = ask_primary(settings, primary, deadline);
-  if (!peer) return peer;
-  if (const auto errant = diverged(*applied, peer->state)) return divergence(*errant, primary);
-  return peer;
-}
-
 /// A replica that follows by file and position may have been set up without the GTIDs of its first data. By GTID it
 /// would get these transactions a second time.
 Result<void> check_convertible(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
@@ -206,6 +194,10 @@ class MysqlFlavor final : public Flavor {
     return History(own->variables.executed.with(own->unapplied()));
   }
 
+  Result<History> received(LocalServer& server, const Settings& settings, Deadline deadline) const override {
+    return history(server, settings, deadline);
+  }
+
   Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
     auto own = read_own(server, deadline);
     if (own && own->status) {
@@ -246,28 +238,19 @@ class MysqlFlavor final : public Flavor {
     return server.run(Phrase::stop_both, deadline);
   }
 
-  Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                         const Route& route, const ReceiptPlace& receipts, const MayAcknowledge& acknowledges,
-                         Deadline deadline, Log& log) const override {
-    auto peer = compare_with(server, settings, primary, deadline);
-    if (!peer) return peer.error();
-    if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
-    if (const auto fit = check_convertible(server, settings, primary, *peer, deadline); !fit) return fit.error();
-    if (const auto settled = settle_received(server, settings, primary, receipts, deadline, log); !settled)
-      return settled.error();
-    peer = compare_with(server, settings, primary, deadline);  // the applier has continued until now
-    if (!peer) return peer.error();
-    const auto via = route(primary);
-    if (!via) return via.error();
-    for (const std::string& statement :
-         {std::string("RESET REPLICA"),
-          change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) + ", SOURCE_DELAY=0"})
-      if (const auto done = server.run(statement, deadline); !done) return done.error();
-    if (const auto set = MustFollow(settings).set_target(peer->logged); !set) return set.error();
-    if (const auto set = server.set_may_acknowledge(acknowledges(), deadline); !set) return set.error();
-    if (const auto started = server.run(Phrase::start_both, deadline); !started) return started.error();
-    log.info("replicating from {}:{}", primary.host, primary.port);
-    return peer->logged;
+  Result<void> convert_position(LocalServer&, const Settings&, const PrimaryAddress&, Deadline, Log&) const override {
+    return {};
+  }
+
+  Result<void> check_fit(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                         const PeerHistory& peer, Deadline deadline) const override {
+    return check_convertible(server, settings, primary, peer, deadline);
+  }
+
+  Result<void> change_primary(LocalServer& server, const Settings&, const Variables&, const std::string& change,
+                              Deadline deadline, Log&) const override {
+    const auto reset = server.run("RESET REPLICA", deadline);
+    return reset ? server.run(change + ", SOURCE_DELAY=0", deadline) : reset;
   }
 
   Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary, bool) const override {
@@ -313,36 +296,6 @@ class MysqlFlavor final : public Flavor {
   }
 
  private:
-  /// Applies what was received if the new primary has it too: if that one dies before it has sent it again, this may be
-  /// the last copy. What it does not have is saved in a receipt. Replication is stopped afterwards.
-  Result<void> settle_received(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                               const ReceiptPlace& receipts, Deadline deadline, Log& log) const {
-    auto own = read_own(server, deadline);
-    if (!own || !own->status) return own ? Result<void>() : own.error();
-    if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
-    own = read_own(server, deadline);
-    if (!own) return own.error();
-    if (own->unapplied().empty()) return stop_replication(server, deadline);
-    const auto peer = ask_primary(settings, primary, deadline);
-    if (!peer) return peer.error();
-    if (const auto foreign = diverged(History(own->unapplied()), peer->state)) {
-      if (const auto stopped = stop_replication(server, deadline); !stopped) return stopped;
-      const auto kept = keep_received(server, settings, *peer, primary.host, receipts, deadline);
-      if (!kept && kept.error().code == Errc::corrupt)
-        return needs_copy(
-            settings, fmt::format("it has received {}, which the primary never had: {}", *foreign, kept.error().what));
-      if (!kept) return kept.error();
-      log.warning("received and not applied, unknown to the primary {}: {}{}", primary.host, *foreign,
-                  *kept ? fmt::format(", kept in {}", **kept) : std::string{});
-      return {};
-    }
-    if (const auto drained = drain(server, settings, deadline.within(deadline.left() / 2)); !drained) {
-      log.warning("{}; they will be fetched from the primary {} again", drained.error().what, primary.host);
-      if (const auto marked = MustFollow(settings).set(); !marked) return marked;
-    }
-    return stop_replication(server, deadline);
-  }
-
   /// Sets the rejoin's mark if there are errant transactions, and none of them has changed any data.
   static Result<RejoinOutcome> plan_rejoin(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                                            Deadline deadline, Log& log) {
