@@ -14,6 +14,7 @@
 #include "common/os/local_time.hpp"
 #include "common/wire/under_way.hpp"
 #include "crmd/scheduler/scheduler.hpp"
+#include "health/database.hpp"
 #include "health/failures.hpp"
 
 namespace systole::health {
@@ -641,30 +642,6 @@ StatusView make_status(const Situation& situation) {
   for (Finding& each : degraded_links(cluster)) view.findings.add(std::move(each));
   view.addresses = clients_addresses(situation.configuration, view);
   return view;
-}
-
-void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings) {
-  const std::string &primary = facts.record.primary, &in_sync = facts.record.in_sync;
-  for (const std::string& each : mysql::warnings_of(facts, resource))
-    findings.add({Kind::database_warning, "", resource, fmt::format("{}: {}", resource, each)});
-  if (const auto report = facts.reports.find(primary);
-      report != facts.reports.end() && report->second.stalled && !in_sync.empty())
-    findings.add({Kind::writes_blocked,
-                  primary,
-                  resource,
-                  fmt::format("{}: writes wait for {}", resource, in_sync),
-                  {"this usually ends within seconds; if not, 'systole mysql status' says what to do"},
-                  true});
-  if (const auto obstacle = mysql::fault_of_primary(facts)) {
-    const bool fails_over =
-        obstacle->heals && !in_sync.empty() && !mysql::obstacle_to_takeover(facts, resource, in_sync);
-    findings.add(
-        {Kind::primary_unusable,
-         primary,
-         resource,
-         fmt::format("{}: {}", resource, obstacle->why),
-         {fails_over ? fmt::format("nothing now: {} takes over within seconds", in_sync) : "", obstacle->advice}});
-  }
 }
 
 std::vector<Finding> degraded_links(const ipc::ClusterInfo& cluster) {

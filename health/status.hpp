@@ -74,8 +74,6 @@ struct StatusView {
   bool knows_only_itself() const { return is_cut_off() || findings.has(Kind::joining) || findings.has(Kind::starting); }
 };
 
-/// Adds what a database's own reports show. That needs no crmd, so `systole mysql status` uses it under Pacemaker, too.
-void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings);
 /// The set of cluster properties with the time of the last daily backup of each database, in seconds since 1970.
 inline constexpr std::string_view backup_properties = "systole-backups";
 /// What the name of such a property begins with; the resource follows.

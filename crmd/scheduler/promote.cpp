@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "crmd/scheduler/explain.hpp"
 #include "crmd/scheduler/plan.hpp"
 
 namespace systole::scheduler {
@@ -52,11 +53,40 @@ std::string score_name(const Item& instance) {
   return cib::promotion_score_name(leaf.history_id);
 }
 
+bool is_database(const Plan& plan, const Item& instance) {
+  const cib::Primitive* const agent = instance.primitive;
+  return plan.view.can.switch_databases && agent != nullptr && agent->provider == "systole" && agent->type == "mysql";
+}
+
+/// A promotion waits for all stops of its clone, and a database can need minutes to shut down. So a healthy primary
+/// that must stop is only demoted while another instance takes over. The next transition stops it.
+void hand_over_first(const Plan& plan, Item& clone) {
+  const auto is_healthy = [&](const Item* each) {
+    if (!is_database(plan, *each) || each->failed || !each->managed || each->redefined || each->running_on.size() != 1)
+      return false;
+    const PlanNode& node = plan.nodes[std::size_t(each->running_on.front())];
+    return node.online && !node.unclean;
+  };
+  const auto takes_over = [&](const Item* each) {
+    return is_healthy(each) && each->role == Role::unpromoted && each->next() == Role::promoted &&
+           each->allocated == each->running_on.front();
+  };
+  if (std::ranges::none_of(clone.children, takes_over)) return;
+  for (Item* each : clone.children) {
+    if (!is_healthy(each) || each->role != Role::promoted || each->allocated != nowhere) continue;
+    each->role_why = why_leave(plan, *each);
+    each->allocated = each->running_on.front();
+    each->next_role = Role::unpromoted;
+  }
+}
+
 void start_from_score(Plan& plan, Item& instance, int node) {
   const Score none{-Score::inf - 1};
   const Score score = promotion_score(plan, instance, node, none);
   if (score == none) {
-    instance.promotion = Score{-1};
+    // Its node may just have returned. A constraint must not make the primary give way to it.
+    instance.promotion =
+        is_database(plan, instance) && instance.role != Role::promoted ? Score::minus_infinity() : Score{-1};
     instance.role_why = fmt::format("{} has no promotion score ({}) there", instance.id, score_name(instance));
   } else {
     instance.promotion = score;
@@ -241,6 +271,7 @@ void choose_promoted(Plan& plan, Item& clone) {
       set_role(*child, Role::unpromoted);
     }
   }
+  hand_over_first(plan, clone);
 }
 
 }  // namespace systole::scheduler

@@ -32,8 +32,10 @@ struct Capabilities {
   bool omit_empty_steps = true;
   /// Without three defects of Pacemaker 2.1.5 that its later releases have corrected.
   bool place_correctly = true;
+  /// The primary of ocf:systole:mysql hands its role over before it is stopped, and only to an instance with a score.
+  bool switch_databases = true;
 
-  static Capabilities of_pacemaker() { return {false, false, false, false, false, false}; }
+  static Capabilities of_pacemaker() { return {false, false, false, false, false, false, false}; }
 };
 
 /// Everything on which a decision may depend.

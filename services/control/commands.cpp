@@ -443,6 +443,7 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
     if (!reports) return reports.error();
     for (const auto& [node, text] : *reports)
       if (const auto report = mysql::parse_report(text)) facts.reports[node] = *report;
+    drop_outdated(facts, situation.cluster.self, now);
   }
   if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
     if (auto web = reported(daemon, web_attribute)) situation.web = std::move(*web);

@@ -7,6 +7,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/manager.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/config/timing.hpp"
@@ -14,6 +15,7 @@
 #include "common/os/files.hpp"
 #include "services/control/commands.hpp"
 #include "tools/cluster/founding.hpp"
+#include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
 namespace {
@@ -41,7 +43,7 @@ std::vector<ipc::NodeInfo> in_turn(const ipc::ClusterInfo& cluster, const std::s
 /// Times that are safe beside the new ones, and beside whatever is safe beside this node's present ones.
 struct Bridge {
   config::Words words;
-  Duration difference{};  // between the old and the new time after which a silent member is lost
+  Duration lost_after{};  // the longer of the old and the new time after which a silent member is lost
 };
 
 Result<Bridge> bridging_times(const std::string& own, const config::Words& words) {
@@ -64,7 +66,7 @@ Result<Bridge> bridging_times(const std::string& own, const config::Words& words
   return Bridge{{{"deadtime", ms(std::max(old_timing->lost_after, new_timing->lost_after))},
                  {"keepalive", ms(std::min(before->keepalive, after->keepalive))},
                  {"lease", ms(lease)}},
-                std::chrono::abs(old_timing->lost_after - new_timing->lost_after)};
+                std::max(old_timing->lost_after + before->keepalive, new_timing->lost_after + after->keepalive)};
 }
 
 /// Says why the member must not be removed now; "" if it may.
@@ -217,7 +219,7 @@ Result<bool> Members::set_words(config::Words words, bool dry_run) {
   const auto bridge = bridging_times(*own, words);
   if (!bridge) return bridge.error();
   if (const auto needed = is_needed({.words = words}); dry_run || !needed || !*needed) return needed;
-  pause_ = bridge->difference;
+  pause_ = bridge->lost_after;
   if (const auto bridged = has_times ? apply({.words = bridge->words}) : false; !bridged) return bridged;
   if (const auto done = apply({.words = words}); !done) return done;
   if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
@@ -319,11 +321,20 @@ int remove_member(SocketLink& daemon, const Console& console, const std::string&
 }
 
 int rotate_key(SocketLink& daemon, const Console& console) {
+  put_own_tools_into_path();
+  const std::vector<std::string> databases = databases_with_derived_password();
   if (const auto done = Members(daemon, console).rotate_key(); !done) return fail(console, done.error());
-  console.out(
-      "All members use a new key. The replication password of a database was derived from the old one, and no further "
-      "server can join until you change it, too. Run on the primary, and then on each replica:\n"
-      "  systole mysql password --yes\n");
+  console.out("All members use a new key.\n");
+  // A new server derives the password from the new key.
+  for (const std::string& resource : databases)
+    if (const int code = renew_password(resource); code != exit_code::ok) {
+      console.err(
+          fmt::format("No server can join '{0}' until 'systole mysql password {0} --yes' has succeeded.\n", resource));
+      return code;
+    }
+  if (databases.empty())
+    console.out(
+        "If a database's replication password was derived from the old one, run 'systole mysql password --yes'.\n");
   return exit_code::ok;
 }
 

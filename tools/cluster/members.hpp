@@ -49,7 +49,8 @@ class Members {
   SocketLink& daemon_;
   Console console_;
   Fd turn_;  // see change_lock.hpp
-  /// After each member: a new daemon does not vote for its own deadtime, which the others may not know.
+  /// After each member, until the cluster can bear a fault again: a new daemon does not vote for a deadtime, and a
+  /// member that has died meanwhile still seems to be online.
   Duration pause_{};
 };
 

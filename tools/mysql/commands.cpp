@@ -11,7 +11,6 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/binlog/receipt.hpp"
-#include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
@@ -26,7 +25,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
-#include "health/status.hpp"
+#include "health/database.hpp"
 #include "services/web/check_options.hpp"
 #include "tools/mysql/backup.hpp"
 #include "tools/mysql/check.hpp"
@@ -65,16 +64,9 @@ std::string receipts_text(const std::string& folder, const std::string& resource
 constexpr std::string_view mysql_tool = "systole mysql";
 constexpr Duration stall_timeout = 3s;
 
-/// Returns the databases with a primary record.
-Result<std::vector<std::string>> recorded() {
-  const auto found = query_cib("//cluster_property_set[@id='systole-records']/nvpair");
-  if (!found && found.error().code != Errc::not_found) return Error{Errc::not_connected, found.error().what};
-  return cib::select(found ? *found : "", "//nvpair", "name");
-}
-
 Result<std::string> resource_of(const MysqlOptions& options) {
   if (!options.resource.empty()) return options.resource;
-  auto names = recorded();
+  auto names = recorded_databases();
   if (names && names->empty()) names = configured_databases();
   if (!names) return names.error();
   if (names->size() == 1) return names->front();
@@ -102,131 +94,6 @@ std::string report_words(const mysql::Report& report) {
       return report.stalled ? "primary, WRITES ARE BLOCKED until its replica acknowledges" : "primary";
   }
   return "";
-}
-
-/// Returns the agent's judgement of a promotion on that node. Only proof counts here: silence and the operator's
-/// confirmation allow a promotion, but do not show that the node has every acknowledged write.
-mysql::Permission judge_promotion(const MysqlView& view, const std::string& node) {
-  mysql::PromotionFacts facts{.self = node,
-                              .identity = identity_of(facts_of(view), node),
-                              .shared = view.shared,
-                              .own = node == view.self ? view.own : view.record,
-                              .why_incomplete = view.why_incomplete(node),
-                              .majority = view.cluster.majority && !view.cut_off};
-  if (!view.cut_off) facts.other = mysql::what_is_known_of(mysql::other_node(facts), view.cluster, view.record);
-  return mysql::may_promote(facts);
-}
-
-/// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
-std::string doubt_about(const MysqlView& view, const std::string& node) {
-  const std::string incomplete = view.why_incomplete(node);
-  const std::string other = mysql::other_node(view.record, node), ahead = mysql::who_knows_more(facts_of(view));
-  const std::string why =
-      !incomplete.empty() ? incomplete
-      : !ahead.empty()    ? fmt::format("{} has a newer primary record", ahead)
-                       : fmt::format("{} has not confirmed the primary record, and may have acknowledged writes alone",
-                                     other.empty() ? "the other node" : other);
-  return fmt::format("{} MAY LACK acknowledged writes: {}.", node, why);
-}
-
-/// For the time without a primary: which node has every acknowledged write, and what to do.
-std::string who_has_all(const MysqlView& view) {
-  const mysql::Record& record = view.record;
-  const std::vector<std::string> all = mysql::holders(facts_of(view));
-  for (const std::string& node : all)
-    if (const mysql::Report* const report = view.report_of(node);
-        report != nullptr && !report->progress.empty() && judge_promotion(view, node).granted())
-      return fmt::format("NO PRIMARY yet: {} {}. No action is needed.", node, report->progress);
-  if (all.empty())
-    return fmt::format(
-        "NO PRIMARY: no known database has every acknowledged write. The database on {} is not the one in the "
-        "record. Attach its old disk again, or restore a backup and run 'systole mysql force --restored' there.",
-        record.in_sync.empty() ? record.primary : record.primary + " or " + record.in_sync);
-  std::vector<std::string> online;
-  for (const std::string& node : all)
-    if (view.reports.contains(node) || has(view.cluster.members, node)) online.push_back(node);
-  const std::vector<std::string> named = online;
-  std::erase_if(online, [&](const std::string& node) { return !judge_promotion(view, node).granted(); });
-  if (online.empty() && named.size() > 1)
-    return fmt::format(
-        "NO PRIMARY yet: {} are online, but have not confirmed the primary record. The cluster promotes one of "
-        "them by itself when they have. If that lasts, 'systole status' says why.",
-        join(named, " and "));
-  if (online.empty() && !named.empty())
-    return fmt::format(
-        "NO PRIMARY: {0} If 'systole status' shows a promotion, wait for it. Otherwise switch {1} on, or repair its "
-        "network. Only if it is gone for good, run 'systole mysql force' on {2}, which gives those writes up.",
-        doubt_about(view, named[0]), mysql::other_node(record, named[0]), named[0]);
-  if (!online.empty() && view.maintenance)
-    return fmt::format(
-        "NO PRIMARY: {} {} every acknowledged write, but the cluster is in maintenance and promotes nothing until that "
-        "ends ('systole maintenance --off').",
-        join(online, " and "), online.size() == 1 ? "has" : "have");
-  if (!online.empty())
-    return fmt::format(
-        "NO PRIMARY yet: {} {} every acknowledged write, and the cluster promotes {} by itself as soon as {} server "
-        "runs. That takes a few seconds, after a power failure up to minutes. If it lasts longer, 'systole status' "
-        "says why, and whether a lost node must be fenced first.",
-        join(online, " and "), online.size() == 1 ? "has" : "have", online.size() == 1 ? "it" : "one of them",
-        online.size() == 1 ? "its" : "a");
-  std::string others = all.size() > 1 ? fmt::format(", {} has the same", all[1]) : std::string{};
-  for (const std::string& node : {record.primary, record.in_sync})
-    if (!node.empty() && !has(all, node)) others = fmt::format("; {} has a different database now", node);
-  return fmt::format(
-      "NO PRIMARY: {0} has the authoritative data{1}. Switch {0} on{2}. If it is gone for good, run 'systole mysql "
-      "force' "
-      "on the node that should become the primary.{3}",
-      all[0], others, all.size() > 1 ? fmt::format(", or {}", all[1]) : "",
-      has(all, view.self) || !view.reports.contains(view.self)
-          ? ""
-          : fmt::format(" {} may lack acknowledged writes: here that is the last resort.", view.self));
-}
-
-/// Says why the other nodes cannot take over, and what to do.
-std::string obstacles(const MysqlView& view) {
-  std::string text;
-  for (const mysql::Obstacle& each : mysql::obstacles_to_takeover(facts_of(view), view.resource)) {
-    text += fmt::format("\n  {}", each.why);
-    if (!each.advice.empty()) text += fmt::format("\n  What to do: {}", each.advice);
-  }
-  return text;
-}
-
-std::string sentence(const MysqlView& view) {
-  const mysql::Record& record = view.record;
-  if (view.cut_off)
-    return fmt::format(
-        "{0} IS CUT OFF from the cluster, so it does not know what the other servers do now. Run this on "
-        "another node, and look at the links: 'systole link status'.",
-        view.self);
-  if (!record.exists())
-    return "No instance has been promoted yet, so no record says which database has the authoritative data. All "
-           "instances must be up.";
-  if (is_stalled(view))
-    return fmt::format(
-        "WRITES ARE BLOCKED: {0} does not acknowledge them, and the cluster cannot confirm that it is down. After a "
-        "failure, this usually ends by itself within seconds. If it does not, repair {0}, switch it on or fence it. If "
-        "it is gone for good, run 'systole mysql force' on {1}.",
-        record.in_sync, record.primary);
-  if (!is_primary(view)) return who_has_all(view);
-  if (const auto fault = mysql::fault_of_primary(facts_of(view)))
-    return fmt::format("CLIENTS ARE AFFECTED: {}.\n  What to do: {}", fault->why, fault->advice);
-  if (record.in_sync.empty() || !mysql::who_knows_more(facts_of(view)).empty())
-    return fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",
-                       record.primary, obstacles(view));
-  const auto has_lost = [](const auto& reported) { return reported.second.receipts == mysql::Receipts::lost; };
-  if (std::ranges::any_of(view.reports, has_lost))
-    return fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view));
-  if (const auto obstacle = mysql::obstacle_to_takeover(facts_of(view), view.resource, record.in_sync))
-    return fmt::format("Every acknowledged write is on {} and on {}, but {} cannot take over:{}", record.primary,
-                       record.in_sync, record.in_sync, obstacles(view));
-  const unsigned behind = view.reports.at(record.in_sync).behind_s;  // without a report, there is an obstacle
-  return fmt::format(
-      "Every acknowledged write is on {} and on {}{}{}.", record.primary, record.in_sync,
-      mysql::uncovered_tables(facts_of(view)).empty() ? "" : " (InnoDB tables only)",
-      behind == 0 ? ""
-                  : fmt::format(", but {0} still has to apply {1} s or more of them: a failover takes that much longer",
-                                record.in_sync, behind));
 }
 
 /// Adds what the agent needs for its judgement of a promotion.
@@ -324,13 +191,7 @@ void describe_setup(CLI::App& verb, SetupOptions& options) {
   }
   auto* const leave = verb.add_subcommand(
       "leave", "take this node's server out of the cluster and hand it back to its system service; the data stays");
-  auto* const password = verb.add_subcommand(
-      "password",
-      "change the replication password without an interruption: on the primary's node, then on each replica's");
-  password->add_option(
-      "--password-file", options.password_file,
-      "a file whose only line is the new password, the same on each node (default: derived from the cluster's key)");
-  for (auto* const each : {create, join, leave, password}) {
+  for (auto* const each : {create, join, leave}) {
     each->add_option("resource", options.resource, "the database's name in the cluster")->capture_default_str();
     each->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   }
@@ -355,6 +216,12 @@ void describe_backups(CLI::App& verb, MysqlOptions& options) {
 
 }  // namespace
 
+Result<std::vector<std::string>> recorded_databases() {
+  const auto found = query_cib("//cluster_property_set[@id='systole-records']/nvpair");
+  if (!found && found.error().code != Errc::not_found) return Error{Errc::not_connected, found.error().what};
+  return cib::select(found ? *found : "", "//nvpair", "name");
+}
+
 Result<bool> is_switched_on(const Result<std::string>& value) {
   if (!value && value.error().code != Errc::not_found) return value.error();
   return value && parse_bool(*value).value_or(false);
@@ -364,7 +231,7 @@ Result<bool> is_in_maintenance(const Environment& env, Time deadline) {
   return is_switched_on(agents::Attributes(env).property("maintenance-mode", "", deadline));
 }
 
-Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log, OwnRecord own_record) {
+Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log, Tolerates tolerates) {
   const agents::Paths paths = agents::paths_from(env);
   const mysql::ClusterManager manager(env, log, resource);
   const Time deadline = boot_time() + tool_timeout;
@@ -373,15 +240,22 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   const auto reports = manager.reports(deadline);
   if (!reports) return reports.error();
   auto own = mysql::OwnCopy(paths, resource).read();
-  if (!own && own.error().code == Errc::corrupt && own_record == OwnRecord::replaceable) own = mysql::Record{};
+  if (!own && own.error().code == Errc::corrupt && tolerates == Tolerates::damaged_record) own = mysql::Record{};
   if (!own) return own.error();
 
+  const std::string self = agents::Attributes(env).local_node(deadline);
+  mysql::DatabaseFacts facts{.record = mysql::newer(*shared, *own), .reports = *reports};
+  drop_outdated(facts, self, manager.wall_seconds());
+  if (!facts.outdated.empty() && tolerates != Tolerates::old_reports)
+    return Error{Errc::timeout, mysql::outdated_words(facts.outdated.front())};
+
   MysqlView view{.resource = resource,
-                 .self = agents::Attributes(env).local_node(deadline),
-                 .record = mysql::newer(*shared, *own),
+                 .self = self,
+                 .record = facts.record,
                  .shared = *shared,
                  .own = *own,
-                 .reports = *reports};
+                 .reports = facts.reports,
+                 .outdated = facts.outdated};
   if (!is_primary(view)) {
     const auto maintenance = is_in_maintenance(env, deadline);
     if (!maintenance) return maintenance.error();
@@ -397,18 +271,6 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   return view;
 }
 
-mysql::DatabaseFacts facts_of(const MysqlView& view) {
-  return {.record = view.record, .reports = view.reports};
-}
-
-bool is_primary(const MysqlView& view) {
-  return view.says(view.record.primary, mysql::Report::Kind::primary);
-}
-
-bool is_stalled(const MysqlView& view) {
-  return view.says(view.record.primary, &mysql::Report::stalled) && !view.record.in_sync.empty();
-}
-
 std::string mysql_status_text(const MysqlView& view) {
   std::string text = fmt::format("Database {}, seen from {}\n\n", view.resource, view.self);
   text += fmt::format("  {:<12} {}{}\n", "record", view.cut_off ? "last known as: " : "",
@@ -419,7 +281,7 @@ std::string mysql_status_text(const MysqlView& view) {
     text += fmt::format("  {:<12} {}{}\n", node, view.cut_off && node != view.self ? "last known as: " : "",
                         report_words(report));
   for (const auto& [node, report] : view.reports)
-    if (!report.request.empty()) text += fmt::format("  {:<12} {}\n", "request", report.request);
+    if (report.tasks.request) text += fmt::format("  {:<12} {}\n", "request", request_words(*report.tasks.request));
   if (const std::string versions = mysql::versions_in_words(mysql::releases_of(facts_of(view))); !versions.empty())
     text += fmt::format("  {:<12} {}\n", "version", versions);
   if (const auto durability = mysql::durability_of(facts_of(view)))
@@ -444,7 +306,7 @@ std::string mysql_status_text(const MysqlView& view) {
   if (!view.receipts.empty())
     text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql receipts' lists what was rolled back\n",
                         "receipts", view.receipts.size(), view.receipts.rbegin()->substr(0, 20));
-  text += "\n" + sentence(view) + "\n";
+  text += "\n" + health::verdict_on(view).text + "\n";
   for (const std::string& each : mysql::warnings_of(facts_of(view), view.resource)) text += each + "\n";
   for (const std::string& each : mysql::uncompared_tables(facts_of(view))) text += each + "\n";
   return text;
@@ -454,74 +316,9 @@ std::string status_or_error(const Result<MysqlView>& view) {
   return view ? mysql_status_text(*view) : fmt::format("UNKNOWN: {}\n", view.error().what);
 }
 
-Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
-  const mysql::Record& record = view.record;
-  const std::vector<std::string> complete = mysql::holders(facts_of(view));
-  const bool replaced = mysql::is_replaced(record, view.self, identity_of(facts_of(view), view.self));
-  if (replaced && !restored)
-    return Error{Errc::refused,
-                 fmt::format("the database on {} is not the one in the record: it is new, or was copied here later. If "
-                             "it was restored from a backup, and no better copy exists, add --restored",
-                             view.self)};
-  if (replaced)
-    return fmt::format(
-        "With this command, you declare the backup that was restored on {} to be the authoritative data. All writes "
-        "that were "
-        "acknowledged after that backup are lost{}.",
-        view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
-  const std::string other = mysql::other_node({.self = view.self, .shared = view.shared, .own = view.own});
-  const bool alive = !view.cut_off && view.says(other, has_server);
-  if (alive && !is_stalled(view))
-    return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
-                                            "for this command. See 'systole mysql status'",
-                                            other)};
-  if (!other.empty())
-    return fmt::format(
-        "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
-        "written there is lost. Writes that {3} has received, but fails to apply, are given up, and archived if "
-        "that is possible.{1}{2}",
-        other,
-        judge_promotion(view, view.self).granted()
-            ? ""
-            : fmt::format(" {} If you continue, they are lost.", doubt_about(view, view.self)),
-        view.cut_off
-            ? fmt::format(" {} is cut off, so {} may be serving the clients: look there first.", view.self, other)
-            : "",
-        view.self);
-  if (record.exists() && record.primary != view.self)
-    return fmt::format(
-        "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "
-        "is lost.",
-        view.self, record.primary);
-  if (view.own.exists() && view.cut_off)
-    return Error{Errc::refused,
-                 fmt::format("{} has the authoritative data, and waits for quorum, which this command cannot replace: "
-                             "start another node or the witness. 'systole status' names them",
-                             view.self)};
-  // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
-  if (view.own.exists() && !view.says(view.self, mysql::Report::Kind::primary))
-    return fmt::format(
-        "{} has the authoritative data, but is not promoted. With this command, it is promoted as it is.", view.self);
-  if (view.own.exists())
-    return Error{
-        Errc::refused,
-        fmt::format("{} has the authoritative data and does not wait for another node, so there is no need for this "
-                    "command",
-                    view.self)};
-  return fmt::format(
-      "There has never been a primary. With this command, you confirm that the other instances are gone for good, and "
-      "that {} has the authoritative data.",
-      view.self);
-}
-
 int mysql_status_code(const MysqlView& view) {
-  const mysql::DatabaseFacts facts = facts_of(view);
-  if (view.cut_off || !view.record.exists() || !is_primary(view)) return 2;
-  health::Findings findings;
-  health::judge_database(view.resource, facts, findings);
-  if (findings.exit_code() != 0) return findings.exit_code();
-  const std::string& in_sync = view.record.in_sync;
-  return in_sync.empty() || mysql::obstacle_to_takeover(facts, view.resource, in_sync) ? 1 : 0;
+  const health::Health verdict = health::verdict_on(view).health;
+  return verdict == health::Health::out_of_service ? 2 : verdict == health::Health::no_redundancy ? 1 : 0;
 }
 
 void describe_mysql(CLI::App& app, MysqlOptions& options) {
@@ -553,13 +350,20 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
       "take this node through the next step of an upgrade of the server or the system, and say what follows");
   upgrade->add_flag("--begin", options.begin, "take this node out of service, so that its packages can be replaced");
   upgrade->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
-  for (auto* const each : {status, check, force, change, restart, upgrade})
+  auto* const password =
+      verb->add_subcommand("password", "change the replication password on all nodes, without an interruption");
+  password->add_option("--password-file", options.setup.password_file,
+                       "a file whose only line is the new password, at this path on each node (default: derived from "
+                       "the cluster's key)");
+  password->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
+  for (auto* const each : {status, check, force, change, restart, upgrade, password})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");
   auto* const receipts = verb->add_subcommand(
       "receipts", "list the transactions that were rolled back when this node rejoined as a replica");
   receipts->add_option("resource", options.resource, "the database's resource (default: all)");
   auto* const reseed =
-      verb->add_subcommand("reseed", "replace the database of this node, a replica, by a new copy of the primary's");
+      verb->add_subcommand("reseed", "replace the database of a replica by a new copy of the primary's");
+  reseed->add_option("--node", options.node, "the replica's node (default: this one)");
   reseed->add_flag("--yes", options.yes, "replace the database even if no fault is known");
   reseed->add_option("resource", options.resource, "the database's resource (default: the only one)");
   describe_setup(*verb, options.setup);
@@ -577,7 +381,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "create") return mysql_create(options.setup);
   if (name == "join") return mysql_join(options.setup);
   if (name == "leave") return mysql_leave(options.setup);
-  if (name == "password") return mysql_password(options.setup);
+
   if (name == "endpoint")  // systole-web has the database's client library
     return become_program(here, "systole mysql endpoint", "systole-web", endpoint::words_of(options.endpoint));
   const Environment env = process_environment();
@@ -595,7 +399,8 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const ViewReader read_view = [&]() -> Result<MysqlView> {
-    auto view = check_database(*resource, env, log);
+    auto view = check_database(*resource, env, log,
+                               name == "status" || name == "backup" ? Tolerates::old_reports : Tolerates::nothing);
     const auto cut_off = view ? read_cut_off(here) : view.error();
     if (!cut_off) return Error{cut_off.error().code, "the state of the database is unknown: " + cut_off.error().what};
     view->cut_off = *cut_off;
@@ -613,7 +418,8 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "switch") return mysql_switch(here, options, *view, read_view);
   if (name == "restart") return mysql_restart(here, options, *view, read_view);
   if (name == "backup") return mysql_backup(options.backup, *view);
-  return reseed(here, *view, options, env);
+  if (name == "password") return mysql_password(*view, options);
+  return reseed(here, *view, options);
 }
 
 }  // namespace systole::tools

@@ -11,6 +11,7 @@
 
 #include <functional>
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/policy/overview.hpp"
 #include "agents/mysql/protocol/takeover.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/client/tool.hpp"
@@ -53,6 +54,7 @@ struct BackupOptions {
 struct MysqlOptions {
   std::string resource;  // "" is the only one
   std::string to;        // switch: the new primary; "" is the replica in sync
+  std::string node;      // reseed: the replica; "" is this node
   bool yes = false;
   bool json = false;      // check
   bool begin = false;     // upgrade: take this node out of service although no node has a newer series
@@ -67,74 +69,39 @@ void describe_mysql(CLI::App& app, MysqlOptions& options);
 /// or there is no primary, or if that is unknown.
 int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options);
 
-/// What is known about a database. All of it was read from the cluster and from this node; nothing is a default.
-struct MysqlView {
-  std::string resource = {}, self = {};
-  mysql::Record record = {};  // the newer one of `shared` and `own`
-  mysql::Record shared = {};  // the cluster's copy
-  mysql::Record own = {};
-  std::map<std::string, mysql::Report> reports = {};
-  mysql::SeenCluster cluster = {};  // as the agent sees it; set by `status` and `force` if no primary serves
-  std::optional<mysql::HelperState> helper = {};          // of this node
-  mysql::RepairProgress repair = {};                      // of this node
-  std::optional<mysql::ComparisonState> comparison = {};  // of this node's replica
-  std::set<std::string> receipts = {};                    // names of the receipts on this node
-  bool maintenance = false;                               // of the cluster; only known without a primary
-  bool cut_off = false;                                   // set by `status`: knowledge of other nodes may be outdated
-
-  /// Returns nullptr if the node has published nothing. That says nothing about its server.
-  const mysql::Report* report_of(const std::string& node) const {
-    const auto found = reports.find(node);
-    return found == reports.end() ? nullptr : &found->second;
-  }
-  /// Returns whether the node has published a report for which `test` is true.
-  bool says(const std::string& node, const std::function<bool(const mysql::Report&)>& test) const {
-    return report_of(node) != nullptr && test(*report_of(node));
-  }
-  bool says(const std::string& node, mysql::Report::Kind kind) const {
-    return report_of(node) != nullptr && report_of(node)->kind == kind;
-  }
-  bool is_replicating(const std::string& node) const {
-    return says(node, mysql::Report::Kind::replica) && report_of(node)->streams;
-  }
-  /// Returns why the node says that its database is incomplete; "" if it does not say so.
-  std::string why_incomplete(const std::string& node) const {
-    return report_of(node) == nullptr ? std::string{} : report_of(node)->why_incomplete;
-  }
-};
+using MysqlView = mysql::Overview;
 
 /// Returns the present view each time it is called.
 using ViewReader = std::function<Result<MysqlView>()>;
+
+/// Returns the databases with a primary record.
+Result<std::vector<std::string>> recorded_databases();
 
 /// Converts a boolean attribute or property. One that is not set is false; a failed read stays an error.
 Result<bool> is_switched_on(const Result<std::string>& value);
 Result<bool> is_in_maintenance(const Environment& env, Time deadline);
 
-/// Whether a damaged copy of the record on this node is an error, or counts as none because the command replaces it.
-enum class OwnRecord { required, replaceable };
-/// Fails if any part cannot be read.
+/// What check_database() accepts although it is unknown.
+enum class Tolerates {
+  nothing,
+  damaged_record,  // this node's copy, which counts as none because the command replaces it
+  old_reports,     // for a command that changes nothing in the cluster
+};
+/// Fails if any part cannot be read, or is too old.
 Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log,
-                                 OwnRecord own_record = OwnRecord::required);
-mysql::DatabaseFacts facts_of(const MysqlView& view);
-inline bool has_server(const mysql::Report& report) {
-  return report.kind != mysql::Report::Kind::down;
-}
-/// Returns whether the recorded primary says that it is the primary.
-bool is_primary(const MysqlView& view);
-/// Returns whether the primary says that its writers are blocked.
-bool is_stalled(const MysqlView& view);
+                                 Tolerates tolerates = Tolerates::nothing);
 std::string mysql_status_text(const MysqlView& view);
 /// The same, or why the state is unknown.
 std::string status_or_error(const Result<MysqlView>& view);
-/// Explains what `force` may cost. Errc::refused: it is not needed.
-Result<std::string> meaning_of_force(const MysqlView& view, bool restored = false);
 int mysql_status_code(const MysqlView& view);
 
-// `systole mysql reseed` replaces a replica's database by a new copy of the primary's.
-
-/// Explains what happens if a replica without a known fault gets a new copy. Error: it must not be replaced now.
-Result<std::string> meaning_of_reseed(const MysqlView& view);
-
-int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env);
+/// Replaces a replica's database by a new copy of the primary's.
+int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options);
+/// Runs `systole mysql password RESOURCE --yes`.
+int renew_password(const std::string& resource);
+/// Changes the replication password on all nodes.
+int mysql_password(const MysqlView& view, const MysqlOptions& options);
+/// Returns the databases whose replication password on this node is derived from the cluster's key.
+std::vector<std::string> databases_with_derived_password();
 
 }  // namespace systole::tools

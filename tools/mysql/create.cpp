@@ -275,8 +275,9 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
   check_home(it);
   check_network(it);
   const std::string& kept = it.server.settings.replication.password;
-  const auto passwords =
-      kept.empty() ? possible_passwords(options, it.cluster.crmd, it.server.settings.product) : std::vector{kept};
+  const auto passwords = kept.empty() ? mysql::possible_passwords(options.resource, {.file = options.password_file},
+                                                                  it.cluster.crmd, it.server.settings.product)
+                                      : std::vector{kept};
   if (passwords)
     it.passwords = *passwords;
   else
@@ -320,7 +321,7 @@ Result<void> make_account(const Creation& it, Undo& undo) {
   const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(it.pattern));
   const std::string statements = fmt::format(
       "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}", account,
-      sql_literal(it.passwords.front()), tls ? " REQUIRE SSL" : "", replication_rights(account, it.server.dialect));
+      sql_literal(it.passwords.front()), tls ? " REQUIRE SSL" : "", rights_for(account, it.server.dialect));
   const auto known =
       fmt::format("SELECT COUNT(*) FROM {} WHERE User = {} AND Host = {}", it.server.dialect[mysql::Phrase::accounts],
                   sql_literal(replication_user), sql_literal(it.pattern));
@@ -387,7 +388,7 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
     const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
     const std::vector<std::function<Result<void>()>> all{
         [&] { return make_account(it, undo); },
-        [&] { return steps.write_credentials(it.passwords.front()); },
+        [&] { return steps.write_credentials(it.passwords.front(), {}); },
         [&] { return steps.write_drop_in(it.drop_in, id, it.before); },
         [&] { return steps.retire_services(it.services, it.before); },
         [&] { return take_address_over(it, undo); },

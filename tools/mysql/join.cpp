@@ -85,7 +85,7 @@ struct Joining : SetupState {
   DataDir data = {};
   Login primary = {};
   std::string primary_version = {};
-  std::string password_round = {};  // round of the replication password; see password.cpp
+  mysql::PasswordRound password_round = {};
   std::uint64_t primary_bytes = 0;
   bool joined = false;                     // the cluster may already run an instance here
   bool replaced = false;                   // the listed copy was on another machine or a lost disk
@@ -130,16 +130,16 @@ void check_cib(Joining& it) {
 /// Finds the password that the primary accepts.
 void log_in(Joining& it) {
   const std::string node = it.cluster.view.record.primary;
-  const Environment env = process_environment();
   const auto primary = login_at(node, it.names, it.server);
   if (!primary) return it.faults.push_back(primary.error().what);
   it.primary = *primary;
   std::vector<std::string> passwords;
   if (const std::string& kept = it.server.settings.replication.password; !kept.empty()) passwords.push_back(kept);
-  const auto round = agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + tool_timeout);
-  if (!round && round.error().code != Errc::not_found) return it.faults.push_back(round.error().what);
-  it.password_round = round ? *round : std::string{};
-  const auto possible = possible_passwords(it.options, it.cluster.crmd, it.server.settings.product, it.password_round);
+  const mysql::PasswordRound round = it.cluster.view.reports.at(node).tasks.password;
+  const mysql::PasswordRound source{round.number,
+                                    it.options.password_file.empty() ? round.file : it.options.password_file};
+  const auto possible =
+      mysql::possible_passwords(it.names.resource, source, it.cluster.crmd, it.server.settings.product);
   if (possible) passwords.insert(passwords.end(), possible->begin(), possible->end());
   if (passwords.empty()) {
     it.faults.push_back(possible.error().what);
@@ -148,6 +148,7 @@ void log_in(Joining& it) {
   Error last{};
   for (const std::string& password : passwords) {
     it.primary.password = password;
+    it.password_round = password == it.server.settings.replication.password ? it.server.settings.password_round : round;
     const auto version = MysqlClient(it.primary).value("SELECT VERSION()", tool_timeout);
     if (version) {
       it.primary_version = *version;
@@ -411,8 +412,8 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& aside) {
   const std::vector<std::function<Result<void>()>> all{
       [&] { return take_out(it); },
       [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },
-      [&] { return steps.publish(it.names.password_attribute(), it.cluster.self, it.password_round); },
-      [&] { return steps.write_credentials(it.primary.password); },
+
+      [&] { return steps.write_credentials(it.primary.password, it.password_round); },
       [&] { return steps.write_drop_in(it.drop_in, id, it.before); },
       [&] { return steps.retire_services(it.services, it.before); },
       [&] { return seed_here(it, undo, aside); },

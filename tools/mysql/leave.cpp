@@ -12,18 +12,21 @@
 #include "agents/mysql/store/receipts.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/manager.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
+#include "tools/mysql/switch.hpp"
 
 namespace systole::tools {
 namespace {
 
 struct Leaving : SetupState {
-  bool listed = false;  // the cluster may run an instance here
-  bool events = false;  // scheduled events run on the cluster's primary
-  bool last = false;    // no other node of the cluster has a copy, whether it is online or not
+  bool listed = false;         // the cluster may run an instance here
+  bool events = false;         // scheduled events run on the cluster's primary
+  bool last = false;           // no other node of the cluster has a copy, whether it is online or not
+  std::string successor = {};  // becomes the primary first; "": this node is a replica
 };
 
 /// Returns the other nodes with a copy. Only its removal from the cluster says that a silent node will not return.
@@ -47,13 +50,10 @@ Result<void> check_primary_serves(const Leaving& it) {
 /// Another node must have the data before this copy leaves.
 void check_others(Leaving& it) {
   const MysqlView& view = it.cluster.view;
-  if (view.record.primary == it.cluster.self)
-    it.faults.push_back(fmt::format("{} is the primary: 'systole mysql switch {}' makes another node the primary",
-                                    it.cluster.self, it.names.resource));
-  else if (!is_primary(view))
-    it.faults.push_back(
-        fmt::format("there is no primary now, and this node's copy may be needed: see 'systole mysql status {}'",
-                    it.names.resource));
+  const auto successor = successor_for_leaving(view);
+  if (successor) it.successor = *successor;
+  if (!successor)
+    it.faults.push_back(successor.error().what);
   else if (const auto serves = view.record.in_sync == view.self ? check_primary_serves(it) : Result<void>(); !serves)
     it.faults.push_back(fmt::format("this node's copy may be needed, because the primary {} does not serve: {}",
                                     view.record.primary, serves.error().what));
@@ -91,6 +91,8 @@ std::vector<std::string> plan_of(const Leaving& it) {
   if (it.last && !it.cluster.cib.foreign_constraints.empty())
     plan.push_back(
         fmt::format("constraints that name it are deleted: {}", join(it.cluster.cib.foreign_constraints, ", ")));
+  if (!it.successor.empty())
+    plan.push_back(fmt::format("{} becomes the primary, which interrupts the clients for a moment", it.successor));
   if (it.listed && !it.last)
     plan.push_back(fmt::format("the cluster stops '{}' on {}, and continues without this copy", it.names.clone(),
                                it.cluster.self));
@@ -121,7 +123,7 @@ Result<void> forget_replication(const Leaving& it) {
     // The agents created the schema 'systole', but users may have added tables.
     const auto others = client.value(
         "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME NOT IN "
-        "('canary', 'events', 'heartbeat', 'record', 'rejoin')",
+        "('canary', 'events', 'heartbeat', 'password', 'record', 'rejoin')",
         tool_timeout);
     if (!others) return others.error();
     if (*others == "0") statements += "DROP DATABASE IF EXISTS systole;\n";
@@ -139,7 +141,17 @@ std::vector<std::string> left_behind(const Leaving& it) {
   return all;
 }
 
-Result<void> act(const Leaving& it) {
+Result<void> hand_over(const Leaving& it, Log& log) {
+  const ViewReader read_view = [&] { return check_database(it.names.resource, process_environment(), log); };
+  return run_command([&](ToolContext& here) {
+    const int code = switch_over(here, {}, it.cluster.view, read_view);
+    say(here.out);
+    return code;
+  });
+}
+
+Result<void> act(const Leaving& it, Log& log) {
+  if (const auto switched = it.successor.empty() ? Result<void>() : hand_over(it, log); !switched) return switched;
   if (it.last) {
     if (const auto done = dissolve(it.names, it.cluster.crmd, it.server.settings.place(), ""); !done) return done;
     say(fmt::format("  - the cluster no longer has '{}'\n", it.names.clone()));
@@ -200,7 +212,7 @@ int mysql_leave(const SetupOptions& options) {
   if (!options.yes) return end_dry_run("leave");
   const InterruptMark mark;
   const TerminalMayGo terminal;
-  if (const auto done = act(it); !done) {
+  if (const auto done = act(it, log); !done) {
     complain(fmt::format("systole mysql leave: {}\nThe completed steps remain. Run the command again to continue.\n",
                          done.error().what));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code_of(done.error());

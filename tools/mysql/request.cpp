@@ -8,6 +8,7 @@
 
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/interrupt.hpp"
 
 namespace systole::tools {
 
@@ -55,6 +56,19 @@ const mysql::AdminRequest& FiledRequest::poll() {
   if (request_.stage == RequestStage::filed && is_late && withdraw())
     fail(fmt::format("the database on {} has not taken the request up", owner_));
   return request_;
+}
+
+Result<void> FiledRequest::carry_out(const MysqlView& view) {
+  constexpr Duration request_timeout = 3min;  // each step has a shorter limit of its own
+  const InterruptMark mark;
+  if (const auto filed = file(view); !filed) return filed;
+  for (const Time end = boot_time() + request_timeout; poll().is_open();) {
+    if (!InterruptMark::is_set() && pause_for(100ms, end)) continue;
+    if (const auto withdrawn = withdraw(); !withdrawn) return withdrawn;
+    return InterruptMark::is_set() ? Error{mysql::errc::interrupted, "interrupted"}
+                                   : Error{Errc::timeout, "the cluster does not say what has become of the request"};
+  }
+  return request_.stage == RequestStage::done ? Result<void>() : Error{Errc::refused, request_.why};
 }
 
 Result<void> FiledRequest::withdraw() {

@@ -19,6 +19,8 @@ class FiledRequest {
   Result<void> file(const MysqlView& view);
   /// Returns the request as it was last read. One that has disappeared, or that no helper takes up, has failed.
   const mysql::AdminRequest& poll();
+  /// Files the request, and waits for its end. Ctrl-C withdraws it.
+  Result<void> carry_out(const MysqlView& view);
   /// Ends the request if it is open. A step that the cluster has begun is still completed.
   Result<void> withdraw();
 

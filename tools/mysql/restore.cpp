@@ -278,7 +278,7 @@ class RestoreRun {
       statements +=
           fmt::format("CREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}",
                       name, sql_literal(account.password), mysql::configures_tls(server_.options) ? "" : " REQUIRE SSL",
-                      replication_rights(name, server_.dialect));
+                      rights_for(name, server_.dialect));
     }
     return restored.run(statements, 6 * tool_timeout);
   }

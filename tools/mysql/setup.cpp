@@ -14,7 +14,6 @@
 #include "common/client/manager.hpp"
 #include "common/client/tool.hpp"
 #include "common/config/cluster_conf.hpp"
-#include "common/config/key_file.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
@@ -25,7 +24,6 @@ namespace systole::tools {
 namespace {
 
 constexpr const char* corosync_conf = "/etc/corosync/corosync.conf";
-constexpr const char* corosync_key = "/etc/corosync/authkey";
 
 void print(std::FILE* to, std::string_view text) {
   std::fwrite(text.data(), 1, text.size(), to);
@@ -49,24 +47,6 @@ std::string address_of_self(const SetupOptions& options, const SetupNames& names
   const std::string path = seen.crmd ? std::string(config::default_cluster_conf) : corosync_conf;
   const auto text = read_file(path);
   return text ? own_ring_address(*text, addresses_with_networks()) : std::string{};
-}
-
-std::string purpose_of(const SetupOptions& options, const std::string& round) {
-  return fmt::format("systole mysql replication {}{}{}", options.resource, round.empty() ? "" : " ", round);
-}
-
-Result<std::vector<std::string>> password_in(const std::string& path) {
-  const auto text = read_file(path, 4096);
-  if (!text)
-    return Error{text.error().code, fmt::format("cannot read the password file '{}': {}", path, text.error().what)};
-  const std::string password(trim(text->substr(0, text->find('\n'))));
-  const bool printable = std::ranges::all_of(password, [](char c) { return c > ' ' && c < 0x7f; });
-  if (password.size() < 8 || password.size() > 256 || !printable)
-    return Error{
-        Errc::invalid,
-        fmt::format("the first line of '{}' is not a valid password: it must have 8 to 256 characters, without spaces",
-                    path)};
-  return std::vector{password};
 }
 
 }  // namespace
@@ -98,7 +78,7 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
     seen.faults.emplace_back(
         "this node is cut off from the cluster, so nothing can be changed here: 'systole status' says what to do");
   seen.cib = read_cib(*cib, names);
-  auto view = check_database(options.resource, env, log, OwnRecord::replaceable);
+  auto view = check_database(options.resource, env, log, Tolerates::damaged_record);
   if (!view) {
     seen.faults.push_back("the state of the database is unknown: " + view.error().what);
     seen.answers = false;
@@ -126,47 +106,6 @@ unsigned server_id_of(const CibFacts& cib, const std::string& self) {
   return id && *id != 0 ? *id : static_cast<unsigned>(place) + 1;
 }
 
-namespace {
-
-Result<std::vector<std::string>> derived_passwords(const SetupOptions& options, bool crmd, const std::string& round) {
-  constexpr std::string_view otherwise =
-      "; or use the same password on each node with --password-file FILE (chmod 600, one line)";
-  std::vector<std::string> all;
-  if (!crmd) {
-    const auto key = config::read_foreign_key(corosync_key);
-    if (!key)
-      return Error{key.error().code, fmt::format("{}: create one with corosync-keygen{}", key.error().what, otherwise)};
-    all.push_back(config::derived_secret(*key, purpose_of(options, round)));
-    return all;
-  }
-  const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf));
-  const auto keys = config::read_key_file(conf ? conf->key_file : std::string("/etc/systole/authkey"));
-  if (!keys) return Error{keys.error().code, fmt::format("{}{}", keys.error().what, otherwise)};
-  for (const config::Key& key : *keys)
-    all.push_back(
-        config::derived_secret({reinterpret_cast<const char*>(key.data()), key.size()}, purpose_of(options, round)));
-  return all;
-}
-
-}  // namespace
-
-Result<std::vector<std::string>> possible_passwords(const SetupOptions& options, bool crmd, mysql::Product product,
-                                                    const std::string& round) {
-  const bool is_derived = options.password_file.empty();
-  auto all = is_derived ? derived_passwords(options, crmd, round) : password_in(options.password_file);
-  if (!all || product != mysql::Product::mysql) return all;
-  // MySQL's replication allows no longer one, and its default policy wants all kinds of characters.
-  constexpr std::size_t bytes_max = 32;
-  if (!is_derived && all->front().size() > bytes_max)
-    return Error{
-        Errc::invalid,
-        fmt::format("the password in '{}' has more than {} characters, which MySQL does not allow for replication",
-                    options.password_file, bytes_max)};
-  if (is_derived)
-    for (std::string& password : *all) password = ("Sy5-" + password).substr(0, bytes_max);
-  return all;
-}
-
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server) {
   const Environment env = process_environment();
   const agents::Attributes attributes(env);
@@ -187,17 +126,9 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   return login;
 }
 
-std::string replication_rights(std::string_view account, const mysql::Dialect& dialect) {
-  // SELECT is for comparing the databases; an account that reads the binary log sees all writes anyway.
-  return fmt::format(
-      "GRANT SELECT, PROCESS, REPLICATION SLAVE, {1} ON *.* TO {0};\n"
-      "REVOKE RELOAD, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER ON *.* FROM {0};\n"
-      "CREATE DATABASE IF NOT EXISTS systole;\n"
-      "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6)) ENGINE=InnoDB "
-      "COMMENT='Systole checks with it that clients can write';\n"
-      "INSERT IGNORE INTO systole.canary (id) VALUES (1);\n"
-      "GRANT SELECT, UPDATE (written) ON systole.canary TO {0};\n",
-      account, dialect[mysql::Phrase::replica_rights]);
+std::string rights_for(std::string_view account, const mysql::Dialect& dialect) {
+  return fmt::format("{};\nDROP TABLE IF EXISTS {};\n", join(mysql::replication_rights(account, dialect), ";\n"),
+                     mysql::password_table);
 }
 
 Result<LockFile> lock_setup() {

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "agents/mysql/server/account.hpp"
 #include "common/base/lock_file.hpp"
 #include "common/base/result.hpp"
 #include "common/log/log.hpp"
@@ -55,9 +56,8 @@ void say(std::string_view text);
 void complain(std::string_view text);
 
 inline constexpr std::string_view replication_user = "systole_replication";
-/// Returns statements that give an account of the replicas the privileges that it needs, and revoke those that earlier
-/// versions granted.
-std::string replication_rights(std::string_view account, const mysql::Dialect& dialect);
+/// Returns the statements that follow when a command has set the password of that account.
+std::string rights_for(std::string_view account, const mysql::Dialect& dialect);
 
 /// The local node, its cluster and the database in it.
 struct ClusterSeen {
@@ -72,11 +72,6 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
 
 /// Returns the node's numeric id in the CIB, or else its position in the list.
 unsigned server_id_of(const CibFacts& cib, const std::string& self);
-
-/// Returns the possible replication passwords: that in the file, or one for each of the cluster's keys, the current one
-/// first. `round` counts the changes by `systole mysql password`; see SetupNames::password_attribute().
-Result<std::vector<std::string>> possible_passwords(const SetupOptions& options, bool crmd, mysql::Product product,
-                                                    const std::string& round = {});
 
 /// Returns the replication login at the node's server, without the password. If the node has published its certificate,
 /// the client says nothing to a server without it.
@@ -105,8 +100,6 @@ int mysql_join(const SetupOptions& options);
 /// The old data are moved aside.
 int mysql_join_again(SetupOptions options);
 int mysql_leave(const SetupOptions& options);
-/// Changes the replication password. Called on the primary first, then on each replica.
-int mysql_password(const SetupOptions& options);
 /// Called after a change of the servers' configuration or programs.
 int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
 

@@ -23,8 +23,6 @@ struct SetupNames {
   std::string rule() const { return resource + "-databases-rule"; }
   std::string expression(std::string_view node) const;
   std::string address_attribute() const { return resource + "_mysql_master_IP"; }
-  /// The node attribute with the round of its replication password; absent for the first.
-  std::string password_attribute() const { return resource + "_replication_password"; }
   std::string credentials_file() const { return "/etc/systole/mysql-" + resource + ".cnf"; }
 };
 

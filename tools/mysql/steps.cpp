@@ -76,18 +76,6 @@ Result<void> put_file(const std::string& path, std::string_view text, int mode, 
   return {};
 }
 
-/// Removes "[section]" up to the next one, and empty lines at the end.
-std::string without_section(std::string_view text, std::string_view section) {
-  std::string kept;
-  bool inside = false;
-  for (const std::string& line : split(text, '\n')) {
-    if (trim(line).starts_with('[')) inside = trim(line).starts_with(fmt::format("[{}]", section));
-    if (!inside) kept += line + "\n";
-  }
-  while (kept.ends_with("\n\n")) kept.pop_back();
-  return kept;
-}
-
 /// A socket starts its service, but cannot be started while the service is running.
 std::vector<OwnService> sockets_first(std::vector<OwnService> services) {
   std::stable_partition(services.begin(), services.end(),
@@ -253,17 +241,14 @@ Result<void> SetupSteps::publish(const std::string& name, const std::string& nod
   return {};
 }
 
-Result<void> SetupSteps::write_credentials(const std::string& password) {
+Result<void> SetupSteps::write_credentials(const std::string& password, const mysql::PasswordRound& round) {
   const std::string path = names_.credentials_file();
   const auto before = read_file(path);
   if (is_unknown(before)) return before.error();
-  constexpr std::string_view section = "systole-replication";
-  std::string text = before ? without_section(*before, section)
-                            : fmt::format(
-                                  "# Accounts of the database '{}': parameter credentials of ocf:systole:mysql. "
-                                  "Secret.\n",
-                                  names_.resource);
-  text += fmt::format("[{}]\nuser={}\npassword=\"{}\"\n", section, replication_user, password);
+  const std::string heading = fmt::format(
+      "# Accounts of the database '{}': parameter credentials of ocf:systole:mysql. Secret.\n", names_.resource);
+  const std::string text =
+      mysql::with_replication_account(before ? *before : heading, {std::string(replication_user), password}, round);
   if (const auto sound = mysql::parse_credentials(text); !sound) return sound.error();
   if (const auto done = put_file(path, text, secret_mode, undo_); !done) return done;
   say(fmt::format("  - {} contains the replication password\n", path));
@@ -399,8 +384,8 @@ Result<void> forget_records(const SetupNames& names, const mysql::Settings& sett
 Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const std::string& node) {
   const Environment env = process_environment();  // `attributes` refers to it
   const agents::Attributes attributes(env);
-  for (const std::string& name : {names.address_attribute(), names.password_attribute()})
-    if (const auto gone = attributes.delete_permanent(name, node, boot_time() + tool_timeout); !gone) return gone;
+  if (const auto gone = attributes.delete_permanent(names.address_attribute(), node, boot_time() + tool_timeout); !gone)
+    return gone;
   const mysql::PeerTls tls(agents::paths_from(env), names.resource);
   for (const std::string& file : {names.credentials_file(), tls.own_file(), tls.kept_file()})
     if (const auto gone = remove_file(file); !gone) return gone;

@@ -21,7 +21,7 @@ struct DropInSeen {
   std::string fault = {};
 };
 
-/// What `create`, `join`, `leave` and `password` find before they change anything.
+/// What `create`, `join` and `leave` find before they change anything.
 struct SetupState {
   SetupOptions options;
   SetupNames names;
@@ -50,10 +50,10 @@ class SetupSteps {
       : names_(names), server_(server), undo_(undo) {}
 
   /// Sets a permanent node attribute, or deletes it if the value is empty. It tells the other nodes this node's address
-  /// (its name may lead to 127.0.1.1, or nowhere) and its password.
+  /// (its name may lead to 127.0.1.1, or nowhere).
   Result<void> publish(const std::string& name, const std::string& node, const std::string& value);
   /// Writes the replication password into the agent's file, and keeps other entries.
-  Result<void> write_credentials(const std::string& password);
+  Result<void> write_credentials(const std::string& password, const mysql::PasswordRound& round);
   /// Also checks that the server uses the options.
   Result<void> write_drop_in(const DropInSeen& seen, unsigned server_id, const std::vector<OwnService>& before);
   /// Stops and disables what starts the server, and waits for its end. Undo restores `undo_to`.

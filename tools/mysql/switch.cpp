@@ -84,12 +84,6 @@ Result<std::string> clone_of(const std::string& resource) {
   return *id;
 }
 
-Result<std::string> switch_target(const MysqlView& view, const std::string& wanted) {
-  if (!view.cut_off) return mysql::switch_target(facts_of(view), view.resource, wanted);
-  return Error{Errc::not_connected,
-               fmt::format("{} is cut off from the cluster: 'systole status' says what to do", view.self)};
-}
-
 bool is_switched(const MysqlView& view, const std::string& target) {
   return leads(view, target) && !view.record.in_sync.empty();
 }

@@ -7,9 +7,6 @@
 
 namespace systole::tools {
 
-/// Returns the new primary's node. The error says what prevents a switchover. A pure function.
-Result<std::string> switch_target(const MysqlView& view, const std::string& wanted);
-
 /// Returns whether the target is the primary and has a replica in sync (of two databases, the former primary). A pure
 /// function.
 bool is_switched(const MysqlView& view, const std::string& target);

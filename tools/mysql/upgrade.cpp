@@ -156,7 +156,8 @@ class Upgrade {
   Result<void> enter_standby() const {
     if (auto set = set_standby(true); !set) return set;
     const auto has_stopped = [&](const MysqlView& view) {
-      return !view.says(view.self, has_server) && is_absent(mysql::ServerProcess::find(server_.settings.place()));
+      return !view.says(view.self, mysql::has_server) &&
+             is_absent(mysql::ServerProcess::find(server_.settings.place()));
     };
     if (auto stopped = await_cluster(names_, standby_timeout, read_view_, has_stopped); !stopped) return stopped;
     if (auto idle = control::wait_until_idle(crmd_, standby_timeout); !idle) return idle;  // the node's other resources

@@ -54,7 +54,8 @@ class Helper {
       const bool is_new = std::exchange(state_, state) != state;
       if (is_new) since_ = boot_time();
 
-      requests_.step(seen);
+      requests_.step(seen, sync_.reports());
+      passwords_.step(seen, sync_.reports());
       keep_record_true(seen);  // early, because writers may be waiting
       jobs_.step(state, sync_.record());
       switch (state) {
@@ -128,6 +129,7 @@ class Helper {
     seen.canary = clients_.report();
     seen.metrics = publisher_.metrics();
     seen.pid = process_.pid();
+    seen.tasks.awaits_restart = awaits_restart_;
     return seen;
   }
 
@@ -227,6 +229,7 @@ class Helper {
   agents::Call& call_ = instance_.call;
   Settings& settings_;  // the accounts can change while the helper runs
   const ServerProcess process_;
+  const bool awaits_restart_ = instance_.cluster.has_old_parameters();
   InstanceState state_ = InstanceState::starting;  // at the last sample
   Time since_{};
   bool may_answer_ = false;  // nothing urgent is to be done
@@ -238,6 +241,8 @@ class Helper {
   JobPolicy jobs_{instance_.ports(), repair_port_};
   LocalSwitchoverCheck switchover_check_{instance_};
   RequestPolicy requests_{instance_.ports(), switchover_check_};
+  LocalPasswordPort password_port_{instance_, settings_};
+  PasswordPolicy passwords_{instance_.ports(), password_port_};
   Donor donor_{call_, settings_, instance_.cluster.self()};
 
   HelperLog log_{call_};

@@ -10,9 +10,15 @@
 #include "agents/mysql/instance/server_tls.hpp"
 #include "agents/mysql/jobs/preflight.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/server/account.hpp"
+#include "agents/mysql/server/account_change.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/text.hpp"
+#include "common/net/local_network.hpp"
+#include "common/os/files.hpp"
+#include "common/os/staged_files.hpp"
 
 namespace systole::mysql {
 
@@ -204,6 +210,48 @@ std::optional<std::string> LocalSwitchoverCheck::poll(const std::string& target)
   if (!message) return std::nullopt;
   worker_.end();
   return message->empty() ? "the check's process has failed" : message->substr(finished.size());
+}
+
+/// The cluster's key may have changed since the own password was derived.
+Result<std::string> LocalPasswordPort::password_of(const PasswordRound& round) const {
+  const agents::Call& call = instance_.call;
+  if (!call.params().given("credentials")) return Error{Errc::refused, "the resource has no parameter credentials"};
+  if (settings_.credentials_fault) return *settings_.credentials_fault;
+  if (round == settings_.password_round) return settings_.replication.password;
+  const auto all =
+      possible_passwords(call.meta().resource(), round, agents::crmd_called(call.environment()), settings_.product);
+  return all ? Result<std::string>(all->front()) : all.error();
+}
+
+Result<void> LocalPasswordPort::adopt(const PasswordRound& round) {
+  const auto password = password_of(round);
+  if (!password) return password.error();
+  const std::string& path = instance_.call.params().text("credentials");
+  const auto text = read_file(path);
+  if (!text) return text.error();
+  StagedFiles files;
+  const auto staged =
+      files.replace(path, with_replication_account(*text, {settings_.replication.user, *password}, round));
+  if (const auto written = staged ? files.put() : staged; !written) return written;
+  refresh_accounts(settings_, instance_.call.params());
+  instance_.call.log().notice("this node uses a new replication password");
+  return {};
+}
+
+Result<AccountState> LocalPasswordPort::account(Time deadline) {
+  auto server = LocalServer::connect(settings_, Deadline(deadline));
+  return server ? read_account_state(*server, Deadline(deadline)) : server.error();
+}
+
+Result<void> LocalPasswordPort::set_account(const AccountState& state, Time deadline) {
+  const auto password = password_of(state.round);
+  if (!password) return password.error();
+  const std::string address = instance_.cluster.own_address();
+  const auto network = network_of(addresses_with_networks(), address);
+  const AccountChange change{state, *password, network ? account_pattern(*network) : "",
+                             settings_.tls_towards(address).encrypts()};
+  auto server = LocalServer::connect(settings_, Deadline(deadline));
+  return server ? change_account(*server, settings_, change, Deadline(deadline)) : server.error();
 }
 
 void AddressWatch::step(const std::vector<std::string>& members) {

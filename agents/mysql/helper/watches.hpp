@@ -10,6 +10,7 @@
 
 #include "agents/mysql/helper/instance.hpp"
 #include "agents/mysql/jobs/worker.hpp"
+#include "agents/mysql/policy/password.hpp"
 #include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/protocol/supervisor.hpp"
 #include "common/os/clock.hpp"
@@ -129,6 +130,23 @@ class LocalSwitchoverCheck final : public SwitchoverCheck {
  private:
   LocalInstance& instance_;
   Worker worker_;
+};
+
+/// The port PasswordPort, with the file that the parameter credentials names.
+class LocalPasswordPort final : public PasswordPort {
+ public:
+  /// `settings` are those of the instance, and get the new password.
+  LocalPasswordPort(LocalInstance& instance, Settings& settings) : instance_(instance), settings_(settings) {}
+  PasswordRound own_round() override { return settings_.password_round; }
+  Result<void> adopt(const PasswordRound& round) override;
+  Result<AccountState> account(Time deadline) override;
+  Result<void> set_account(const AccountState& state, Time deadline) override;
+
+ private:
+  Result<std::string> password_of(const PasswordRound& round) const;
+
+  LocalInstance& instance_;
+  Settings& settings_;
 };
 
 /// Publishes another address if this machine has lost its own. It waits first, because an interface can be down for a

@@ -39,6 +39,11 @@ class Cluster {
   /// server's role.
   bool was_promoted(const ServerProcess& process) const;
 
+  /// Whether the server is known to have been launched with other parameters than the present ones.
+  bool has_old_parameters() const {
+    return !memo_.parameters.empty() && memo_.parameters != settings_.launch_parameters();
+  }
+
   void note_primary(const std::string& node, const std::string& host);
 
   void publish_readable(bool may_read, bool insist = false);

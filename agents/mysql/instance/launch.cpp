@@ -208,6 +208,7 @@ Reply SqlServer::prepare(const Lock&, const Record& record, Time deadline) {
   // Keep what the stop after a failed start must withdraw.
   cluster_.remember([&](Memo& memo) {
     memo = {.readable = memo.readable,
+            .parameters = settings_.launch_parameters(),
             .copies = *adopted ? after_copy(memo.copies, boot_seconds(), record.epoch) : memo.copies};
   });
   return {};

@@ -17,6 +17,7 @@ using Stage = AdminRequest::Stage;
 
 constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, stray_request_read_every = 30s;
 constexpr Duration ban_again = 10s;
+constexpr Duration reload_timeout = 5s;  // until all nodes have the same parameters
 constexpr std::int64_t result_kept_s = 30;
 
 std::int64_t timeout_s(Stage stage) {
@@ -30,6 +31,8 @@ std::int64_t timeout_s(Stage stage) {
     case Stage::checking:
     case Stage::switching:
     case Stage::following:
+    case Stage::copying:
+    case Stage::renewing:
       return 60;
     case Stage::done:
     case Stage::failed:
@@ -71,6 +74,10 @@ class RequestSteps {
         return is_redundant() && is_replicating(database_, facts_.self)
                    ? restart(facts_.self)
                    : wait(facts_.self + " does not follow the new primary, and was not restarted");
+      case Stage::copying:
+        return await_answer();
+      case Stage::renewing:
+        return await_password();
       case Stage::done:
       case Stage::failed:
         break;
@@ -90,6 +97,8 @@ class RequestSteps {
   }
 
   AdminRequest begin_next_step() {
+    if (request_.kind == AdminRequest::Kind::reseed) return begin_copy();
+    if (request_.kind == AdminRequest::Kind::password) return begin_password();
     const auto target = switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
@@ -97,11 +106,12 @@ class RequestSteps {
       for (const auto& [node, report] : database_.reports)
         if (report.kind == Report::Kind::replica && node != facts_.self && !has(request_.restarted, node))
           return restart(node);
+    if (has(request_.restarted, facts_.self)) return enter(Stage::done);
     return enter(request_.skips_checks ? Stage::switching : Stage::checking, *target);
   }
 
   AdminRequest restart(const std::string& node) {
-    request_.pid = database_.reports.at(node).pid;
+    request_.subject = std::to_string(database_.reports.at(node).pid);
     return enter(Stage::restarting, node);
   }
 
@@ -110,7 +120,7 @@ class RequestSteps {
     const std::string node = request_.node;
     const Report* const report = report_from(database_, node);
     if (report == nullptr) return wait(node + " does not report");
-    if (report->pid == request_.pid) return wait(node + " was not stopped");
+    if (std::to_string(report->pid) == request_.subject) return wait(node + " was not stopped");
     if (!is_replicating(database_, node) || !is_redundant()) return wait(node + " does not replicate again");
     request_.restarted.push_back(node);
     return enter(node == facts_.self ? Stage::done : Stage::waiting);
@@ -133,13 +143,55 @@ class RequestSteps {
     return enter(request_.kind == AdminRequest::Kind::restart ? Stage::following : Stage::done, request_.node);
   }
 
+  AdminRequest begin_copy() {
+    if (const auto possible = may_reseed(database_, request_.node); !possible) return wait(possible.error().what);
+    request_.subject = identity_of(database_, request_.node);
+    return enter(Stage::copying, request_.node);
+  }
+
+  /// The copy itself is a job of that node, and needs no request.
+  AdminRequest await_answer() {
+    const Report* const report = report_from(database_, request_.node);
+    const bool is_replaced =
+        report != nullptr && report->kind == Report::Kind::replica && report->identity != request_.subject;
+    if (is_replaced) return enter(Stage::done, request_.node);
+    if (report == nullptr || report->tasks.answers != request_.by)
+      return wait(request_.node + " has not begun the copy");
+    return report->tasks.refusal.empty() ? enter(Stage::done, request_.node) : fail(report->tasks.refusal);
+  }
+
+  /// This lowers no redundancy, and is the cure for a replica that cannot log in.
+  AdminRequest begin_password() {
+    auto round = parse_password_round(request_.subject);
+    if (!round) return fail("the name of the password's file is not valid");
+    round->number = facts_.now_s;  // so that no password is used again, also if all nodes forget their rounds
+    for (const auto& [node, report] : database_.reports)
+      round->number = std::max(round->number, report.tasks.password.number + 1);
+    request_.subject = to_string(*round);
+    return enter(Stage::renewing);
+  }
+
+  AdminRequest await_password() {
+    const PasswordRound wanted = parse_password_round(request_.subject).value_or(PasswordRound{});
+    if (report_from(database_, facts_.self) == nullptr) return wait(facts_.self + " does not report");
+    std::string lagging;
+    for (const auto& [node, report] : database_.reports) {
+      if (report.kind == Report::Kind::down || (report.tasks.password >= wanted && !report.tasks.keeps_old_password))
+        continue;
+      const bool says_why = report.tasks.answers == request_.by && !report.tasks.refusal.empty();
+      if (says_why) return wait(fmt::format("{}: {}", node, report.tasks.refusal));
+      if (lagging.empty() || report.tasks.password < wanted) lagging = node;
+    }
+    return lagging.empty() ? enter(Stage::done) : wait(lagging + " still uses the old password");
+  }
+
   bool is_redundant() const { return switch_target(database_, "", "").has_value(); }
   bool is_overdue() const { return facts_.now_s - request_.since_s > timeout_s(request_.stage); }
 
   AdminRequest wait(const std::string& why) { return is_overdue() ? fail(why) : request_; }
 
   AdminRequest fail(const std::string& why) {
-    request_.why = why;
+    request_.why = words_for_report(why);
     return enter(Stage::failed, request_.node);
   }
 
@@ -160,7 +212,8 @@ class RequestSteps {
 
 std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::string_view resource) {
   std::vector<Obstacle> all;
-  bool alone = true;
+  bool alone = facts.outdated.empty();
+  for (const std::string& node : facts.outdated) all.push_back({outdated_words(node), ""});
   for (const auto& [node, report] : facts.reports) {
     if (node == facts.record.primary) continue;
     alone = false;
@@ -200,11 +253,33 @@ Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view r
   return record.in_sync;
 }
 
+bool needs_copy(const DatabaseFacts& facts, const std::string& node) {
+  const Report* const report = report_from(facts, node);
+  return report != nullptr && (report->wants_copy || !report->why_incomplete.empty() ||
+                               (report->fault && report->fault->kind == Fault::Kind::applier));
+}
+
+Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node) {
+  const std::string& primary = facts.record.primary;
+  const auto refusal = [](std::string why) { return Error{Errc::refused, std::move(why)}; };
+  if (primary == node) return refusal(node + " is the primary: its database is never replaced. --node names a replica");
+  const Report *const donor = report_from(facts, primary), *const replica = report_from(facts, node);
+  if (donor == nullptr || donor->kind != Report::Kind::primary || !has(holders(facts), primary))
+    return refusal(
+        fmt::format("there is no primary now, so the database of {} may be needed: see 'systole mysql status'", node));
+  if (replica == nullptr || replica->kind != Report::Kind::replica)
+    return refusal(fmt::format("no replica runs on {}. If its server does not start, run this command there", node));
+  if (const auto fault = needs_copy(facts, node) ? std::nullopt : fault_of_primary(facts))
+    return refusal(fmt::format("the database of {} may be needed: {}", node, fault->why));
+  if (std::string why = why_no_copy(releases_of(facts), node, primary); !why.empty()) return refusal(std::move(why));
+  return {};
+}
+
 AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
   return RequestSteps(std::move(request), facts).next();
 }
 
-void RequestPolicy::step(SeenServer& seen) {
+void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
   // A command files its request on the primary, unless the roles change at that moment.
   const Duration every = is_open()       ? open_request_read_every
                          : seen.writable ? request_read_every
@@ -212,11 +287,54 @@ void RequestPolicy::step(SeenServer& seen) {
   const bool is_due = !read_at_ || instance_.host.time() - *read_at_ >= (is_known_ ? every : request_read_every);
   if (is_due && seen.longest_wait < instance_.rules.ack_timeout / 4) {  // else releasing the commits is more urgent
     advance();
+    if (seen.writable) request_restart(reports);
     read_at_ = instance_.host.time();
   }
-  if (!is_open()) return;
-  seen.request = request_words(*request_);
-  if (request_->stage == Stage::switching) seen.successor = request_->node;
+  if (is_open()) seen.tasks.request = request_;
+  for (const auto& [node, report] : reports)
+    if (const auto& asked = report.tasks.request; asked && report.kind == Report::Kind::primary &&
+                                                  asked->stage == Stage::copying && asked->node == instance_.self() &&
+                                                  seen.answers && !seen.writable)
+      take_copy_request(seen, *asked, needs_copy({.reports = reports}, instance_.self()));
+}
+
+/// Applies new parameters to one server after the other. A request that has failed is tried again when it has expired.
+void RequestPolicy::request_restart(const std::map<std::string, Report>& reports) {
+  const auto awaits = [](const auto& each) { return each.second.tasks.awaits_restart; };
+  if (!is_known_ || request_ || std::ranges::none_of(reports, awaits)) return restart_awaited_since_.reset();
+  const Time now = instance_.host.time();
+  if (now - restart_awaited_since_.emplace(restart_awaited_since_.value_or(now)) < reload_timeout) return;
+  const auto record = instance_.state.read();
+  if (!record || !switch_target({*record, reports}, "", "")) return;
+  const std::int64_t now_s = instance_.manager.wall_seconds();
+  AdminRequest request{.kind = AdminRequest::Kind::restart,
+                       .by = fmt::format("systole@{}:{}", instance_.self(), now_s),
+                       .epoch = record->epoch,
+                       .since_s = now_s};
+  for (const auto& each : reports)
+    if (!awaits(each)) request.restarted.push_back(each.first);
+  probe("restart for new parameters");
+  instance_.warn_unless(
+      instance_.manager.store_admin_request(instance_.self(), request, instance_.within(tool_timeout)),
+      "the restart for the new parameters");
+}
+
+/// Passes the request on to the job `repair`, once, and answers when that has begun or refused the copy.
+void RequestPolicy::take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty) {
+  const auto repairs = instance_.state.repairs();
+  if (!repairs || request.subject != instance_.manifest.identity()) return;
+  is_faulty = is_faulty || repairs->progress.needs_copy();
+  const RepairRequest& taken = repairs->request;
+  if (taken.by != request.by && (is_faulty || request.skips_checks)) {
+    const std::string reason = is_faulty ? "" : "a new copy was requested on " + instance_.self();
+    const auto pass_on = [&](Repairs& all) {
+      all.request = {.is_due = true, .wants_copy = true, .reason = reason, .by = request.by};
+    };
+    return instance_.warn_unless(instance_.state.change_repairs(pass_on), "the request for a new copy");
+  }
+  if (taken.by == request.by && taken.wants_copy && !repairs->progress.is_under_way()) return;
+  seen.tasks.answers = request.by;
+  seen.tasks.refusal = taken.by == request.by ? taken.refusal : instance_.self() + " has no known fault any more";
 }
 
 void RequestPolicy::advance() {
@@ -256,7 +374,8 @@ void RequestPolicy::advance() {
 /// Bans the node, and again now and then while its old server runs, because the last attempt may have failed.
 void RequestPolicy::restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new) {
   const Report* const report = report_from(facts, request.node);
-  if (report == nullptr || report->kind != Report::Kind::replica || report->pid != request.pid) return;
+  if (report == nullptr || report->kind != Report::Kind::replica || std::to_string(report->pid) != request.subject)
+    return;
   if (!is_new && instance_.host.time() < next_ban_) return;
   next_ban_ = instance_.within(ban_again);
   probe(request.node == instance_.self() ? "restart of the former primary" : "restart of a replica");

@@ -19,6 +19,11 @@ std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::str
 /// is also the condition for a step that takes a replica out of service.
 Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view resource, const std::string& wanted);
 
+/// Returns whether the node reports that its replica cannot continue as it is.
+bool needs_copy(const DatabaseFacts& facts, const std::string& node);
+/// Fails if the database on the node must not be replaced by a copy of the primary's now.
+Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node);
+
 struct RequestFacts {
   std::string self;  // the node that has the request
   DatabaseFacts database;
@@ -45,19 +50,22 @@ class RequestPolicy {
   /// Both must outlive this object.
   RequestPolicy(const Instance& instance, SwitchoverCheck& check) : instance_(instance), check_(check) {}
 
-  /// Call this before each step of the Supervisor. It adds to the sample what the report must say of the request.
-  void step(SeenServer& seen);
+  /// Call this before each step of the Supervisor, with the last reports. It sets the sample's Tasks::request and its
+  /// answer.
+  void step(SeenServer& seen, const std::map<std::string, Report>& reports);
 
  private:
   void advance();
   void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
+  void request_restart(const std::map<std::string, Report>& reports);
+  void take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty);
   bool is_open() const { return request_ && request_->is_open(); }
 
   const Instance& instance_;
   SwitchoverCheck& check_;
   bool is_known_ = false;                // the request was read at least once
   std::optional<AdminRequest> request_;  // a closed one stays for a while, so that its command can read the result
-  std::optional<Time> read_at_;
+  std::optional<Time> read_at_, restart_awaited_since_;
   Time next_ban_{};
 };
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <span>
 
 #include "agents/mysql/protocol/report.hpp"
@@ -15,9 +16,9 @@ namespace systole::mysql {
 namespace {
 
 // In the order of the enumerations.
-constexpr std::array<std::string_view, 2> request_kinds{"switch", "restart"};
-constexpr std::array<std::string_view, 8> request_stages{"filed",     "waiting",   "restarting", "checking",
-                                                         "switching", "following", "done",       "failed"};
+constexpr std::array<std::string_view, 4> request_kinds{"switch", "restart", "reseed", "password"};
+constexpr std::array<std::string_view, 10> request_stages{"filed",     "waiting", "restarting", "checking", "switching",
+                                                          "following", "copying", "renewing",   "done",     "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
 
@@ -33,16 +34,32 @@ std::string_view as_field(std::string_view text) {
 
 }  // namespace
 
+std::string to_string(const PasswordRound& round) {
+  return round == PasswordRound{} ? "" : fmt::format("{}{}{}", round.number, round.file.empty() ? "" : ":", round.file);
+}
+
+std::optional<PasswordRound> parse_password_round(std::string_view text) {
+  if (text.empty()) return PasswordRound{};
+  const std::size_t colon = std::min(text.find(':'), text.size());
+  const auto number = parse_int<std::uint32_t>(text.substr(0, colon));
+  const std::string_view file = text.substr(std::min(colon + 1, text.size()));
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
+  };
+  if (!number || !(file.empty() || file.starts_with('/')) || !std::ranges::all_of(file, is_plain)) return std::nullopt;
+  return PasswordRound{*number, std::string(file)};
+}
+
 std::string request_attribute(std::string_view resource) {
   return fmt::format("{}-request", resource);
 }
 
 std::string to_string(const AdminRequest& request) {
-  return std::string(
-      trim(fmt::format("{} {} {} {} {} {} {} {} {} {}", request_kinds.at(static_cast<std::size_t>(request.kind)),
-                       request_stages.at(static_cast<std::size_t>(request.stage)), as_field(request.by), request.epoch,
-                       request.since_s, request.skips_checks ? "unchecked" : "checked", as_field(request.node),
-                       request.pid, as_field(join(request.restarted, ",")), words_for_report(request.why))));
+  return std::string(trim(
+      fmt::format("{} {} {} {} {} {} {} {} {} {}", request_kinds.at(static_cast<std::size_t>(request.kind)),
+                  request_stages.at(static_cast<std::size_t>(request.stage)), as_field(request.by), request.epoch,
+                  request.since_s, request.skips_checks ? "unchecked" : "checked", as_field(request.node),
+                  as_field(request.subject), as_field(join(request.restarted, ",")), words_for_report(request.why))));
 }
 
 std::optional<AdminRequest> parse_admin_request(std::string_view text) {
@@ -52,8 +69,8 @@ std::optional<AdminRequest> parse_admin_request(std::string_view text) {
   const auto stage = value_named<AdminRequest::Stage>(request_stages, all[1]);
   const auto epoch = parse_int<std::uint64_t>(all[3]);
   const auto since_s = parse_int<std::uint32_t>(all[4]);
-  const auto pid = parse_int<int>(all[7]);
-  if (!kind || !stage || !epoch || !since_s || !pid) return std::nullopt;
+
+  if (!kind || !stage || !epoch || !since_s) return std::nullopt;
   return AdminRequest{.kind = *kind,
                       .stage = *stage,
                       .by = all[2] == no_word ? "" : all[2],
@@ -61,7 +78,7 @@ std::optional<AdminRequest> parse_admin_request(std::string_view text) {
                       .since_s = *since_s,
                       .skips_checks = all[5] == "unchecked",
                       .node = all[6] == no_word ? "" : all[6],
-                      .pid = *pid,
+                      .subject = all[7] == no_word ? "" : all[7],
                       .restarted = all[8] == no_word ? std::vector<std::string>{} : split(all[8], ','),
                       .why = join(std::vector(all.begin() + request_fields, all.end()), " ")};
 }
@@ -71,10 +88,10 @@ std::string request_words(const AdminRequest& request) {
   const std::string_view stage = request_stages.at(static_cast<std::size_t>(request.stage));
   return fmt::format("{} by {}: {}{}", request_kinds.at(static_cast<std::size_t>(request.kind)),
                      request.by.substr(0, request.by.rfind(':')), stage,
-                     request.stage == restarting  ? " " + request.node
-                     : request.stage == switching ? " to " + request.node
-                     : request.stage == failed    ? ", because " + request.why
-                                                  : "");
+                     request.stage == restarting                              ? " " + request.node
+                     : request.stage == switching || request.stage == copying ? " to " + request.node
+                     : request.stage == failed                                ? ", because " + request.why
+                                                                              : "");
 }
 
 }  // namespace systole::mysql

@@ -3,6 +3,7 @@
 // private attribute RESOURCE-request, and that node's helper carries it out. It disappears with that node.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,10 +12,23 @@
 
 namespace systole::mysql {
 
+/// Names a replication password without revealing it. The one with the highest number is the newest (ADR 69).
+struct PasswordRound {
+  std::int64_t number = 0;  // 0: that of `systole mysql create`
+  std::string file = {};    // has the password, on each node; "": it is derived from the cluster's key and the number
+  auto operator<=>(const PasswordRound&) const = default;
+};
+/// The text is "", "NUMBER" or "NUMBER:FILE".
+std::string to_string(const PasswordRound& round);
+/// nullopt: it is not valid. The path must be absolute, and consist of letters, digits and "/._-".
+std::optional<PasswordRound> parse_password_round(std::string_view text);
+
 struct AdminRequest {
   enum class Kind {
     switchover,  // the in-sync replica becomes the primary
     restart,     // each replica is restarted, then there is a switchover, and then the former primary is restarted
+    reseed,      // a replica gets a new copy
+    password,    // all nodes get a new replication password
   };
   enum class Stage {
     filed,       // no helper has seen it yet
@@ -23,7 +37,10 @@ struct AdminRequest {
     checking,    // whether a switchover would disturb clients for longer than usual
     switching,   // to `node`
     following,   // until the former primary is a replica in sync
+    copying,     // until `node` has accepted that it gets a new copy
+    renewing,    // until only the new password is used and valid
     done,
+
     failed,
   };
   Kind kind = Kind::switchover;
@@ -32,9 +49,10 @@ struct AdminRequest {
   std::uint64_t epoch = 0;   // of the primary record when it was filed; any other promotion voids the request
   std::int64_t since_s = 0;  // when the stage began, in seconds since 1970
   bool skips_checks = false;
-  std::string node = {};                    // see Stage; before that, the wanted primary, or "" for any
-  int pid = 0;                              // of the server that is being restarted
-  std::vector<std::string> restarted = {};  // the nodes whose restart is complete
+  std::string node = {};  // see Stage; before that, the wanted primary or the replica to replace, or "" for any
+  std::string subject =
+      {};  // the pid of the server to restart, the identity of the database to replace, or a PasswordRound
+  std::vector<std::string> restarted = {};  // the nodes that need no restart any more
   std::string why = {};                     // it has failed
   bool operator==(const AdminRequest&) const = default;
 

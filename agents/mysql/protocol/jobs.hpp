@@ -108,6 +108,7 @@ struct RepairRequest {
   bool wants_copy = false;       // an administrator wants a new copy
   std::string reason = {};       // why the database is to be replaced although it seems complete; "": it is not
   std::string refusal = {};      // why the last request for a copy was withdrawn
+  std::string by = {};           // AdminRequest::by of that request
   bool operator==(const RepairRequest&) const = default;
 };
 

@@ -233,7 +233,8 @@ class Promotion {
                         .epoch = next.epoch,
                         .sequence = next.sequence,
                         .identity = before.identity,
-                        .doubts = *doubts && !next.in_sync.empty()};
+                        .doubts = *doubts && !next.in_sync.empty(),
+                        .age = {instance_.manager.wall_seconds()}};
     const auto reported = retried([&] { return instance_.manager.publish(report, within(tool_timeout)); });
     return reported ? instance_.state.keep(next) : reported;
   }

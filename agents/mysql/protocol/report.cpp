@@ -58,8 +58,12 @@ void for_plain_fields(AnyNotice& report, Field field) {
   field("lag", report.metrics.lag_s);
   field("expires", report.metrics.expires_s);
   field("pid", report.pid);
-  field("request", report.request);
-  field("successor", report.successor);
+  field("answers", report.tasks.answers);
+  field("refusal", report.tasks.refusal);
+  field("old-password", report.tasks.keeps_old_password);
+  field("restart", report.tasks.awaits_restart);
+  field("at", report.age.stamp_s);
+  field("overdue", report.age.overdue);
 }
 
 std::string as_word(std::string text) {
@@ -125,6 +129,8 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
   });
   if (key == "receipts") report.receipts = value == "lost" ? Receipts::lost : Receipts::errant;
   if (const auto durability = parse_durability(key)) report.durability = durability;
+  if (key == "request") report.tasks.request = parse_admin_request(value);
+  if (key == "password") report.tasks.password = parse_password_round(value).value_or(PasswordRound{});
   if (key == "runs") report.release.running = parse_version(value);
   if (key == "installed") report.release.installed = parse_version(value);
   if (key == "fault") report.fault = parse_fault(percent_decoded(value));
@@ -172,6 +178,8 @@ std::string to_string(const Report& report) {
   for_plain_fields(report, add);
   if (report.receipts != Receipts::none) text += report.receipts == Receipts::lost ? " receipts=lost" : " receipts";
   if (report.durability) add(to_string(*report.durability), true);
+  if (report.tasks.request) add("request", to_string(*report.tasks.request));
+  add("password", to_string(report.tasks.password));
   if (report.release.running) add("runs", to_string(*report.release.running));
   if (report.release.installed) add("installed", to_string(*report.release.installed));
   if (report.fault) add("fault", percent_encoded(to_string(*report.fault)));

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/findings.hpp"
 #include "agents/mysql/protocol/promotion.hpp"
 #include "agents/mysql/protocol/record.hpp"
@@ -67,6 +68,25 @@ struct Metrics {
   bool operator==(const Metrics&) const = default;
 };
 
+/// A node's part in what administrators have asked for.
+struct Tasks {
+  std::optional<AdminRequest> request = {};  // the open one that this node carries out
+  std::string answers = {};                  // AdminRequest::by of the last one in which this node had a step
+  std::string refusal = {};                  // why it has not taken that step; "": it has
+  PasswordRound password = {};               // that this node uses
+  bool keeps_old_password = false;           // primary: the account also accepts the one before
+  bool awaits_restart = false;               // the server was started with other parameters than the present ones
+  bool operator==(const Tasks&) const = default;
+};
+
+/// Shows whether a helper still stands behind a report, without comparing the clocks of two nodes; see drop_outdated().
+struct Age {
+  std::int64_t stamp_s = 0;  // the time on the report's own node, in coarse steps; 0: none
+  std::string overdue =
+      {};  // "NODE@STAMP", separated by commas: reports of other nodes that have not changed for too long
+  bool operator==(const Age&) const = default;
+};
+
 /// What a node reports to the others about its database.
 struct Report {
   enum class Kind { down, replica, primary };
@@ -103,9 +123,9 @@ struct Report {
   CanaryReport canary = {};
   std::optional<Fault> fault = {};  // of this server, or of the one that is to be brought in sync
   Metrics metrics = {};
-  int pid = 0;                 // of its server, which shows a restart
-  std::string request = {};    // the open request that this node carries out, in words
-  std::string successor = {};  // primary: the replica that is to ask for its promotion
+  int pid = 0;  // of its server, which shows a restart
+  Tasks tasks = {};
+  Age age = {};
   bool operator==(const Report&) const = default;
 };
 /// Returns the name of the attribute.

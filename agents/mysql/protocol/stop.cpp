@@ -103,14 +103,18 @@ Reply stop(const Instance& instance, const Request& request) {
 
 /// A node that the record names as the primary keeps its score. Its server resumes as the primary at the next start,
 /// which commits transactions that were never acknowledged. If another node were promoted meanwhile, it would lack
-/// them.
+/// them. Without any score, a constraint for another node would win, and the primary would be demoted in vain.
 void withdraw_score(const Instance& instance, Time deadline) {
   if (const auto own = instance.state.read(); own && own->primary != instance.self())
-    instance.warn_unless(instance.manager.set_score(std::nullopt, instance.within(tool_timeout, deadline)),
+    instance.warn_unless(instance.manager.set_score(own->exists() ? std::optional(score_never) : std::nullopt,
+                                                    instance.within(tool_timeout, deadline)),
                          "the promotion score could not be set");
 }
 
 void probe_stopped(const Instance& instance, Time deadline) {
+  if (!primary_to_follow(instance, instance.within(tool_timeout, deadline)).empty())  // see withdraw_score()
+    instance.warn_unless(instance.manager.set_score(score_never, instance.within(tool_timeout, deadline)),
+                         "the promotion score could not be set");
   publish_down(instance, instance.within(tool_timeout, deadline));
   give_up_place(instance, WhenToLeave::commits_wait, instance.within(tool_timeout, deadline));
 }

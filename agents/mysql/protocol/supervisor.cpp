@@ -42,11 +42,26 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   }
   if (seen.receiver_has_quit)
     with_lock("the receiver", [&](const Lock& lock) { return instance_.server.start_receiver(lock, quickly()); });
+  seen.age = age_of_reports();
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
   give_up_takeover(seen);
   if (outcomes_.cluster && seen.answers && seen.writable) let_stopped_nodes_return(*outcomes_.cluster);
   return std::exchange(outcomes_, {});
+}
+
+Age Supervisor::age_of_reports() {
+  constexpr std::int64_t step_s = report_age_max.count() / 3;
+  const Time now = instance_.host.time();
+  std::vector<std::string> overdue;
+  for (const auto& [node, report] : sync_.reports()) {
+    auto& [stamp_s, since] = stamps_.try_emplace(node, report.age.stamp_s, now).first->second;
+    if (std::exchange(stamp_s, report.age.stamp_s) != report.age.stamp_s || report.kind == Report::Kind::down)
+      since = now;
+    if (node != instance_.self() && now - since > report_age_max)
+      overdue.push_back(fmt::format("{}@{}", node, report.age.stamp_s));
+  }
+  return {.stamp_s = instance_.manager.wall_seconds() / step_s * step_s, .overdue = join(overdue, ",")};
 }
 
 /// The primary's node may wait for this replica to take over. It must serve again if this one is not promoted, and

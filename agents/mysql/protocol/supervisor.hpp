@@ -60,6 +60,7 @@ class Supervisor {
   /// Calls `change` with the lock. While a repair has it, nothing is done, and a later sample decides again.
   Answer with_lock(const std::string& what, const std::function<Result<void>(const Lock&)>& change);
   Answer done(const Result<void>& result, const std::string& what);
+  Age age_of_reports();
   void give_up_takeover(const SeenServer& seen);
   void let_stopped_nodes_return(const SeenCluster& cluster);
   bool alone_acknowledges(const std::string& node);
@@ -71,6 +72,7 @@ class Supervisor {
   SyncCoordinator sync_;
   Time next_work_check_;
   Outcomes outcomes_;
+  std::map<std::string, std::pair<std::int64_t, Time>> stamps_;  // by node: Age::stamp_s, and when it was first seen
   History barrier_;
   std::optional<Fault> not_asked_;
   std::optional<Record> confirmation_;  // the last one of the operator

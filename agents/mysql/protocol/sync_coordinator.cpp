@@ -133,8 +133,10 @@ bool SyncCoordinator::would_promotion_wait() const {
 
 bool SyncCoordinator::is_successor() const {
   const Report* const primary = view_.report_of(view_.record().primary);
-  return state() == SyncState::in_sync && primary != nullptr && primary->successor == view_.rules.self &&
-         primary->epoch == view_.record().epoch && view_.is_member(view_.record().primary);
+  const AdminRequest* const request = primary != nullptr && primary->tasks.request ? &*primary->tasks.request : nullptr;
+  return state() == SyncState::in_sync && request != nullptr && request->stage == AdminRequest::Stage::switching &&
+         request->node == view_.rules.self && primary->epoch == view_.record().epoch &&
+         view_.is_member(view_.record().primary);
 }
 
 void SyncCoordinator::on(Time now, const SeenServer& seen, SyncEffects& out) {
@@ -231,8 +233,9 @@ Report SyncCoordinator::report() const {
   if (server.fault) report.fault = Fault{server.fault->kind, words_for_fault(server.fault->text)};
   report.metrics = server.metrics;
   report.pid = server.pid;
-  report.request = words_for_report(server.request);
-  report.successor = server.successor;
+  report.tasks = server.tasks;
+  report.tasks.refusal = words_for_report(server.tasks.refusal);
+  report.age = server.age;
   return report;
 }
 

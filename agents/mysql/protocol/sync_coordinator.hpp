@@ -26,6 +26,8 @@ class SyncCoordinator {
   /// Returns whether the server is writable.
   bool leads() const { return view_.leads(); }
   const Record& record() const { return view_.record(); }
+  /// By node, as they were last read.
+  const std::map<std::string, Report>& reports() const { return view_.cluster.reports; }
   /// When the present state began, for display.
   Time since() const { return since_; }
   /// Input for may_promote() and is_eligible(). The caller must add must_follow and lacks, which depend on the datadir.

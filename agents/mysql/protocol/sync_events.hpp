@@ -59,7 +59,8 @@ struct SeenServer {
   std::optional<Fault> fault = {};
   Metrics metrics = {};
   int pid = 0;
-  std::string request = {}, successor = {};
+  Tasks tasks = {};
+  Age age = {};
 };
 
 /// The state of the cluster when it was last read.

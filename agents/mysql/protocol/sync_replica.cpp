@@ -19,7 +19,7 @@ void ReplicaSync::note_sample(Time now, const SeenServer& before) {
 
 bool ReplicaSync::is_urgent() const {
   const Report* const primary = view_.report_of(view_.record().primary);
-  const bool awaits_turn = !view_.leads() && primary != nullptr && !primary->request.empty();
+  const bool awaits_turn = !view_.leads() && primary != nullptr && primary->tasks.request;
   return awaits_turn || unheard_since_ || (broken_since_ && view_.record().in_sync == view_.rules.self);
 }
 

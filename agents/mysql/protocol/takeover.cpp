@@ -165,6 +165,24 @@ std::optional<Fault> fault_of_replication(const Replication& status) {
   return fault_of_connection(status.io_errno, status.io_error);
 }
 
+void drop_outdated(DatabaseFacts& facts, const std::string& self, std::int64_t now_s) {
+  std::vector<std::string> overdue;
+  for (const auto& [node, report] : facts.reports)
+    for (std::string& each : split(report.age.overdue, ',')) overdue.push_back(std::move(each));
+  for (const auto& [node, report] : facts.reports) {
+    const std::int64_t stamp_s = report.age.stamp_s;
+    const bool is_old = node == self ? stamp_s != 0 && now_s - stamp_s > report_age_max.count()
+                                     : has(overdue, fmt::format("{}@{}", node, stamp_s));
+    if (is_old && report.kind != Report::Kind::down) facts.outdated.push_back(node);
+  }
+  for (const std::string& node : facts.outdated) facts.reports.erase(node);
+}
+
+std::string outdated_words(const std::string& node) {
+  return fmt::format("the helper on {} has not reported for more than a minute, so the state of its server is unknown",
+                     node);
+}
+
 std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
   const auto reported = facts.reports.find(node);
   return reported == facts.reports.end() ? std::string{} : reported->second.identity;
@@ -211,6 +229,7 @@ std::vector<std::string> holders(const DatabaseFacts& facts) {
 std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::string_view resource,
                                              const std::string& node) {
   const Record& record = facts.record;
+  if (has(facts.outdated, node)) return Obstacle{outdated_words(node), ""};
   const auto reported = facts.reports.find(node);
   const Report report = reported == facts.reports.end() ? Report{} : reported->second;
   const bool runs = report.kind != Report::Kind::down;
@@ -305,6 +324,11 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     if (report.canary.state == CanaryReport::State::blind && report.epoch == facts.record.epoch)
       all.push_back(
           fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, report.canary.why));
+    if (report.tasks.awaits_restart)
+      all.push_back(
+          fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as another "
+                      "one can serve the clients",
+                      node));
     if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));

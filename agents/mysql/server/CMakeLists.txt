@@ -4,8 +4,9 @@ systole_library(mysql_server KIND outer
           options.cpp owner.cpp peer_tls.cpp private_server.cpp process.cpp proxy_route.cpp same_data.cpp
           server_config.cpp settings.cpp
   USES mysql_policy kit net)
+systole_library(mysql_account KIND outer SOURCES account.cpp USES mysql_server config)
 systole_library(mysql_sql KIND outer SOURCES connection.cpp USES kit base libmariadb openssl Threads::Threads)
 systole_library(mysql_replication KIND outer
-  SOURCES events.cpp lost_tables.cpp receipt_folder.cpp replication.cpp sampler.cpp server.cpp sessions.cpp
+  SOURCES account_change.cpp events.cpp lost_tables.cpp receipt_folder.cpp replication.cpp sampler.cpp server.cpp sessions.cpp
           mariadb/flavor.cpp mariadb/rejoin.cpp mysql/flavor.cpp
-  USES mysql_store mysql_server mysql_sql)
+  USES mysql_account mysql_store mysql_sql)

@@ -71,15 +71,16 @@ Credential* section_of(std::string_view name, Credentials& all) {
 std::string take(std::string_view line, Credential& into) {
   const std::size_t equals = line.find('=');
   const std::string_view name = trim(line.substr(0, equals));
-  if (name != "user" && name != "password") return "expected user=… or password=…";
+  if (name != "user" && name != "password" && name != "round") return "expected user=… or password=…";
   if (equals == std::string_view::npos) return fmt::format("'{}' has no value", name);
   std::string fault;
   auto value = value_of(trim(line.substr(equals + 1)), fault);
   if (!value) return fault;
   if (value->find('\0') != std::string::npos) return "the value contains a zero byte";
-  std::optional<std::string>& target = name == "user" ? into.user : into.password;
+  std::optional<std::string>& target = name == "user" ? into.user : name == "round" ? into.round : into.password;
   if (target) return fmt::format("'{}' appears twice in its section", name);
   if (name == "user" && value->empty()) return "the user is empty";
+  if (name == "round" && !parse_password_round(*value)) return "the round is not valid";
   target = std::move(*value);
   return {};
 }
@@ -136,6 +137,19 @@ Result<Credentials> load_credentials(const std::string& path) {
   auto parsed = parse_credentials(*text);
   if (!parsed) return Error{parsed.error().code, about(parsed.error().what)};
   return parsed;
+}
+
+std::string with_replication_account(std::string_view text, const sql::Account& account, const PasswordRound& round) {
+  constexpr std::string_view section = "[systole-replication]";
+  std::string kept;
+  bool inside = false;
+  for (const std::string& line : split(text, '\n')) {
+    if (trim(line).starts_with('[')) inside = trim(line).starts_with(section);
+    if (!inside) kept += line + "\n";
+  }
+  while (kept.ends_with("\n\n")) kept.pop_back();
+  kept += fmt::format("{}\nuser={}\npassword={}\n", section, account.user, quoted_option(account.password));
+  return round.number == 0 ? kept : fmt::format("{}round={}\n", kept, to_string(round));
 }
 
 bool shows_new_machine(const std::string& path, const Error& fault) {

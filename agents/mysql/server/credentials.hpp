@@ -24,6 +24,7 @@ namespace systole::mysql {
 /// What a section sets. The parameters apply to the rest.
 struct Credential {
   std::optional<std::string> user = {}, password = {};
+  std::optional<std::string> round = {};  // of the replication password, see PasswordRound
   bool operator==(const Credential&) const = default;
 };
 
@@ -37,6 +38,9 @@ Result<Credentials> parse_credentials(std::string_view text);
 /// Errc::permission: users other than the owner have access to the file, or the owner is neither root nor this user.
 /// not_found, io: it cannot be read. invalid, too_big: its contents are not valid.
 Result<Credentials> load_credentials(const std::string& path);
+
+/// Returns the text of such a file with another section [systole-replication].
+std::string with_replication_account(std::string_view text, const sql::Account& account, const PasswordRound& round);
 
 /// Returns whether load_credentials() failed because `systole mysql join` has not written the file on this machine yet.
 bool shows_new_machine(const std::string& path, const Error& fault);

@@ -66,7 +66,8 @@ std::vector<Param> server_params() {
        .brief = "Additional options of the server",
        .about = "Words that are added to the server's command line. They cannot override the options that protect the "
                 "data (read-only at start, skip-slave-start, gtid-strict-mode, log-slave-updates, sync-binlog, the "
-                "semi-sync options)."},
+                "semi-sync options). After a change of this parameter or of log, the servers are restarted one after "
+                "the other."},
   };
 }
 
@@ -269,6 +270,7 @@ std::vector<Action> actions() {
       {.name = "promote", .timeout = "120s"},
       {.name = "demote", .timeout = "120s"},
       {.name = "notify", .timeout = "90s"},
+      {.name = "reload-agent", .timeout = "60s"},
       {.name = "watch", .timeout = "20s"},
       {.name = "copy", .timeout = "24h"},
       {.name = "upgrade", .timeout = "24h"},
@@ -296,6 +298,11 @@ About make_about() {
   for (Param& param : replication_params()) about.params.push_back(std::move(param));
   for (Param& param : durability_params()) about.params.push_back(std::move(param));
   for (Param& param : return_params()) about.params.push_back(std::move(param));
+  // These say which server is meant, or must change on all nodes at the same moment.
+  for (Param& param : about.params)
+    param.reloadable = !has({"binary", "config", "datadir", "user", "group", "pid", "socket", "replication_port",
+                             "extra_port", "reader_attribute"},
+                            param.name);
   return about;
 }
 
@@ -357,6 +364,7 @@ void take_accounts(const agents::Values& values, Settings& settings) {
     if (from->user) into->user = *from->user;
     if (from->password) into->password = *from->password;
   }
+  settings.password_round = parse_password_round(found->replication.round.value_or("")).value_or(PasswordRound{});
 }
 
 }  // namespace
@@ -364,6 +372,10 @@ void take_accounts(const agents::Values& values, Settings& settings) {
 const About& about_mysql() {
   static const About about = make_about();
   return about;
+}
+
+std::string Settings::launch_parameters() const {
+  return std::to_string(std::hash<std::string>{}(log + " " + join(additional, " ")));  // they may contain secrets
 }
 
 sql::Tls Settings::tls_towards(const std::string& host) const {
@@ -438,6 +450,7 @@ void refresh_accounts(Settings& settings, const agents::Values& values) {
   if (now.credentials_fault) return;
   settings.control = std::move(now.control);
   settings.replication = std::move(now.replication);
+  settings.password_round = std::move(now.password_round);
   settings.credentials_fault.reset();
   settings.awaits_join = false;
 }

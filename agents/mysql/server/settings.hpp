@@ -9,6 +9,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/policy/copy_limits.hpp"
+#include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/promotion.hpp"
 #include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/dialect.hpp"
@@ -23,8 +24,9 @@ struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;
   Product product = Product::mariadb;  // by the real name of the binary, which is mariadbd in each MariaDB
   std::vector<std::string> additional;
-  sql::Account control;      // test_user: for local statements
-  sql::Account replication;  // replication_user: the replicas' account on the primary
+  sql::Account control;               // test_user: for local statements
+  sql::Account replication;           // replication_user: the replicas' account on the primary
+  PasswordRound password_round = {};  // of that account
   unsigned replication_port = 3306;
   unsigned extra_port = 0;   // 0: none
   sql::Tls tls;              // for connections to other servers, if the parameters say how
@@ -51,6 +53,8 @@ struct Settings {
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
 
   ServerPlace place() const { return {.binary = binary, .datadir = datadir, .pid_file = pid, .user = user}; }
+  /// Returns the reloadable parameters that take effect only when the server is launched, as a text that is not empty.
+  std::string launch_parameters() const;
   /// Returns the port at which servers connect to each other. The extra port has room when clients have taken all
   /// connections.
   unsigned peer_port() const { return extra_port != 0 ? extra_port : replication_port; }

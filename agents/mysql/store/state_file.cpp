@@ -43,11 +43,11 @@ NLOHMANN_JSON_SERIALIZE_ENUM(RepairProgress::Kind, {{RepairProgress::Kind::none,
                                                     {RepairProgress::Kind::blocked, "blocked"},
                                                     {RepairProgress::Kind::failed, "failed"}})
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairProgress, kind, text, since, obstacle)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal, by)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Repairs, request, progress)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(CopySeries, count, last_s, epoch)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Memo, readable, published, sent_s, primary, primary_host, writable,
-                                                events, copies)
+                                                events, parameters, copies)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Layout, source, options)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeState::Sighting, member_s, fenced)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, repairs, memo, layout, members, comparison, failure,

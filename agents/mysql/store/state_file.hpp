@@ -11,26 +11,14 @@
 
 #include "agents/kit/values.hpp"
 #include "agents/mysql/policy/copy_limits.hpp"
+#include "agents/mysql/policy/overview.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 
 namespace systole::mysql {
 
 /// Increase this when helpers must be new enough to work together, for example after a change of the record's format.
 /// The monitor then replaces those that were launched before an upgrade.
-inline constexpr int helper_version = 5;
-
-struct HelperState {
-  SyncState state = SyncState::replica;
-  Record record = {};
-  Durability durability = Durability::lossless;
-  std::string since = {};      // local date and time
-  std::string complaint = {};  // the last error logged in this state; "": none
-  std::string undone = {};     // the last setting that was changed while the server ran, and was set back
-  std::string replaced = {};   // folder of a replaced database that an administrator should look at
-  bool disk_hangs = false;
-  int version = 0;  // its helper_version; 0: unknown
-  bool operator==(const HelperState&) const = default;
-};
+inline constexpr int helper_version = 6;
 
 /// The values that were sent to the cluster last, and the address of the primary.
 struct Memo {
@@ -39,7 +27,8 @@ struct Memo {
   std::int64_t sent_s = 0;                      // when all values were last sent, in seconds since boot
   std::string primary = {}, primary_host = {};  // the node that this server was last told to follow, and its address
   std::string writable = {};                    // identity of the server process last seen as writable; "": none
-  std::string events = {};  // whether events run, since the promotion: "on", "off", or "" if unknown
+  std::string events = {};      // whether events run, since the promotion: "on", "off", or "" if unknown
+  std::string parameters = {};  // Settings::launch_parameters() when the server was launched; "": unknown
   CopySeries copies = {};
 };
 

@@ -4,6 +4,7 @@
 
 #include "agents/mysql/helper/instance.hpp"
 #include "agents/mysql/helper/long_start.hpp"
+#include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/lock.hpp"
@@ -77,7 +78,7 @@ void flush_unrecovered_tables(Call& call, const Settings& settings) {
 MysqlAgent::MysqlAgent() : program_{.routine_monitor = routine_monitor} {}
 
 OcfCode MysqlAgent::start(Call& call) {
-  const Settings settings = settings_of(call);
+  Settings settings = settings_of(call);
   if (settings.binary_was_wrapper)
     call.log().warning(
         "the parameter binary names mysqld_safe, which would restart a failed server without the cluster: starting {} "
@@ -90,6 +91,8 @@ OcfCode MysqlAgent::start(Call& call) {
   const LongStart start(call);
   if (start.runs()) return OcfCode::ok;
   if (const auto ended = start.end(); !ended) call.log().warning("{}", ended.error().what);
+  if (LocalPasswordPort port(local, settings); call.params().given("credentials"))
+    catch_up_with_password(local.ports(), port, call.deadline());
   const Reply reply = attempt_start(local, local.request());
   disk_hung_ = local.server.has_disk_hung();
   if (!reply.continues) return answer(call, reply);
@@ -170,6 +173,23 @@ OcfCode MysqlAgent::notify(Call& call) {
              !promoted.empty() && !has(promoted, local.cluster.self())) {
     request_reconnect(local.ports());  // the cluster starts the clients' address only after this action
   }
+  return OcfCode::ok;
+}
+
+/// Only the jobs keep parameters. If the server needs a restart, its helper reports that, and the primary's requests
+/// it.
+OcfCode MysqlAgent::reload(Call& call) {
+  const Settings settings = settings_of(call);
+  if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
+  LocalInstance local(call, settings, program_);
+  const bool is_alone = !settings.promotable || call.meta().clone_max() < 2;
+  if (LongStart(call).is_unfinished() || (is_alone && local.cluster.has_old_parameters()))
+    return call.explain(OcfCode::error, "the server must be restarted for its new parameters");
+  if (!settings.promotable) return OcfCode::ok;
+  if (const auto ended = end_jobs(local.ports(), {Job::helper, Job::repair, Job::comparison}); !ended)
+    return call.explain(OcfCode::error, ended.error().what);
+  request_reconnect(local.ports());  // the account or its TLS may have changed
+  local.ports().host.start_helper();
   return OcfCode::ok;
 }
 

@@ -30,6 +30,7 @@ class MysqlAgent : public agents::Agent {
   OcfCode promote(agents::Call& call) override;
   OcfCode demote(agents::Call& call) override;
   OcfCode notify(agents::Call& call) override;
+  OcfCode reload(agents::Call& call) override;
   OcfCode extra(agents::Call& call) override;  // watch, copy, upgrade
 
  protected:

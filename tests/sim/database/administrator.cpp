@@ -9,8 +9,7 @@ namespace systole::sim_database {
 
 void World::administer() {
   const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
-  Node& here = node(n);
-  switch (dice_.below(13)) {
+  switch (dice_.below(14)) {
     case 10:
       return file_request(n, mysql::AdminRequest::Kind::switchover);
     case 11:
@@ -28,20 +27,46 @@ void World::administer() {
     case 9:
       return cluster_.ask(n, wire::ipc::Cleanup{});
     case 4:
-      return request_copy(n);
+      return file_request(n, mysql::AdminRequest::Kind::reseed);
     case 5:
-      return request_reconnect(n);
+      return file_request(n, mysql::AdminRequest::Kind::password);
+    case 13:
+      return change_parameters();
     default:
-      break;
+      return force(n);
   }
-  // The operator confirms that the other node is off. This is true, and the node stays off for at least 15 s.
-  const Record record = newer(cluster_.record(n), here.own);
-  const int other = index_of(other_node(record, here.name));
-  if (!here.up || other < 0 || node(other).up || is_newer(node(other).own, record)) return;
-  if (is_replaced(record, here.name, here.server.identity)) return;  // `systole mysql force` refuses this
+}
+
+mysql::Overview World::overview_on(int n) {
+  const Node& here = node(n);
+  mysql::Overview view{.resource = resource,
+                       .self = here.name,
+                       .record = newer(cluster_.record(n), here.own),
+                       .shared = cluster_.record(n),
+                       .own = here.own};
+  for (const auto& [name, text] : cluster_.attribute(n, mysql::report_attribute(resource)))
+    if (const auto report = mysql::parse_report(text)) view.reports[name] = *report;
+  return view;
+}
+
+/// The operator confirms that the other node is off, if the command allows that. This is true, and the node stays off
+/// for at least 15 s.
+void World::force(int n) {
+  Node& here = node(n);
+  if (!here.up) return;
+  const mysql::Overview view = overview_on(n);
+  const int other = index_of(other_node(view.record, here.name));
+  if (other < 0 || node(other).up || is_newer(node(other).own, view.record)) return;
+  if (is_replaced(view.record, here.name, here.server.identity) || !meaning_of_force(view)) return;
   cluster_.keep_off(other, 15s);
   say(fmt::format("{}: the operator confirms that {} is off", here.name, node(other).name));
-  here.operator_confirmed = record;
+  here.operator_confirmed = view.record;
+}
+
+/// As the action reload-agent does, for a parameter that needs a restart.
+void World::change_parameters() {
+  note_statement(0, "config set");
+  parameters_ += 1;
 }
 
 void World::set_standby(int n, bool on) {
@@ -80,28 +105,16 @@ void World::file_request(int n, mysql::AdminRequest::Kind kind) {
   const Record record = cluster_.record(n);
   if (!node(n).up || !record.exists()) return;
   if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); })) return;
-  const mysql::AdminRequest request{.kind = kind,
-                                    .by = "root@" + node(n).name + ":1",
-                                    .epoch = record.epoch,
-                                    .since_s = to_ms(now_.time_since_epoch()) / 1000,
-                                    .skips_checks = dice_.chance(1, 2)};
-  note_statement(n, kind == mysql::AdminRequest::Kind::restart ? "restart" : "switch");
+  const mysql::AdminRequest request{
+      .kind = kind,
+      .by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch())),
+      .epoch = record.epoch,
+      .since_s = to_ms(now_.time_since_epoch()) / 1000,
+      .skips_checks = dice_.chance(1, 2) || kind == mysql::AdminRequest::Kind::reseed,
+      .node = kind == mysql::AdminRequest::Kind::reseed ? node(victim(databases_)).name : ""};
+  note_statement(n, request_words(request).substr(0, request_words(request).find(' ')));
   cluster_.ask(
       n, wire::ipc::SetAttribute{mysql::request_attribute(resource), record.primary, to_string(request), {}, true});
-}
-
-/// `systole mysql reseed --yes`, whatever the command's own checks would say.
-void World::request_copy(int n) {
-  if (!node(n).up) return;
-  note_statement(n, "reseed");
-  node(n).repairs.request = {.is_due = true, .wants_copy = true, .reason = "a new copy was requested"};
-}
-
-/// As `systole mysql password` does.
-void World::request_reconnect(int n) {
-  if (!node(n).up) return;
-  note_statement(n, "password");
-  node(n).repairs.request.is_due = node(n).repairs.request.wants_reconnect = true;
 }
 
 void World::connect_outsider(int n) {

@@ -45,6 +45,7 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   const Time deadline = time() + run.timeout - 500ms;
   if (run.action == "monitor") return monitor(deadline);
   const mysql::Request request = request_of(run, here().name, deadline);
+  if (run.action == "start") catch_up_with_password(ports_, *this, deadline);
   if (run.action == "start") return operations::start(ports_, request);
   if (run.action == "stop") return operations::stop(ports_, request);
   if (!database().alive) {

@@ -66,6 +66,7 @@ bool World::launch(int n, bool as_replica) {
   server.has_lost_rows = server.has_lost_rows || (plan_.has_myisam && server.has_crashed && !server.log.empty());
   server.has_crashed = server.is_locked = server.is_opened = server.is_unguarded = false;
   server.id = static_cast<std::uint32_t>(n) + 1;  // as configured
+  server.parameters = parameters_;
   server.receiver = {};
   server.applier = server.applier_failed = server.applying = false;
   return true;
@@ -239,6 +240,8 @@ void World::connect(int n) {
   const Server& other = node(source).server;
   receiver.next_try = now_ + ms(50, 1000);
   if (!replicates(n, source) || !replicates(source, n) || !other.alive || other.frozen) return;
+  receiver.is_denied = !admits(source, receiver.password);
+  if (receiver.is_denied) return;
   const Trx* const last = !server.relay.empty() ? &server.relay.back()
                           : server.log.empty()  ? nullptr
                                                 : &server.log.back();
@@ -404,6 +407,18 @@ bool World::has_trx(int n, std::uint64_t id, bool received) const {
   const auto is = [id](const Trx& trx) { return trx.id == id; };
   if (std::any_of(server.log.rbegin(), server.log.rend(), is)) return true;
   return received && std::any_of(server.relay.rbegin(), server.relay.rend(), is);
+}
+
+/// A change is in force before its commit has returned.
+Account World::account_on(int n) const {
+  const std::vector<Trx>& log = node(n).server.log;
+  for (auto trx = log.rbegin(); !accounts_.empty() && trx != log.rend() && trx->id >= accounts_.begin()->first; ++trx)
+    if (const auto found = accounts_.find(trx->id); found != accounts_.end()) return found->second;
+  return {};
+}
+
+bool World::admits(int n, const mysql::PasswordRound& password) const {
+  return std::ranges::count(account_on(n).passwords, password) > 0;
 }
 
 bool World::streams(int n) const {

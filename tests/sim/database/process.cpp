@@ -140,6 +140,7 @@ void Process::supervise() {
   mysql::Supervisor supervisor(ports_, database().identity, here().own);
   mysql::JobPolicy jobs(ports_, *this);
   mysql::RequestPolicy requests(ports_, *this);
+  mysql::PasswordPolicy passwords(ports_, *this);
   for (;; sleep(100ms)) {
     const bool alive = database().alive && database().life == life;
     if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
@@ -149,7 +150,9 @@ void Process::supervise() {
     if (seen.answers) here().checks += 1;
     if (!seen.writable) seen.why_incomplete = database().why_incomplete;
     seen.pid = static_cast<int>(life) + 1;
-    requests.step(seen);
+    seen.tasks.awaits_restart = database().parameters != world_.parameters_;
+    requests.step(seen, supervisor.sync().reports());
+    passwords.step(seen, supervisor.sync().reports());
     supervisor.step(seen);
     supervisor.publish_score(seen.why_incomplete, false);
     jobs.step(state_of(seen), supervisor.sync().record());

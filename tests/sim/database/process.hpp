@@ -22,6 +22,8 @@ class Process final : public std::enable_shared_from_this<Process>,
                       mysql::Manifest,
                       mysql::Host,
                       mysql::RepairPort,
+                      mysql::PasswordPort,
+
                       mysql::SwitchoverCheck {
  public:
   using GtidList = mysql::GtidList;
@@ -202,6 +204,12 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                           const std::function<void()>& begins) override;
   Result<void> adopt_copy(const Lock& lock, bool disposable) override;
+
+  // mysql::PasswordPort; repair_port.cpp
+  mysql::PasswordRound own_round() override { return here().password; }
+  Result<void> adopt(const mysql::PasswordRound& round) override;
+  Result<mysql::AccountState> account(Time deadline) override;
+  Result<void> set_account(const mysql::AccountState& state, Time deadline) override;
 
   World& world_;
   int n_;

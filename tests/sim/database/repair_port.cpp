@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The RepairPort of a simulated process. Errant transactions can never be rolled back here, so they need a copy.
+// The RepairPort and the PasswordPort of a simulated process. Errant transactions can never be rolled back here, so
+// they need a copy.
 #include <fmt/format.h>
 
 #include <utility>
@@ -33,7 +34,9 @@ mysql::Facts Process::facts_now(const std::string& primary) const {
                                                 : stopped,
                        .sql_running = server.applier,
                        .by_gtid = !server.applies_files,
-                       .io_errno = receiver.diverged ? 1236U : 0U,
+                       .io_errno = receiver.diverged    ? 1236U
+                                   : receiver.is_denied ? 1045U
+                                                        : 0U,
                        .sql_errno = server.applier_failed ? 1205U : 0U,
                        .io_error = receiver.diverged ? "the replica has diverged" : "",
                        .delay_s = server.delays ? 60 : 0};
@@ -81,6 +84,32 @@ Result<void> Process::adopt_copy(const Lock&, bool) {
       world_.fail(here().name + " replaces a primary's database", false);
     database().ready_copy = fetched_;
   });
+}
+
+Result<void> Process::adopt(const mysql::PasswordRound& round) {
+  return perform(Port::disk, "adopt", never, [&] { here().password = round; });
+}
+
+Result<mysql::AccountState> Process::account(Time deadline) {
+  return call(Port::server, "account", deadline,
+              [&] { return Result<mysql::AccountState>(world_.account_on(n_).state); });
+}
+
+/// The account and the table with its state are changed by two statements.
+Result<void> Process::set_account(const mysql::AccountState& state, Time deadline) {
+  Account next = world_.account_on(n_);
+  next.passwords = {state.round};
+  if (state.keeps_old) next.passwords.push_back(here().password);
+  for (const std::string_view statement : {"alter_user", "store_account"}) {
+    const auto done = call(Port::server, statement, deadline, [&]() -> Result<void> {
+      if (const auto free = await([&] { return !database().is_locked; }, deadline); !free) return free;
+      world_.accounts_[world_.append(n_, false)] = next;
+      return await([&, count = database().log.size()] { return database().committed >= count; }, deadline);
+    });
+    if (!done) return done;
+    next.state = state;
+  }
+  return {};
 }
 
 void World::adopt_copy(int n) {

@@ -170,6 +170,8 @@ Result<int> Process::connect_to(const std::string& node, Time deadline) const {
     const sim_database::Server& peer = world_.node(other).server;
     const bool linked = world_.replicates(n_, other) && world_.replicates(other, n_);
     if (linked && !peer.alive) return Error{Errc::not_connected, node + " refuses the connection"};
+    if (linked && !peer.frozen && !world_.admits(other, here().password))
+      return Error{Errc::permission, "access denied"};
     if (linked && !peer.frozen) return other;
     if (time() >= deadline) return Error{Errc::timeout, node + " does not answer"};
   }

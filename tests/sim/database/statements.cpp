@@ -104,6 +104,8 @@ class Process::Statements final : public mysql::FollowSteps, public mysql::Drain
     return run("change_primary", [&] {
       delete_relay_log();
       server_.needs_copy = server_.delays = server_.receiver.diverged = false;
+      server_.receiver.password = process_.here().password;
+      server_.receiver.is_denied = false;
       server_.receiver.source = world_.index_of(primary_);
     });
   }

@@ -348,6 +348,10 @@ std::string World::why_unsettled() {
   if (cluster_.has_constraint(move_constraint)) return "a move cannot be cleared";
   if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); }))
     return "a request is open";
+  for (int each = 0; each < databases_; ++each) {
+    if (node(each).server.parameters != parameters_) return "a server runs with old parameters";
+    if (account_on(n).passwords != std::vector{node(each).password}) return "a change of the password is not complete";
+  }
   if (!cluster_.attribute(n, "fail-count-db#takeover_0").empty()) return "a ban is left";
   if (parse_int<int>(cluster_.attribute(n, score_attribute)[record.in_sync]) == mysql::score_successor)
     return "the score for a switchover is left";

@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/policy/overview.hpp"
+#include "agents/mysql/policy/password.hpp"
 #include "agents/mysql/policy/repair.hpp"
 #include "agents/mysql/protocol/operations.hpp"
 #include "tests/sim/database/cluster.hpp"
@@ -38,6 +40,8 @@ struct Trx {
 struct Receiver {
   bool running = false, acks = false, diverged = false;
   int source = -1;
+  mysql::PasswordRound password = {};
+  bool is_denied = false;
   std::uint64_t conn = 0;
   Time next_try{}, heard{};
 };
@@ -71,6 +75,7 @@ struct Server {
   Time last_commit{};
   bool read_only = true, source_on = false, slave_enabled = false;
   std::uint32_t id = 0;
+  int parameters = 0;       // with which it was launched
   std::uint64_t epoch = 0;  // of the primary record when the server became writable
   struct Waiter {
     Time since;
@@ -109,6 +114,12 @@ struct Conn {
   std::optional<Time> close_at = {};
 };
 
+/// The replication account after a transaction.
+struct Account {
+  mysql::AccountState state;
+  std::vector<mysql::PasswordRound> passwords = {{}};
+};
+
 class Process;
 
 /// A reader of a primary's binary log outside the cluster.
@@ -123,6 +134,8 @@ struct Node {
   // On disk.
   Server server;
   Record own;
+  mysql::PasswordRound password;
+
   // Until the power fails:
   bool up = false;
   std::uint64_t power = 0;  // counts boots
@@ -228,6 +241,8 @@ class World {
   unsigned clients_of(int n) const;
   bool has_trx(int n, std::uint64_t id, bool received) const;
   bool streams(int n) const;
+  Account account_on(int n) const;
+  bool admits(int n, const mysql::PasswordRound& password) const;
 
   // agent.cpp
   void run_agent(int n, const executor::RunAgent& run);
@@ -283,8 +298,9 @@ class World {
   void end_move();
   void file_request(int n, mysql::AdminRequest::Kind kind);
   std::map<std::string, mysql::AdminRequest> requests(int n);
-  void request_copy(int n);
-  void request_reconnect(int n);
+  mysql::Overview overview_on(int n);
+  void force(int n);
+  void change_parameters();
   void connect_outsider(int n);
   void connect_outsider(int n, bool acknowledges, Duration span);
   void reset_master(int n);
@@ -310,10 +326,12 @@ class World {
   std::uint32_t last_server_id_ = 100;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> gtids_;  // → id
   std::set<std::uint64_t> ledger_, excused_;
-  std::set<std::uint64_t> skipped_;       // by replicas that have connected after a RESET MASTER
-  bool is_rewind_missed_ = false;         // a RESET MASTER was not counted in a record that has lasted
-  std::set<std::uint64_t> read_;          // what clients have read from a primary, acknowledged or not
-  std::map<std::uint64_t, Record> rows_;  // by the transactions that have stored a record in the database
+  std::set<std::uint64_t> skipped_;            // by replicas that have connected after a RESET MASTER
+  bool is_rewind_missed_ = false;              // a RESET MASTER was not counted in a record that has lasted
+  std::set<std::uint64_t> read_;               // what clients have read from a primary, acknowledged or not
+  std::map<std::uint64_t, Record> rows_;       // by the transactions that have stored a record in the database
+  std::map<std::uint64_t, Account> accounts_;  // by the transactions that have changed it
+  int parameters_ = 0;                         // counts the changes of those that need a restart
   std::uint64_t newest_acking_epoch_ = 0;
   int newest_acker_ = 0;  // the primary of that epoch
   Time last_ack_{}, storm_end_{};

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/overview.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/policy/requests.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+DatabaseFacts facts_of(const Overview& view) {
+  return {.record = view.record, .reports = view.reports, .outdated = view.outdated};
+}
+
+bool is_primary(const Overview& view) {
+  return view.says(view.record.primary, Report::Kind::primary);
+}
+
+bool is_stalled(const Overview& view) {
+  return view.says(view.record.primary, &Report::stalled) && !view.record.in_sync.empty();
+}
+
+Permission judge_promotion(const Overview& view, const std::string& node) {
+  PromotionFacts facts{.self = node,
+                       .identity = identity_of(facts_of(view), node),
+                       .shared = view.shared,
+                       .own = node == view.self ? view.own : view.record,
+                       .why_incomplete = view.why_incomplete(node),
+                       .majority = view.cluster.majority && !view.cut_off};
+  if (!view.cut_off) facts.other = what_is_known_of(other_node(facts), view.cluster, view.record);
+  return may_promote(facts);
+}
+
+std::string doubt_about(const Overview& view, const std::string& node) {
+  const std::string incomplete = view.why_incomplete(node);
+  const std::string other = other_node(view.record, node), ahead = who_knows_more(facts_of(view));
+  const std::string why =
+      !incomplete.empty() ? incomplete
+      : !ahead.empty()    ? fmt::format("{} has a newer primary record", ahead)
+                       : fmt::format("{} has not confirmed the primary record, and may have acknowledged writes alone",
+                                     other.empty() ? "the other node" : other);
+  return fmt::format("{} MAY LACK acknowledged writes: {}.", node, why);
+}
+
+Result<std::string> meaning_of_force(const Overview& view, bool restored) {
+  const Record& record = view.record;
+  const std::vector<std::string> complete = holders(facts_of(view));
+  const bool replaced = is_replaced(record, view.self, identity_of(facts_of(view), view.self));
+  if (replaced && !restored)
+    return Error{Errc::refused,
+                 fmt::format("the database on {} is not the one in the record: it is new, or was copied here later. If "
+                             "it was restored from a backup, and no better copy exists, add --restored",
+                             view.self)};
+  if (replaced)
+    return fmt::format(
+        "With this command, you declare the backup that was restored on {} to be the authoritative data. All writes "
+        "that were "
+        "acknowledged after that backup are lost{}.",
+        view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
+  const std::string other = other_node({.self = view.self, .shared = view.shared, .own = view.own});
+  const bool alive = !view.cut_off && view.says(other, has_server);
+  if (alive && !is_stalled(view))
+    return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
+                                            "for this command. See 'systole mysql status'",
+                                            other)};
+  if (!other.empty())
+    return fmt::format(
+        "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
+        "written there is lost. Writes that {3} has received, but fails to apply, are given up, and archived if "
+        "that is possible.{1}{2}",
+        other,
+        judge_promotion(view, view.self).granted()
+            ? ""
+            : fmt::format(" {} If you continue, they are lost.", doubt_about(view, view.self)),
+        view.cut_off
+            ? fmt::format(" {} is cut off, so {} may be serving the clients: look there first.", view.self, other)
+            : "",
+        view.self);
+  if (record.exists() && record.primary != view.self)
+    return fmt::format(
+        "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "
+        "is lost.",
+        view.self, record.primary);
+  if (view.own.exists() && view.cut_off)
+    return Error{Errc::refused,
+                 fmt::format("{} has the authoritative data, and waits for quorum, which this command cannot replace: "
+                             "start another node or the witness. 'systole status' names them",
+                             view.self)};
+  // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
+  if (view.own.exists() && !view.says(view.self, Report::Kind::primary))
+    return fmt::format(
+        "{} has the authoritative data, but is not promoted. With this command, it is promoted as it is.", view.self);
+  if (view.own.exists())
+    return Error{
+        Errc::refused,
+        fmt::format("{} has the authoritative data and does not wait for another node, so there is no need for this "
+                    "command",
+                    view.self)};
+  return fmt::format(
+      "There has never been a primary. With this command, you confirm that the other instances are gone for good, and "
+      "that {} has the authoritative data.",
+      view.self);
+}
+
+Result<std::string> meaning_of_reseed(const Overview& view, const std::string& node) {
+  const std::string& replica = node.empty() ? view.self : node;
+  if (view.cut_off)
+    return Error{Errc::not_connected, fmt::format("{} is cut off from the cluster, so it does not know whether another "
+                                                  "database has every acknowledged write",
+                                                  view.self)};
+  if (const auto possible = may_reseed(facts_of(view), replica); !possible) return possible.error();
+  return fmt::format(
+      "The database on {0} has no known fault. This command replaces it by a new copy of the one on {1}. Until the "
+      "copy is complete, new writes are on {1} alone. The old database is kept beside the new one, in a directory that "
+      "ends in '.systole-old'.",
+      replica, view.record.primary);
+}
+
+Result<std::string> switch_target(const Overview& view, const std::string& wanted) {
+  if (!view.cut_off) return switch_target(facts_of(view), view.resource, wanted);
+  return Error{Errc::not_connected,
+               fmt::format("{} is cut off from the cluster: 'systole status' says what to do", view.self)};
+}
+
+Result<std::string> successor_for_leaving(const Overview& view) {
+  for (const auto& [node, report] : view.reports)
+    if (const auto& other = report.tasks.request)
+      return Error{Errc::exists, fmt::format("another request is under way ({})", request_words(*other))};
+  if (view.record.primary != view.self && is_primary(view)) return std::string{};
+  if (view.record.primary != view.self)
+    return Error{
+        Errc::refused,
+        fmt::format("there is no primary now, and this node's copy may be needed: see 'systole mysql status {}'",
+                    view.resource)};
+  const auto target = switch_target(view, "");
+  if (target) return target;
+  return Error{target.error().code,
+               fmt::format("{} is the primary, and no other node can take over: {}", view.self, target.error().what)};
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/password.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "agents/mysql/protocol/lock.hpp"
+#include "common/base/probe.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration password_retry_after = 2s;
+
+PasswordRound round_of_primary(const std::map<std::string, Report>& reports) {
+  PasswordRound newest;
+  for (const auto& [node, report] : reports)
+    if (report.kind == Report::Kind::primary) newest = std::max(newest, report.tasks.password);
+  return newest;
+}
+
+}  // namespace
+
+void PasswordPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
+  // The statements are commits, and must not join others that wait.
+  const bool may_write = seen.longest_wait < instance_.rules.ack_timeout / 4 && !seen.locked && !seen.holds_writes;
+  if (seen.answers && may_write && instance_.host.time() >= next_attempt_) {
+    const auto done = seen.writable ? lead(seen, reports) : follow(reports);
+    if (!done) next_attempt_ = instance_.within(password_retry_after);
+    if (const std::string error = done ? "" : done.error().what; std::exchange(error_, error) != error)
+      instance_.warn_unless(done, "the replication password");
+  }
+
+  if (before_)
+    if (const auto repairs = instance_.state.repairs(); repairs && (!repairs->request.wants_reconnect || !seen.streams))
+      before_.reset();
+  seen.tasks.password = before_.value_or(port_.own_round());
+  if (seen.writable) seen.tasks.password = std::min(seen.tasks.password, account_.value_or(AccountState{}).round);
+  seen.tasks.keeps_old_password = seen.writable && account_ && account_->keeps_old;
+  for (const auto& [node, report] : reports)
+    if (report.tasks.request && report.tasks.request->stage == AdminRequest::Stage::renewing)
+      std::tie(seen.tasks.answers, seen.tasks.refusal) = std::pair(report.tasks.request->by, error_);
+}
+
+Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::string, Report>& reports) {
+  if (!account_) {
+    const auto stored = port_.account(instance_.within(instance_.rules.ack_timeout));
+    if (!stored) return stored.error();
+    account_ = *stored;
+  }
+  PasswordRound wanted = std::max(port_.own_round(), account_->round);
+  for (const auto& [node, report] : reports) wanted = std::max(wanted, report.tasks.password);
+  if (const auto& request = seen.tasks.request; request && request->stage == AdminRequest::Stage::renewing)
+    wanted = std::max(wanted, parse_password_round(request->subject).value_or(PasswordRound{}));
+
+  const bool is_valid = account_->round == wanted;
+  if (is_valid && port_.own_round() != wanted) return port_.adopt(wanted);
+  const auto has_changed = [&](const auto& each) {
+    return each.second.kind == Report::Kind::down || each.second.tasks.password == wanted;
+  };
+  if (is_valid &&
+      !(account_->keeps_old && reports.contains(instance_.self()) && std::ranges::all_of(reports, has_changed)))
+    return {};
+
+  const AccountState next{.round = wanted, .keeps_old = !is_valid};
+  account_.reset();  // a statement that fails may have taken effect
+  if (const auto set = port_.set_account(next, instance_.within(instance_.sql_timeout)); !set) return set;
+  account_ = next;
+  probe(is_valid ? "old password dropped" : "new password added");
+  instance_.note(is_valid ? "the old replication password is no longer valid"
+                          : "the replication account has a new password beside the old one");
+  return {};
+}
+
+Result<void> PasswordPolicy::follow(const std::map<std::string, Report>& reports) {
+  account_.reset();
+  const PasswordRound own = port_.own_round(), wanted = round_of_primary(reports);
+  if (wanted <= own) return {};
+  // A receiver that misses this is set up again when its login fails.
+  if (const auto adopted = port_.adopt(wanted); !adopted) return adopted;
+  before_ = own;
+  request_reconnect(instance_);
+  return {};
+}
+
+void catch_up_with_password(const Instance& instance, PasswordPort& port, Time deadline) {
+  const auto reports = instance.manager.reports(instance.within(tool_timeout, deadline));
+  if (!reports || round_of_primary(*reports) <= port.own_round()) return;
+  probe("password adopted at the start");
+  instance.warn_unless(port.adopt(round_of_primary(*reports)), "the replication password");
+}
+
+}  // namespace systole::mysql
