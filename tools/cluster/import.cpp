@@ -58,9 +58,12 @@ std::vector<std::string> addresses_of(const std::string& name) {
 
 /// A primary whose replica is off has only an account for it.
 HaMachine::Replication replication() {
-  const bool is_mariadb = find_in_path("mariadb", process_environment()).has_value();
-  const MysqlClient client(
-      {.socket = server_socket, .product = is_mariadb ? mysql::Product::mariadb : mysql::Product::mysql});
+  const auto has_client = [](mysql::Product each) {
+    return find_in_path(program_of(each, mysql::Tool::client), process_environment()).has_value();
+  };
+  const auto product = std::ranges::find_if(mysql::all_products, has_client);
+  if (product == mysql::all_products.end()) return HaMachine::Replication::unknown;
+  const MysqlClient client({.socket = server_socket, .product = *product});
   const auto version = client.ask("SELECT VERSION(), @@version_comment", import_timeout);
   if (!version || version->empty()) return HaMachine::Replication::unknown;
   const auto dialect = mysql::Dialect::of(version->front().front(), version->front().back());

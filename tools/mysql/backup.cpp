@@ -126,7 +126,7 @@ class BackupRun {
                   .keep_days = keep_days_,
                   .rewinds = view_.record.rewinds};
     say(fmt::format("  - copying the database on {}\n", view_.self));
-    if (auto copied = server_.is_mysql() ? clone_mysql(backup) : copy_mariadb(backup); !copied) return copied;
+    if (auto copied = server_.traits().clones ? clone_mysql(backup) : copy_mariadb(backup); !copied) return copied;
     if (auto proven = prove(backup); !proven) return proven;
     backup.archived = backup.position;
     if (auto stored = store_data(data_, owner_, backup); !stored) return stored;
@@ -147,18 +147,12 @@ class BackupRun {
 
   /// A server on the copy would open the files of a table with DATA DIRECTORY, which the running server is using.
   Result<void> check_server_files() const {
-    const std::string_view question =
-        server_.is_mysql() ? "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE "
-                             "TABLE_TYPE = 'BASE TABLE' AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') AND "
-                             "TABLE_SCHEMA NOT IN ('mysql', 'performance_schema') UNION SELECT FILE_NAME FROM "
-                             "information_schema.FILES WHERE FILE_NAME LIKE '/%' LIMIT 1"
-                           : "SELECT NAME FROM information_schema.INNODB_SYS_TABLESPACES WHERE FILENAME LIKE '/%' AND "
-                             "LOCATE(@@global.datadir, FILENAME) <> 1 LIMIT 1";
+    const std::string_view question = server_.dialect[mysql::Phrase::uncopied_table];
     const auto table = MysqlClient(control_login(server_)).value(question, table_check_timeout);
     if (!table) return table.error();
     if (!table->empty())
       return Error{Errc::refused, fmt::format("{} cannot be backed up: it is outside of the datadir{}", *table,
-                                              server_.is_mysql() ? ", or does not use InnoDB" : "")};
+                                              server_.traits().clones ? ", or does not use InnoDB" : "")};
     if (auto fits = need_room(folder_, mysql::size_of_database(server_.settings)); !fits) return fits;
     const auto rights = owner_.rights();
     if (!rights) return rights.error();
@@ -216,7 +210,8 @@ class BackupRun {
                             "''), {} FROM information_schema.TABLES WHERE TABLE_TYPE <> 'VIEW' AND TABLE_SCHEMA NOT IN "
                             "('information_schema', 'performance_schema')",
                             server_.dialect[mysql::Phrase::forget_replication],
-                            server_.is_mysql() ? "@@global.gtid_executed" : sql_literal(to_string(backup.position))),
+                            server_.traits().has_gtid_sets ? "@@global.gtid_executed"
+                                                           : sql_literal(to_string(backup.position))),
                 table_check_timeout);
     if (!rows) return rows.error();
     const bool is_row = rows->size() == 1 && rows->front().size() == 3;
@@ -303,7 +298,7 @@ class BackupRun {
 int mysql_backup(const BackupOptions& options, const MysqlView& view) {
   OwnServer server = server_for_backups(view.resource);
   if (std::string why = why_no_backup(view); !why.empty()) server.faults.push_back(std::move(why));
-  if (mysql::is_switched_on(server.options, server.is_mysql() ? "binlog-encryption" : "encrypt-binlog"))
+  if (mysql::is_switched_on(server.options, server.traits().encrypts_log))
     server.faults.emplace_back("the server encrypts its binary log, which cannot be archived then");
   if (mysql::is_switched_on(server.options, "log-bin-compress"))
     server.faults.emplace_back("the server compresses its binary log, whose statements cannot be checked then");

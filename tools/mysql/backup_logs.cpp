@@ -27,7 +27,7 @@ Error archive_ends(const Backup& backup, std::string_view why) {
 
 /// Returns the number of the newest file with which the archive can continue.
 Result<std::size_t> first_file_needed(const ServerLog& log, const mysql::Owner& owner, const Backup& backup) {
-  const bool is_mysql = !log.committed.set.empty();
+  const bool has_sets = !log.committed.set.empty();
   for (std::size_t number = log.files.size(); number-- > 0;) {
     const auto file = map_as(owner, log.files[number]);
     if (!file) return file.error();
@@ -37,7 +37,7 @@ Result<std::size_t> first_file_needed(const ServerLog& log, const mysql::Owner& 
       return false;
     });
     if (!head) return head.error();
-    if (is_mysql ? begins_before || number == 0
+    if (has_sets ? begins_before || number == 0
                  : !head->bytes.empty() && mysql::contains(backup.archived.list, head->before))
       return number;
   }
@@ -143,13 +143,8 @@ Result<RestorePlan> plan_from(Backup backup, std::span<const std::string> later,
 }  // namespace
 
 Result<ServerLog> ask_server_log(const OwnServer& server, std::uint64_t rewinds) {
-  const std::string question =
-      server.is_mysql()
-          ? "SELECT @@global.log_bin_index, @@global.gtid_executed, @@global.gtid_executed, @@global.gtid_purged"
-          : fmt::format(
-                "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT "
-                "SNAPSHOT; SELECT @@global.log_bin_index, ({}), @@global.gtid_binlog_state, ''",
-                server.dialect[mysql::Phrase::snapshot_position]);
+  const std::string question = fmt::format(fmt::runtime(server.dialect[mysql::Phrase::log_position]),
+                                           server.dialect[mysql::Phrase::snapshot_position]);
   const auto rows = MysqlClient(control_login(server)).ask(question, log_position_timeout);
   if (!rows) return rows.error();
   const Error invalid{Errc::invalid, "the server does not report the position of its binary log"};

@@ -46,10 +46,7 @@ Result<SideServer> SideServer::start(const OwnServer& server, const std::string&
                                    "--innodb-temp-data-file-path=ibtmp1:12M:autoextend",
                                    "--innodb-flush-log-at-trx-commit=0",
                                    "--max-allowed-packet=1G"};
-  if (server.is_mysql())
-    options.insert(options.end(),
-                   {"--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--loose-mysqlx=OFF",
-                    "--innodb-doublewrite-dir=./", "--innodb-temp-tablespaces-dir=./", "--innodb-directories="});
+  for (std::string& each : words(server.traits().side_options)) options.push_back(std::move(each));
   options.insert(options.end(), more_options.begin(), more_options.end());
   Login login = control_login(server);
   const auto answers = [&](const std::string& socket) {
@@ -88,7 +85,7 @@ Result<SideServer> rebuild(const OwnServer& server, const RestorePlan& plan, con
   say(fmt::format("  - applying {}\n", plural(plan.transactions, "transaction")));
   if (const auto applied = mysql::replay_logs(server.settings, side->login, plan.logs); !applied)
     return Error{applied.error().code, "the archived transactions could not be applied: " + applied.error().what};
-  if (!server.is_mysql()) return side;  // without a binary log, MariaDB keeps no position
+  if (!server.traits().has_gtid_sets) return side;  // without a binary log, MariaDB keeps no position
   const auto executed = MysqlClient(side->login).value("SELECT @@global.gtid_executed", tool_timeout);
   if (!executed) return executed.error();
   if (mysql::parse_history(*executed) == plan.position) return side;

@@ -237,7 +237,7 @@ void inspect_server(Creation& it) {
     it.faults.push_back(fmt::format(
         "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}; {}",
         dialect[show_connections], dialect[stop_all], dialect[forget_replication]));
-  if (it.server.is_mysql()) check_mysql(it, client);
+  if (it.server.traits().has_gtid_sets) check_mysql(it, client);
 }
 
 void check_data(Creation& it) {
@@ -348,7 +348,7 @@ Result<void> make_account(const Creation& it, Undo& undo) {
 
 /// Returns the configured port, or else the one after the normal port.
 unsigned extra_port_of(const mysql::Settings& settings) {
-  if (settings.product == mysql::Product::mysql) return 0;
+  if (!settings.traits().has_extra_port) return 0;
   if (settings.extra_port != 0) return settings.extra_port;
   return settings.replication_port < 65535 ? settings.replication_port + 1 : 0;
 }
@@ -421,9 +421,9 @@ void say_next(const Creation& it) {
         others.empty() ? "a further node" : join(others, " or "), it.names.resource == "db" ? "" : " ",
         it.names.resource == "db" ? "" : it.names.resource));
   const mysql::Settings& settings = it.server.settings;
-  say(it.server.is_mysql() ? fmt::format("Open TCP port {} between the nodes.\n", settings.replication_port)
-                           : fmt::format("Open TCP ports {}, {} and {} between the nodes.\n", settings.replication_port,
-                                         extra_port_of(settings), settings.copy_port));
+  say(it.server.traits().clones ? fmt::format("Open TCP port {} between the nodes.\n", settings.replication_port)
+                                : fmt::format("Open TCP ports {}, {} and {} between the nodes.\n",
+                                              settings.replication_port, extra_port_of(settings), settings.copy_port));
   if (it.address) say(fmt::format("Clients find the database at {}.\n", it.address->ip));
 }
 

@@ -53,16 +53,14 @@ std::string drop_in_text(const DropInFacts& facts) {
   if (!facts.error_log.empty())
     text +=
         fmt::format("# The server's package rotates the logs in this directory.\nlog-error = {}\n", facts.error_log);
-  if (!facts.log_bin_set && !facts.is_mysql) text += "log-bin = mysql-bin\n";
+  const mysql::Traits& traits = traits_of(facts.product);
+  if (!facts.log_bin_set && !traits.logs_by_default) text += "log-bin = mysql-bin\n";
   if (!facts.relay_log_set) text += "relay-log = relay-bin\n";
-  text += facts.is_mysql ? "gtid-mode = ON\nenforce-gtid-consistency = ON\n"
-                         : "# Transactions that no replica received can be rolled back only from complete rows.\n"
-                           "binlog-format = ROW\n"
-                           "binlog-row-image = FULL\n";
+  text += traits.logging_lines;
   return text +
          "# If the server is started outside the cluster, it accepts no writes and does not replicate.\n"
          "read-only = ON\n" +
-         (facts.is_mysql ? "skip-replica-start\nrelay-log-recovery = OFF\n" : "skip-slave-start\n");
+         std::string(traits.standalone_lines);
 }
 
 bool is_drop_in_of(std::string_view text, std::string_view resource) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "agents/mysql/server/dialect.hpp"
 
 namespace systole::tools {
 
@@ -17,7 +18,7 @@ struct DropInFacts {
   bool log_bin_set = false, relay_log_set = false;  // set in the server's own configuration, which is kept
   std::string error_log = {};                       // "" keeps the configured one
   std::vector<std::string> services = {};           // what started the server before, one line each; see own_server.hpp
-  bool is_mysql = false;
+  mysql::Product product = {};
 };
 
 /// Returns a name that sorts after these files, so that its options win. Debian's begin with numbers, Red Hat's do not.

@@ -26,17 +26,15 @@ namespace {
 
 constexpr Duration kill_timeout = 30s;
 
-constexpr mysql::Version oldest{.major = 10, .minor = 11};
-
 void take_version(OwnServer& server, std::string_view printed) {
   const auto dialect = mysql::Dialect::of_program(printed);
   if (!dialect) return server.faults.push_back(fmt::format("'{}': {}", server.settings.binary, dialect.error().what));
   server.dialect = *dialect;
   server.release = dialect->version();
   server.version = fmt::format("{} {}", to_string(dialect->product()), to_string(dialect->version()));
-  if (!dialect->is_mysql() && dialect->version() < oldest)
-    server.faults.push_back(fmt::format("'{}' is not MariaDB {} or later ({})", server.settings.binary,
-                                        mysql::series_of(oldest), server.version));
+  if (const mysql::Version& oldest = dialect->traits().oldest_for_setup; dialect->version() < oldest)
+    server.faults.push_back(fmt::format("'{}' is not {} {} or later ({})", server.settings.binary,
+                                        to_string(dialect->product()), mysql::series_of(oldest), server.version));
 }
 
 void find_layout(OwnServer& server, agents::Values values, const Environment& env) {
@@ -156,10 +154,10 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
   if (::getpwnam(server.settings.user.c_str()) == nullptr)
     server.faults.push_back(
         fmt::format("the user '{}', as which the server would run, does not exist", server.settings.user));
-  using Needs = std::vector<std::pair<const char*, const char*>>;
-  for (const auto& [program, package] :
-       server.is_mysql() ? Needs{{"mysql", "mysql-client"}}
-                         : Needs{{"mariadb", "mariadb-client"}, {"mariadb-backup", "mariadb-backup"}})
+  std::map<std::string, std::string_view> needs{
+      {program_of(server.settings.product, mysql::Tool::client), server.traits().client_package}};
+  if (!server.traits().clones) needs["mariadb-backup"] = "mariadb-backup";
+  for (const auto& [program, package] : needs)
     if (!find_in_path(program, env))
       server.faults.push_back(fmt::format("'{}' is not installed: install the package {}", program, package));
   for (std::string& fault : mysql::unsafe_options(server.options)) server.faults.push_back(std::move(fault));

@@ -26,7 +26,7 @@ struct OwnServer {
   bool names_needed = true;       // accounts contain host names; false only after a check
   mysql::Dialect dialect = mysql::Dialect::usual();
 
-  bool is_mysql() const { return settings.product == mysql::Product::mysql; }
+  const mysql::Traits& traits() const { return settings.traits(); }
 };
 /// `credentials` is the agent's file with the account, and may be missing. `parameters` are those of the resource, as
 /// the agent's environment has them.

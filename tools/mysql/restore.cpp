@@ -421,10 +421,9 @@ class RestoreRun {
     if (!writable) return writable.error();
     if (auto stopped = writable->stop(); !stopped) return stopped;
     lock_.reset();
-    // MariaDB's read_only does not apply to root.
-    const auto side =
-        SideServer::start(server_, rebuilt_in(home), "beside",
-                          {"--read-only=ON", server_.is_mysql() ? "--super-read-only=ON" : "--innodb-read-only=ON"});
+
+    const auto side = SideServer::start(server_, rebuilt_in(home), "beside",
+                                        {"--read-only=ON", std::string(server_.traits().sealing_option)});
     if (!side) return side.error();
     say(
         fmt::format("\nA read-only server has the database of that moment. In another terminal, run:\n  {} "

@@ -260,7 +260,7 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
   DropInFacts facts{.resource = names_.resource,
                     .server_id = server_id,
                     .names_needed = server_.names_needed,
-                    .is_mysql = server_.is_mysql()};
+                    .product = server_.settings.product};
   // Our own options do not count as the administrator's.
   facts.log_bin_set = !seen.ours && mysql::sets_option(server_.options, "log-bin");
   facts.relay_log_set = !seen.ours && mysql::sets_option(server_.options, "relay-log");

@@ -72,7 +72,7 @@ RowCounts count_rows(std::istream& readable_tail) {
 }
 
 std::string to_text(const Receipt& receipt) {
-  const bool is_mysql = !receipt.mysql_gtids.empty();
+  const bool has_sets = !receipt.mysql_gtids.empty();
   std::string text = fmt::format(
       "{}{}{} of database {} on {} {}: the primary {} does not have {}\n"
       "          {}\n{}\n"
@@ -83,7 +83,7 @@ std::string to_text(const Receipt& receipt) {
       receipt.rows.empty() ? "no changed rows are known" : changes(total(receipt.rows)),
       receipt.why.empty() ? "" : fmt::format("          It could not be undone: {}\n", receipt.why), receipt.when,
       receipt.resource, receipt.node, receipt.primary,
-      is_mysql ? "GTIDs     " + to_string(receipt.mysql_gtids)
+      has_sets ? "GTIDs     " + to_string(receipt.mysql_gtids)
                : "common    " + (receipt.base.empty() ? "nothing" : to_string(receipt.base)));
   text += "Tables\n";
   for (const auto& [table, count] : receipt.rows) text += fmt::format("  {}  {}\n", table, changes(count));
@@ -96,13 +96,13 @@ std::string to_text(const Receipt& receipt) {
   if (receipt.rows.empty())
     text += fmt::format(
         "\ntail.sql could not be created or shows no rows: run {} -vv tail.binlog to see the transactions\n",
-        is_mysql ? "mysqlbinlog" : "mariadb-binlog");
+        has_sets ? "mysqlbinlog" : "mariadb-binlog");
   text += fmt::format(
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",
       receipt.node);
   text +=
-      is_mysql
+      has_sets
           ? fmt::format("  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode\n",
                         to_string(receipt.mysql_gtids))
           : "  mariadb-binlog tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb --binary-mode\n";

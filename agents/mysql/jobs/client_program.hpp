@@ -22,7 +22,7 @@ struct Login {
   std::string user = "root", password = {};
   std::string server_user = "mysql";  // of the operating system
   sql::Tls tls = {};
-  Product product = Product::mariadb;  // of the server and the client
+  Product product = {};  // of the server and the client
 };
 
 /// Returns an option file that contains only this login.

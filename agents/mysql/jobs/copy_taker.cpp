@@ -141,7 +141,7 @@ Result<GtidList> CopyTaker::finish(const std::string& folder, Deadline deadline)
 Result<Copied> CopyTaker::take_into(const std::string& folder, Deadline deadline) {
   // The files inherit the folder's label.
   if (const auto labelled = copy_label(settings_.datadir, folder); !labelled) return labelled.error();
-  if (settings_.product == Product::mysql) {
+  if (settings_.traits().clones) {
     const auto cloned = clone_into(folder, settings_, from_, deadline);
     return cloned ? Result<Copied>(Copied{.bytes = *cloned}) : cloned.error();
   }

@@ -45,7 +45,8 @@ Result<void> decode_log(const Settings& settings, const ReplayedLog& log, const 
   const Command read{.argv = {"head", "-c", std::to_string(log.end)}, .as = *user};
   if (auto begun = reader.begin(read, {file.get(), part->write.get(), messages.get()}); !begun) return begun;
   Command decode{.argv = {program, "--no-defaults", "-"}, .as = *user};
-  if (settings.product == Product::mariadb) decode.argv.insert(decode.argv.end() - 1, "--skip-annotate-row-events");
+  if (const std::string_view option = settings.traits().decoder_option; !option.empty())
+    decode.argv.emplace(decode.argv.end() - 1, option);
   if (auto begun = decoder.begin(decode, {part->read.get(), into.get(), messages.get()}); !begun) return begun;
   part->read.reset();
   part->write.reset();

@@ -25,7 +25,7 @@ struct VisitOrder {
   void fields(Archive& a) {
     sql::Tls& tls = endpoint.tls;
     a(visit.logs_in)(visit.writes)(needs_writable)(endpoint.host)(endpoint.port)(account.user)(account.password);
-    a(tls.required)(tls.ca)(tls.cert)(tls.key)(tls.verifies_host)(tls.is_pinned)(endpoint.is_mysql);
+    a(tls.required)(tls.ca)(tls.cert)(tls.key)(tls.verifies_host)(tls.is_pinned)(endpoint.product);
   }
 };
 

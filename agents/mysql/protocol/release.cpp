@@ -29,11 +29,11 @@ std::string replaced_in_words(const std::string& node, const Release& release) {
 }  // namespace
 
 std::string product_of(const Version& version) {
-  return is_mysql({.running = version}) ? "MySQL" : "MariaDB";
+  return version.major < 10 ? "MySQL" : "MariaDB";  // MariaDB has no release between 5.5 and 10
 }
 
-bool is_mysql(const Release& release) {
-  return release.running && release.running->major < 10;  // MariaDB has no release between 5.5 and 10
+std::string_view replica_word(const Release& release) {
+  return release.running && release.running->major < 10 ? "replica" : "slave";
 }
 
 std::string series_of(const Version& version) {

@@ -38,8 +38,8 @@ struct Release {
   /// Returns the version after a restart.
   std::optional<Version> next() const { return installed ? installed : running; }
 };
-/// Returns whether the server is known to be MySQL. Use it only to choose the words of a message.
-bool is_mysql(const Release& release);
+/// Returns how the server's variables call a replica, for messages.
+std::string_view replica_word(const Release& release);
 using Releases = std::map<std::string, Release>;  // by node
 
 /// Returns "MariaDB 11.8.9", or "MariaDB 10.11.6 on n1, 11.8.9 on n2" if they differ; "" if no version is known.

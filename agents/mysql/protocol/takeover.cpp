@@ -80,7 +80,7 @@ std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
                     report.outsiders, primary),
         fmt::format("on {}, run 'STOP REPLICA; SET GLOBAL rpl_semi_sync_{}_enabled=OFF; START REPLICA' and remove that "
                     "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
-                    report.outsiders, is_mysql(report.release) ? "replica" : "slave")};
+                    report.outsiders, replica_word(report.release))};
   if (!report.doubts) return std::nullopt;
   return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
 }

@@ -231,7 +231,7 @@ void shorten_beginning() {
 void limit_plugins(MYSQL* mysql, const Endpoint& endpoint) {
   const bool proven = !endpoint.socket.empty() || !endpoint.tls.ca.empty();
   std::vector<const char*> allowed{"mysql_native_password", "client_ed25519"};
-  if (proven || endpoint.is_mysql) allowed.push_back("caching_sha2_password");
+  if (proven || endpoint.product == mysql::Product::mysql) allowed.push_back("caching_sha2_password");
   if (mysql_options(mysql, MARIADB_OPT_RESTRICTED_AUTH, fmt::to_string(fmt::join(allowed, ",")).c_str()) == 0) return;
   // The library has that option only since 3.3, and Enterprise Linux 9 has 3.2. It must not find further plugins.
   constexpr int authentication = 2;  // the type's name is in client_plugin.h, which does not compile on Debian 12

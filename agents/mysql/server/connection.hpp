@@ -5,7 +5,7 @@
 //
 // After a call has missed its deadline, the connection is unusable; close it and open another one. The server chooses
 // the authentication plugin, but only plugins that do not reveal the password are allowed (exception:
-// Endpoint::is_mysql).
+// Endpoint::product).
 //
 // Codes of errors:
 //   not_connected  no server listens (client errors 2002, 2003, 2005)
@@ -25,6 +25,7 @@
 #include <vector>
 
 #include <sys/wait.h>
+#include "agents/mysql/server/dialect.hpp"
 #include "common/base/result.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
@@ -77,9 +78,9 @@ struct Endpoint {
   std::string host;
   unsigned port = 3306;
   Tls tls;
-  /// A MySQL server on the network, whose accounts use caching_sha2_password. Without a CA to verify the server, that
+  /// Of a server on the network. MySQL's accounts use caching_sha2_password. Without a CA to verify the server, that
   /// plugin reveals the password to any server, as in MySQL's own replication.
-  bool is_mysql = false;
+  mysql::Product product = mysql::Product::mariadb;
 };
 
 struct Account {

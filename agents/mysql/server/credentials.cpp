@@ -175,7 +175,7 @@ std::string client_options(const sql::Endpoint& endpoint, const sql::Account& ac
                         endpoint.port);
   const sql::Tls& tls = endpoint.tls;
   if (!tls.ca.empty()) text += fmt::format("ssl-ca={}\n", quoted_option(tls.ca));
-  if (endpoint.is_mysql) {
+  if (endpoint.product == Product::mysql) {
     if (tls.encrypts())
       text += fmt::format("ssl-mode={}\n", tls.verifies_host ? "VERIFY_IDENTITY"
                                            : tls.ca.empty()  ? "REQUIRED"

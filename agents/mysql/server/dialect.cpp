@@ -233,6 +233,18 @@ constexpr std::array dialects{
     Line{Phrase::refuse_if, y, any, "SET /* systole */ @systole = IF("},
     Line{Phrase::refuse_end, a, any, " THEN SIGNAL SQLSTATE '45000'; END IF;"},
     Line{Phrase::refuse_end, y, any, ", (SELECT 1 UNION SELECT 2), NULL);"},  // a subquery must have one row
+    Line{Phrase::uncopied_table, a, any,
+         "SELECT NAME FROM information_schema.INNODB_SYS_TABLESPACES WHERE FILENAME LIKE '/%' AND "
+         "LOCATE(@@global.datadir, FILENAME) <> 1 LIMIT 1"},
+    Line{Phrase::uncopied_table, y, any,
+         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE' "
+         "AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') AND TABLE_SCHEMA NOT IN ('mysql', 'performance_schema') "
+         "UNION SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' LIMIT 1"},
+    Line{Phrase::log_position, a, any,
+         "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT "
+         "@@global.log_bin_index, ({}), @@global.gtid_binlog_state, ''"},
+    Line{Phrase::log_position, y, any,
+         "SELECT @@global.log_bin_index, @@global.gtid_executed, @@global.gtid_executed, @@global.gtid_purged"},
     Line{Phrase::disable_on_replica, a, any, "DISABLE ON SLAVE"},
     Line{Phrase::disable_on_replica, y, any, "DISABLE ON SLAVE"},
     Line{Phrase::disable_on_replica, y, {8, 2, 0}, "DISABLE ON REPLICA"},
@@ -242,6 +254,39 @@ constexpr std::array dialects{
 
 std::string_view to_string(Product product) {
   return product == Product::mariadb ? "MariaDB" : "MySQL";
+}
+
+const Traits& traits_of(Product product) {
+  static constexpr Traits of_mariadb{.has_gtid_sets = false,
+                                     .clones = false,
+                                     .has_extra_port = true,
+                                     .logs_by_default = false,
+                                     .oldest_for_setup = {10, 11, 0},
+                                     .client_package = "mariadb-client",
+                                     .decoder_option = "--skip-annotate-row-events",
+                                     .encrypts_log = "encrypt-binlog",
+                                     .sealing_option = "--innodb-read-only=ON",  // read_only does not apply to root
+                                     .side_options = "",
+                                     .logging_lines =
+                                         "# Transactions that no replica received can be rolled back only from "
+                                         "complete rows.\nbinlog-format = ROW\nbinlog-row-image = FULL\n",
+                                     .standalone_lines = "skip-slave-start\n"};
+  static constexpr Traits of_mysql{
+      .has_gtid_sets = true,
+      .clones = true,
+      .has_extra_port = false,
+      .logs_by_default = true,
+      .oldest_for_setup = oldest_mysql,
+      .client_package = "mysql-client",
+      .decoder_option = "",
+      .encrypts_log = "binlog-encryption",
+      .sealing_option = "--super-read-only=ON",
+      .side_options =
+          "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF --innodb-doublewrite-dir=./ "
+          "--innodb-temp-tablespaces-dir=./ --innodb-directories=",
+      .logging_lines = "gtid-mode = ON\nenforce-gtid-consistency = ON\n",
+      .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n"};
+  return product == Product::mysql ? of_mysql : of_mariadb;
 }
 
 std::string program_of(Product product, Tool tool) {

@@ -4,6 +4,7 @@
 // What differs in behaviour is in flavor.hpp.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,24 @@ namespace systole::mysql {
 
 enum class Product { mariadb, mysql };
 std::string_view to_string(Product product);
+
+inline constexpr std::array all_products{Product::mariadb, Product::mysql};
+
+/// What a product has or needs, in all its versions. Code outside this folder asks for these, and not for the product.
+struct Traits {
+  bool has_gtid_sets;  // it knows which transactions it has executed, also without a binary log; else it has positions
+  bool clones;         // it copies a database by the statement CLONE; else mariadb-backup does, through copy_port
+  bool has_extra_port;
+  bool logs_by_default;      // to a binary log
+  Version oldest_for_setup;  // that `systole mysql create` and `join` accept
+  std::string_view client_package;
+  std::string_view decoder_option;  // keeps the decoder of binary logs from printing statements twice; "": none
+  std::string_view encrypts_log;    // the name of that option
+  std::string_view sealing_option;  // keeps all accounts from writing
+  std::string_view side_options;    // of a second server on the same machine, separated by blanks
+  std::string_view logging_lines, standalone_lines;  // of the drop-in file
+};
+const Traits& traits_of(Product product);
 
 enum class Tool { client, binlog };
 /// Returns the name of one of the product's programs.
@@ -101,6 +120,9 @@ enum class Phrase {
   set_log_expiry,     // to {days} or {seconds}
   refuse_if,          // with a condition and refuse_end, a part of init_connect that refuses a login
   refuse_end,
+  uncopied_table,      // selects a table that a physical copy would lack or share with the server
+  log_position,        // selects the index of the binary logs, and what is committed, logged and purged; {} is
+                       // snapshot_position
   disable_on_replica,  // of ALTER EVENT
   last = disable_on_replica,
 };
@@ -110,6 +132,7 @@ class Dialect {
   Product product() const { return product_; }
   const Version& version() const { return version_; }
   std::string_view operator[](Phrase phrase) const;
+  const Traits& traits() const { return traits_of(product_); }
   bool is_mysql() const { return product_ == Product::mysql; }
   /// Returns a SELECT that the server itself ends after `limit`. If the agent only closed the connection, the server
   /// would continue.

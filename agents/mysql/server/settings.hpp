@@ -52,6 +52,7 @@ struct Settings {
   bool awaits_join = false;                     // that file is missing because 'systole mysql join' has not run here
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
 
+  const Traits& traits() const { return traits_of(product); }
   ServerPlace place() const { return {.binary = binary, .datadir = datadir, .pid_file = pid, .user = user}; }
   /// Returns the reloadable parameters that take effect only when the server is launched, as a text that is not empty.
   std::string launch_parameters() const;
@@ -61,7 +62,7 @@ struct Settings {
   /// Returns how to connect to another server of this resource.
   sql::Tls tls_towards(const std::string& host) const;
   sql::Endpoint peer(const std::string& host, unsigned port) const {
-    return {.socket = {}, .host = host, .port = port, .tls = tls_towards(host), .is_mysql = product == Product::mysql};
+    return {.socket = {}, .host = host, .port = port, .tls = tls_towards(host), .product = product};
   }
   sql::Endpoint local() const { return {.socket = socket, .host = {}, .port = 0, .tls = {}}; }
 };

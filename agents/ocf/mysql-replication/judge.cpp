@@ -106,8 +106,8 @@ std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, 
                   .readers = ReaderVerdict::leave,
                   .writable = false,
                   .score = score(score_never)};
-  const std::string position =
-      facts.on_mysql ? to_string(facts.variables.executed) : mysql::to_string(facts.variables.applied());
+  const std::string position = traits_of(facts.product).has_gtid_sets ? to_string(facts.variables.executed)
+                                                                      : mysql::to_string(facts.variables.applied());
   if (!data_is_right(Thread::applier, applier)) {
     verdict.reason =
         fmt::format("after {}: {}", position, words_of(Thread::applier, applier, channel.sql_errno, channel.sql_error));
@@ -280,7 +280,8 @@ std::optional<std::int64_t> lag_of(const Facts& facts, const Memory& memory, boo
   const Channel& channel = *facts.channel;
   const bool flows = channel.io == IoThread::running && channel.sql_running;
   const auto holds = [&](const Peer& peer) {
-    if (facts.on_mysql) return !peer.executed.empty() && facts.variables.executed.contains(peer.executed);
+    if (traits_of(facts.product).has_gtid_sets)
+      return !peer.executed.empty() && facts.variables.executed.contains(peer.executed);
     return mysql::contains(mysql::merged(channel.received, facts.variables.applied()), peer.position);
   };
   const bool has_all = flows && facts.peer && facts.all_applied && holds(*facts.peer);

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include "agents/mysql/protocol/facts.hpp"
+#include "agents/mysql/server/dialect.hpp"
 #include "agents/ocf/mysql-replication/errors.hpp"
 #include "agents/ocf/mysql-replication/memory.hpp"
 #include "agents/ocf/mysql-replication/settings.hpp"
@@ -45,7 +46,7 @@ struct Facts {
   Contact contact = Contact::down;
   std::string silence = {};  // why it does not answer
   mysql::Variables variables = {};
-  bool on_mysql = false;
+  mysql::Product product = {};
   bool waits_for_space = false;  // a thread of the server waits for disk space
   bool status_hangs = false;     // an earlier query of the replication status still hangs, so a new one would, too
   bool status_known = false;     // SHOW ALL SLAVES STATUS was answered

@@ -49,7 +49,7 @@ Result<void> ask_variables(mysql::LocalServer& server, const Settings& settings,
   auto variables = mysql::variables_in(*answer);
   if (!variables) return Error{Errc::io, variables.error().what};
   facts.variables = std::move(*variables);
-  facts.on_mysql = server.dialect().is_mysql();
+  facts.product = server.dialect().product();
   const auto some = [&](std::string_view column) {
     return parse_int<unsigned>(answer->text(0, column)).value_or(0) > 0;
   };
@@ -61,7 +61,8 @@ Result<void> ask_variables(mysql::LocalServer& server, const Settings& settings,
 }
 
 bool has_applied_all(const Facts& facts, const Channel& channel) {
-  if (channel.by_gtid && facts.on_mysql) return facts.variables.executed.contains(channel.received_set);
+  if (channel.by_gtid && traits_of(facts.product).has_gtid_sets)
+    return facts.variables.executed.contains(channel.received_set);
   if (channel.by_gtid && !channel.received.empty()) return mysql::contains(facts.variables.applied(), channel.received);
   return channel.applied_to == channel.received_to;
 }
@@ -94,14 +95,15 @@ bool wants_peer(const Facts& facts, const Memory& memory, const Settings& settin
 
 /// Reads the primary's history, and sets `errant` to what the primary lacks.
 Result<void> ask_history(sql::Connection& connection, const Facts& facts, Peer& peer, Deadline deadline) {
-  const auto answer = connection.query(
-      facts.on_mysql ? "SELECT @@global.gtid_executed AS executed, @@global.read_only AS read_only"
-                     : "SELECT @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, "
-                       "@@global.gtid_binlog_pos AS pos, @@global.read_only AS read_only",
-      deadline);
+  const auto answer =
+      connection.query(traits_of(facts.product).has_gtid_sets
+                           ? "SELECT @@global.gtid_executed AS executed, @@global.read_only AS read_only"
+                           : "SELECT @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, "
+                             "@@global.gtid_binlog_pos AS pos, @@global.read_only AS read_only",
+                       deadline);
   if (!answer) return answer.error();
   peer.writable = answer->text(0, "read_only") == "0";
-  if (facts.on_mysql) {
+  if (traits_of(facts.product).has_gtid_sets) {
     const auto executed = mysql::GtidSet::parse(answer->text(0, "executed"));
     if (!executed) return Error{Errc::invalid, "the primary's gtid_executed is not a valid set of GTIDs"};
     peer.executed = *executed;
@@ -142,7 +144,7 @@ Result<void> compare_clocks(sql::Connection& connection, Peer& peer, Deadline de
 Result<Peer> ask_primary(const Settings& settings, const Facts& facts, Deadline deadline) {
   const Channel& channel = *facts.channel;
   const sql::Endpoint endpoint{
-      .socket = {}, .host = channel.host, .port = channel.port, .tls = settings.server.tls, .is_mysql = facts.on_mysql};
+      .socket = {}, .host = channel.host, .port = channel.port, .tls = settings.server.tls, .product = facts.product};
   auto connection = sql::Connection::open(endpoint, settings.server.replication, deadline);
   if (!connection) return connection.error();
   Peer peer;

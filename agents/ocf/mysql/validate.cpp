@@ -113,7 +113,7 @@ OcfCode MysqlAgent::validate(Call& call) {
     return call.fail(OcfCode::bad_arguments,
                      "'{}' is {}, but its real name is that of {}: set the parameter binary to the server itself",
                      settings.binary, to_string(dialect->product()), to_string(settings.product));
-  if (dialect->is_mysql() && settings.extra_port != 0)
+  if (!dialect->traits().has_extra_port && settings.extra_port != 0)
     return call.fail(OcfCode::bad_arguments, "'{}' is MySQL, which has no extra-port: remove the parameter extra_port",
                      settings.binary);
   if (!program_.configuration_fault.empty()) return call.explain(OcfCode::not_installed, program_.configuration_fault);
