@@ -353,8 +353,8 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   auto* const password =
       verb->add_subcommand("password", "change the replication password on all nodes, without an interruption");
   password->add_option("--password-file", options.setup.password_file,
-                       "a file whose only line is the new password, at this path on each node (default: derived from "
-                       "the cluster's key)");
+                       "a file in /etc/systole/passwords on each node, whose only line is the new password (default: "
+                       "derived from the cluster's key)");
   password->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   for (auto* const each : {status, check, force, change, restart, upgrade, password})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");

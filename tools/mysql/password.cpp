@@ -19,7 +19,9 @@ int mysql_password(const MysqlView& view, const MysqlOptions& options) {
   const mysql::PasswordRound round{.number = 1,
                                    .file = file.empty() ? "" : std::filesystem::absolute(file, none).string()};
   if (!mysql::parse_password_round(to_string(round)))
-    return refuse("password", {fmt::format("the path '{}' must consist of letters, digits and / . _ -", round.file)});
+    return refuse("password",
+                  {fmt::format("put the file into {} on each node, with a name of letters, digits and . _ -",
+                               mysql::password_folder)});
   if (view.cut_off || !is_primary(view))
     return refuse("password", {"this node knows no primary now, so the account cannot be changed"});
   if (const auto known = mysql::possible_passwords(view.resource, round, crmd_answers(), {}); !known)

@@ -11,6 +11,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration password_retry_after = 2s;
+constexpr std::int64_t clock_error_max_s = 365 * 86'400;
 
 PasswordRound round_of_primary(const std::map<std::string, Report>& reports) {
   PasswordRound newest;
@@ -48,7 +49,9 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
     if (!stored) return stored.error();
     account_ = *stored;
   }
-  PasswordRound wanted = std::max(port_.own_round(), account_->round);
+  // A client can write any number there, and after the highest one there could be no next round.
+  const bool is_plausible = account_->round.number < instance_.manager.wall_seconds() + clock_error_max_s;
+  PasswordRound wanted = std::max(port_.own_round(), is_plausible ? account_->round : PasswordRound{});
   for (const auto& [node, report] : reports) wanted = std::max(wanted, report.tasks.password);
   if (const auto& request = seen.tasks.request; request && request->stage == AdminRequest::Stage::renewing)
     wanted = std::max(wanted, parse_password_round(request->subject).value_or(PasswordRound{}));

@@ -43,10 +43,10 @@ std::optional<PasswordRound> parse_password_round(std::string_view text) {
   const std::size_t colon = std::min(text.find(':'), text.size());
   const auto number = parse_int<std::uint32_t>(text.substr(0, colon));
   const std::string_view file = text.substr(std::min(colon + 1, text.size()));
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
-  };
-  if (!number || !(file.empty() || file.starts_with('/')) || !std::ranges::all_of(file, is_plain)) return std::nullopt;
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; };
+  const bool is_offered =
+      file.starts_with(password_folder) && std::ranges::all_of(file.substr(password_folder.size()), is_plain);
+  if (!number || !(file.empty() || is_offered)) return std::nullopt;
   return PasswordRound{*number, std::string(file)};
 }
 

@@ -20,7 +20,9 @@ struct PasswordRound {
 };
 /// The text is "", "NUMBER" or "NUMBER:FILE".
 std::string to_string(const PasswordRound& round);
-/// nullopt: it is not valid. The path must be absolute, and consist of letters, digits and "/._-".
+/// A round is also read from the database, whose administrators must not make root reveal any other file.
+inline constexpr std::string_view password_folder = "/etc/systole/passwords/";
+/// nullopt: it is not valid. The file must be in password_folder, with a name of letters, digits and "._-".
 std::optional<PasswordRound> parse_password_round(std::string_view text);
 
 struct AdminRequest {

@@ -82,6 +82,48 @@ TEST_F(AdminRequests, are_voided_by_any_promotion_of_another_cause) {
     }
 }
 
+TEST_F(AdminRequests, for_a_copy_end_with_the_replicas_answer) {
+  request.kind = AdminRequest::Kind::reseed;
+  request.node = "n2";
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::copying));
+  EXPECT_EQ(step_while_healthy(), Stage::copying);
+  Tasks& tasks = facts.database.reports.at("n2").tasks;
+  tasks.answers = "root@n2:6";
+  EXPECT_EQ(next_step(request, facts).stage, Stage::copying) << "that was another request";
+  tasks.answers = request.by;
+  EXPECT_EQ(next_step(request, facts).stage, Stage::done);
+  tasks.refusal = "no room";
+  EXPECT_EQ(next_step(request, facts).why, "no room");
+}
+
+TEST_F(AdminRequests, never_replace_the_primary_by_a_copy) {
+  request.kind = AdminRequest::Kind::reseed;
+  request.node = "n1";
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  facts.now_s += 11;
+  EXPECT_EQ(step_while_healthy(), Stage::failed);
+}
+
+TEST_F(AdminRequests, for_a_password_end_when_the_old_one_is_invalid) {
+  request.kind = AdminRequest::Kind::password;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::renewing));
+  Tasks &primary = facts.database.reports.at("n1").tasks, &replica = facts.database.reports.at("n2").tasks;
+  primary = {.password = parse_password_round(request.subject).value(), .keeps_old_password = true};
+  EXPECT_EQ(next_step(request, facts).stage, Stage::renewing);
+  replica.password = primary.password;
+  EXPECT_EQ(next_step(request, facts).stage, Stage::renewing);
+  primary.keeps_old_password = false;
+  EXPECT_EQ(next_step(request, facts).stage, Stage::done);
+}
+
+TEST(PasswordRounds, name_only_files_that_root_has_offered) {
+  EXPECT_EQ(parse_password_round("7:/etc/systole/passwords/a-b_c.d"),
+            (PasswordRound{7, "/etc/systole/passwords/a-b_c.d"}));
+  for (const char* const text :
+       {"x", "7:/etc/systole/authkey", "7:/etc/systole/passwords/../authkey", "7:/etc/systole/passwords/a b"})
+    EXPECT_EQ(parse_password_round(text), std::nullopt) << text;
+}
+
 TEST_F(AdminRequests, do_not_begin_long_after_they_were_filed) {
   facts.now_s += 301;
   EXPECT_EQ(step_while_healthy(), Stage::failed);
@@ -90,6 +132,21 @@ TEST_F(AdminRequests, do_not_begin_long_after_they_were_filed) {
 TEST_F(AdminRequests, of_another_version_or_damaged_are_none) {
   for (const char* const text : {"", "switch", "dance filed a 3 1 checked - 0 -", "switch filed a x 1 checked - 0 -"})
     EXPECT_EQ(parse_admin_request(text), std::nullopt) << text;
+}
+
+TEST(ReportAge, is_judged_without_comparing_two_clocks) {
+  const auto outdated = [](const char* self, std::int64_t now_s, const char* overdue) {
+    DatabaseFacts facts{.reports = {{"n1", {.kind = Report::Kind::primary, .age = {1000, overdue}}},
+                                    {"n2", {.kind = Report::Kind::replica, .age = {30}}}}};
+    drop_outdated(facts, self, now_s);
+    EXPECT_EQ(facts.reports.size() + facts.outdated.size(), 2U);
+    return facts.outdated;
+  };
+  using Nodes = std::vector<std::string>;
+  EXPECT_EQ(outdated("n1", 1010, ""), Nodes{});
+  EXPECT_EQ(outdated("n1", 1100, ""), Nodes{"n1"});
+  EXPECT_EQ(outdated("n1", 1010, "n2@30"), Nodes{"n2"});
+  EXPECT_EQ(outdated("n1", 1010, "n2@0"), Nodes{}) << "n2 has reported since";
 }
 
 }  // namespace
