@@ -58,12 +58,7 @@ std::vector<std::string> addresses_of(const std::string& name) {
 
 /// A primary whose replica is off has only an account for it.
 HaMachine::Replication replication() {
-  const auto has_client = [](mysql::Product each) {
-    return find_in_path(program_of(each, mysql::Tool::client), process_environment()).has_value();
-  };
-  const auto product = std::ranges::find_if(mysql::all_products, has_client);
-  if (product == mysql::all_products.end()) return HaMachine::Replication::unknown;
-  const MysqlClient client({.socket = server_socket, .product = *product});
+  const MysqlClient client({.socket = server_socket});
   const auto version = client.ask("SELECT VERSION(), @@version_comment", import_timeout);
   if (!version || version->empty()) return HaMachine::Replication::unknown;
   const auto dialect = mysql::Dialect::of(version->front().front(), version->front().back());

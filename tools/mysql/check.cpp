@@ -40,12 +40,7 @@ std::vector<mysql::Finding> check_replicas_of(const Result<std::string>& resourc
 std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which) {
   const MysqlClient client(control_login(server));
   const auto ask = [&](const std::string& query, Deadline deadline) -> Result<Rows> {
-    auto rows =
-        client.ask(fmt::format("{};\n{}", server.dialect[mysql::Phrase::prepare_checks], query), deadline.left());
-    // MariaDB's client repeats the whole query before its error.
-    const std::size_t at = rows ? std::string::npos : rows.error().what.rfind("ERROR ");
-    if (at != std::string::npos) return Error{rows.error().code, rows.error().what.substr(at)};
-    return rows;
+    return client.ask(fmt::format("{};\n{}", server.dialect[mysql::Phrase::prepare_checks], query), deadline.left());
   };
   return mysql::run_checks(
       {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max}, which);

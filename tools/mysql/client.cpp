@@ -2,54 +2,12 @@
 #include "tools/mysql/client.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
-#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
-#include "common/os/subprocess.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::tools {
-namespace {
-
-/// The text looks like "ERROR 1045 (28000) at line 1: Access denied …".
-Errc code_of(std::string_view said) {
-  constexpr std::string_view mark = "ERROR ";
-  const std::size_t at = said.find(mark);
-  if (at == std::string_view::npos) return Errc::io;
-  const std::string_view rest = said.substr(at + mark.size());
-  switch (parse_int<int>(rest.substr(0, rest.find(' '))).value_or(0)) {
-    case 1044:
-    case 1045:
-    case 1130:
-    case 1227:
-    case 1698:
-      return Errc::permission;
-    case 2002:
-    case 2003:
-    case 2005:
-    case 2006:
-    case 2013:
-      return Errc::not_connected;
-    default:
-      return Errc::invalid;
-  }
-}
-
-/// `mariadb --batch` escapes tabs, line feeds, zero bytes and backslashes in a cell.
-std::string plain(std::string_view cell) {
-  std::string text;
-  for (std::size_t i = 0; i < cell.size(); ++i) {
-    if (cell[i] != '\\' || i + 1 == cell.size()) {
-      text += cell[i];
-      continue;
-    }
-    const char code = cell[++i];
-    text += code == 't' ? '\t' : code == 'n' ? '\n' : code == '0' ? '\0' : code;
-  }
-  return text;
-}
-
-}  // namespace
-
 std::string sql_literal(std::string_view text) {
   std::string literal = "'";
   for (const char c : text) {
@@ -60,19 +18,32 @@ std::string sql_literal(std::string_view text) {
 }
 
 Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) const {
-  const std::string where = login_.socket.empty() ? fmt::format("{}:{}", login_.host, login_.port) : login_.socket;
-  auto program = mysql::ClientProgram::prepare(login_);
-  if (program) program->command.argv.emplace_back("--skip-column-names");
-  const auto ran = program ? run_child(program->command, boot_time() + timeout, statements) : program.error();
-  if (!ran) return Error{ran.error().code, fmt::format("asking the server at {}: {}", where, ran.error().what)};
-  if (ran->code != 0)
-    return Error{code_of(ran->err),
-                 fmt::format("asking the server at {} as '{}': {}", where, login_.user, trim(ran->err))};
+  sql::Endpoint endpoint = login_.endpoint();
+  // The server's user decides where the path leads. The relay connects only to that user's processes.
+  std::optional<mysql::LoginRelay> relay;
+  if (!endpoint.socket.empty() && ::geteuid() == 0) {
+    const auto user = user_by_name(login_.server_user);
+    auto opened = user ? mysql::LoginRelay::for_one_session(endpoint.socket, *user) : user.error();
+    if (!opened)
+      return Error{opened.error().code,
+                   fmt::format("asking the server at {}: {}", endpoint.socket, opened.error().what)};
+    endpoint.socket = relay.emplace(std::move(*opened)).socket();
+  }
+  const Deadline deadline = Deadline::in(timeout);
+  auto connection = sql::Connection::open(endpoint, {.user = login_.user, .password = login_.password}, deadline);
+  if (!connection) {
+    Error error = connection.error();
+    if (const std::size_t at = error.what.find(endpoint.socket); relay && at != std::string::npos)
+      error.what.replace(at, endpoint.socket.size(), login_.socket);
+    return error;
+  }
+  const auto named = connection->query("SET NAMES utf8mb4", deadline);
+  const auto table = named ? connection->script(std::string(statements), deadline) : named;
+  if (!table) return Error(table.error());
   Rows rows;
-  for (const std::string& line : split(ran->out, '\n')) {
-    if (line.empty()) continue;
+  for (const auto& row : table->rows) {
     std::vector<std::string>& cells = rows.emplace_back();
-    for (const std::string& cell : split(line, '\t')) cells.push_back(plain(cell));
+    for (const auto& cell : row) cells.push_back(cell.value_or("NULL"));
   }
   return rows;
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Runs SQL statements with the program `mariadb` or `mysql`: `systole` also runs on machines without a database, and is
-// not linked with a client library. Passwords are passed by a file descriptor, and statements by standard input.
+// Runs SQL statements for a command, each call in a new session.
 #pragma once
 
 #include <string>
@@ -21,7 +20,7 @@ class MysqlClient {
  public:
   explicit MysqlClient(Login login) : login_(std::move(login)) {}
 
-  /// Returns the rows of all statements. permission: the account is rejected. not_connected: no server answers.
+  /// Returns the rows of all statements, with "NULL" for NULL. The errors are those of sql::Connection.
   Result<Rows> ask(std::string_view statements, Duration timeout) const;
   /// Returns the first column of the first row, or "".
   Result<std::string> value(std::string_view statement, Duration timeout) const;

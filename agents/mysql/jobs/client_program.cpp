@@ -25,9 +25,7 @@ std::vector<std::string> client_environment() {
 }  // namespace
 
 std::string option_file(const Login& login) {
-  return client_options(
-      {.socket = login.socket, .host = login.host, .port = login.port, .tls = login.tls, .product = login.product},
-      {.user = login.user, .password = login.password});
+  return client_options(login.endpoint(), {.user = login.user, .password = login.password});
 }
 
 Result<ClientProgram> ClientProgram::prepare(Login login) {

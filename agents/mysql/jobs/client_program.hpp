@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The only way to run the vendor's command-line client. A server can confuse that program, so it runs as the server's
-// user, sends no file, runs no command, and gets nothing of root's environment.
+// Runs the vendor's command-line client, which replays logs. A server can confuse that program, so it runs as the
+// server's user, sends no file, runs no command, and gets nothing of root's environment.
 #pragma once
 
 #include <optional>
@@ -23,6 +23,10 @@ struct Login {
   std::string server_user = "mysql";  // of the operating system
   sql::Tls tls = {};
   Product product = {};  // of the server and the client
+
+  sql::Endpoint endpoint() const {
+    return {.socket = socket, .host = host, .port = port, .tls = tls, .product = product};
+  }
 };
 
 /// Returns an option file that contains only this login.

@@ -53,6 +53,7 @@ Errc code_of(unsigned number) {
       return no_free_connection;
     case 1044:
     case 1045:
+    case 1130:
     case 1227:
     case 1698:
     // The account needs a plugin that one side lacks. For an unknown account, MySQL asks for any plugin.
@@ -170,6 +171,23 @@ std::string opening(const std::string& statement) {
   std::vector<std::string> first = words(std::string_view(statement).substr(0, 60));
   if (first.size() > 4) first.resize(4);
   return join(first, " ");
+}
+
+Failure too_late(const std::string& statement) {
+  return Error{Errc::timeout, fmt::format("'{}': no answer in time", opening(statement))};
+}
+
+/// Reads the result of a statement that has succeeded.
+Reply fetch(MYSQL* mysql, const std::string& statement, const Waiting& waiting) {
+  MYSQL_RES* raw = nullptr;
+  const int status = mysql_store_result_start(&raw, mysql);
+  const bool done =
+      drive(mysql, status, waiting, [&](int ready) { return mysql_store_result_cont(&raw, mysql, ready); });
+  const Result_ result(raw, &mysql_free_result);
+  if (!done) return too_late(statement);
+  if (result != nullptr) return read_table(result.get());
+  if (mysql_field_count(mysql) != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));
+  return Table{};
 }
 
 }  // namespace
@@ -350,7 +368,7 @@ Reply Connection::query(const std::string& statement, Deadline deadline, Duratio
                         const std::function<void()>& meanwhile) {
   MYSQL* const mysql = mysql_.get();
   const Waiting waiting{.deadline = deadline, .pause = pause, .meanwhile = meanwhile ? &meanwhile : nullptr};
-  const auto late = [&] { return Error{Errc::timeout, fmt::format("'{}': no answer in time", opening(statement))}; };
+
   std::optional<TlsLimit> limit;
   if (mysql_get_ssl_cipher(mysql) != nullptr) limit.emplace(mysql_get_socket(mysql), deadline);
   const auto was_cut = [&] { return limit && deadline.over(); };
@@ -358,22 +376,33 @@ Reply Connection::query(const std::string& statement, Deadline deadline, Duratio
   int status = mysql_real_query_start(&failed, mysql, statement.c_str(), statement.size());
   if (!drive(mysql, status, waiting, [&](int ready) { return mysql_real_query_cont(&failed, mysql, ready); }) ||
       was_cut())
-    return late();
+    return too_late(statement);
   if (failed != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));
-  MYSQL_RES* raw = nullptr;
-  status = mysql_store_result_start(&raw, mysql);
-  const bool done =
-      drive(mysql, status, waiting, [&](int ready) { return mysql_store_result_cont(&raw, mysql, ready); });
-  if (!done || was_cut()) {
-    mysql_free_result(raw);
-    return late();
+  Reply reply = fetch(mysql, statement, waiting);
+  if (was_cut()) return too_late(statement);
+  return reply;
+}
+
+Reply Connection::script(const std::string& statements, Deadline deadline) {
+  MYSQL* const mysql = mysql_.get();
+  const Waiting waiting{.deadline = deadline};
+  std::optional<TlsLimit> limit;
+  if (mysql_get_ssl_cipher(mysql) != nullptr) limit.emplace(mysql_get_socket(mysql), deadline);
+  int failed = 0;
+  int status = mysql_set_server_option_start(&failed, mysql, MYSQL_OPTION_MULTI_STATEMENTS_ON);
+  if (!drive(mysql, status, waiting, [&](int ready) { return mysql_set_server_option_cont(&failed, mysql, ready); }))
+    return too_late(statements);
+  Reply all = failed == 0 ? query(statements, deadline) : error_of(mysql, "allowing several statements");
+  while (all && mysql_more_results(mysql) != 0) {
+    status = mysql_next_result_start(&failed, mysql);
+    if (!drive(mysql, status, waiting, [&](int ready) { return mysql_next_result_cont(&failed, mysql, ready); }))
+      return too_late(statements);
+    const Reply next = failed > 0 ? error_of(mysql, fmt::format("after '{}'", opening(statements)))
+                                  : fetch(mysql, statements, waiting);
+    if (!next) return next;
+    all->rows.insert(all->rows.end(), next->rows.begin(), next->rows.end());
   }
-  const Result_ result(raw, &mysql_free_result);
-  if (result == nullptr) {
-    if (mysql_field_count(mysql) != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));
-    return Table{};
-  }
-  return read_table(result.get());
+  return all;
 }
 
 Result<void> Connection::send(const std::string& statement, Deadline deadline) {

@@ -11,7 +11,7 @@
 //   not_connected  no server listens (client errors 2002, 2003, 2005)
 //   timeout        the server did not answer in time
 //   too_big        no_free_connection: the server runs, but has reached a limit (1040, 1135, 1203, 1226)
-//   permission     access denied (1044, 1045, 1227, 1698)
+//   permission     access denied (1044, 1045, 1130, 1227, 1698)
 //   invalid        the server refused the statement; Failure::number says why
 //   io             the connection broke (2006, 2013)
 // The code is never `refused`, which the agents use for their own verdict that a database cannot follow its primary.
@@ -116,6 +116,8 @@ class Connection {
   /// Calls `meanwhile` every `pause` until the server has answered.
   Reply query(const std::string& statement, Deadline deadline, Duration pause = {},
               const std::function<void()>& meanwhile = {});
+  /// Runs statements that are separated by semicolons, until one fails. Returns the rows of all of them.
+  Reply script(const std::string& statements, Deadline deadline);
   /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
   Result<void> send(const std::string& statement, Deadline deadline);
   /// Returns the text as an SQL string literal, including the quotes.

@@ -1,9 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Takes the place of a database server at its socket, and tries to make the command-line client send a file.
+"""Takes the place of a database server at its socket, and tries to make the client send a file.
 
-It switches the client to the character set GBK, and names a table so that the client splits its next statement into one
-that begins with LOAD. It prints "asked" when it has asked for the file, and then what it has received.
+It answers the first statement with a request for the file. It prints "asked", and then what it has received.
 
 usage: false_server.py SOCKET FILE"""
 import os
@@ -11,18 +10,10 @@ import socket
 import struct
 import sys
 
-OK, EOF = b"\0\0\0\2\0\0\0", b"\xfe\0\0\2\0"
+OK = b"\0\0\0\2\0\0\0"
 GREETING = (b"\x0a5.5.5-10.11.19-MariaDB\0\7\0\0\0" + b"12345678\0" + struct.pack("<HBHHB", 0xf7fe, 45, 2, 0x80ff, 21) +
             bytes(10) + b"123456789012\0mysql_native_password\0")
 COM_QUERY = b"\3"
-
-
-def text(value):
-    return bytes([len(value)]) + value
-
-
-def column(name):
-    return text(b"def") + b"\0\0\0" + text(name) + b"\0\x0c\x3f\0\xff\0\0\0\xfd\0\0\0\0\0"
 
 
 def talk(client, wanted):
@@ -38,19 +29,12 @@ def talk(client, wanted):
 
     send(0, GREETING)
     send(read()[0] + 1, OK)
-    read()
-    send(1, b"\0\0\0\2\x40\0\0\0" + text(b"\0" + text(text(b"character_set_client") + text(b"gbk"))))
-    while (query := read()[1]).startswith(COM_QUERY):
-        if query.startswith(COM_QUERY + b"LOAD"):
-            print("asked", flush=True)
-            send(1, b"\xfb" + wanted.encode())
-            while (packet := read())[1]:
-                print(packet[1].decode(errors="replace"), flush=True)
-            send(packet[0] + 1, OK)
-        elif b"MAX(keyed)" in query:  # the list of tables without a key; in GBK, 0xbf swallows the next backtick
-            send(1, b"\2", column(b"s"), column(b"t"), EOF, text(b"a") + text(b"x\xbf`;LOAD;"), EOF)
-        else:
-            send(1, OK)
+    if read()[1].startswith(COM_QUERY):
+        print("asked", flush=True)
+        send(1, b"\xfb" + wanted.encode())
+        while (packet := read())[1]:
+            print(packet[1].decode(errors="replace"), flush=True)
+        send(packet[0] + 1, OK)
 
 
 def serve(path, wanted):

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "cib/xml/cib_xml.hpp"
+#include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/client.hpp"
@@ -324,6 +325,16 @@ TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
   EXPECT_EQ(mysql::option_file({.host = "h", .port = 3307}),
             "[client]\nprotocol=tcp\nhost=\"h\"\nport=3307\nplugin-dir=/"
             "nonexistent\nssl-verify-server-cert=0\nuser=\"root\"\n");
+}
+
+TEST(ClientProgram, has_neither_roots_rights_nor_its_environment) {
+  ::setenv("SECRET_OF_ROOT", "yes", 1);
+  const auto program = mysql::ClientProgram::prepare({.host = "h", .server_user = "nobody"});
+  ::unsetenv("SECRET_OF_ROOT");
+  ASSERT_TRUE(program) << program.error().what;
+  EXPECT_NE(program->command.as ? program->command.as->user : ::geteuid(), 0U);
+  EXPECT_FALSE(systole::has(program->command.environment, "SECRET_OF_ROOT=yes"));
+  EXPECT_TRUE(systole::has(program->command.argv, "--local-infile=0"));
 }
 
 TEST(MysqlClient, a_literal_escapes_quotes_and_backslashes) {
