@@ -370,10 +370,14 @@ Result<void> await_membership(Members& members, Duration timeout) {
   }
 }
 
-/// If it does not come, the summary warns.
-void await_witness(Members& members) {
-  for (const Deadline deadline = Deadline::in(1min); pause_for(200ms, deadline.at());)
-    if (const auto all = members.await_all({}); all && all->mode == "witness") return;
+/// If it does not come, the summary warns. The host is the last member to restart for it, and keeps its turn until
+/// then.
+void await_witness(SocketLink& daemon, const Console& console) {
+  for (const Deadline deadline = Deadline::in(1min); pause_for(200ms, deadline.at());) {
+    Members members(daemon, console);
+    const auto all = members.await_all({});
+    if (all && all->mode == "witness" && members.is_needed({}) && members.await_all({})) return;
+  }
 }
 
 Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_witness, Duration timeout) {
@@ -409,7 +413,7 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
   if (!heard) return heard.error();
   if (heard->is_too_early) return Joined::later;
   if (const auto found = await_membership(members, timeout); !found) return found.error();
-  if (heard->witness_follows) await_witness(members);
+  if (heard->witness_follows) await_witness(daemon, console);
   return Joined::now;
 }
 
