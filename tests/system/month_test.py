@@ -191,8 +191,7 @@ class Month(ShopCase, Scenarios):
     @given("a pair and a witness")
     def test_replication_gets_a_new_password(self):
         primary, other = self.until_well()
-        for name in (primary, other):
-            self.at(name, "systole mysql password --yes")
+        self.at(other, "systole mysql password --yes")
         self.until_well(primary)
         self.at(other, "systemctl restart systole")  # the replica logs in again
         self.at(other, f"systole wait --timeout {PATIENCE}")

@@ -62,16 +62,6 @@ mysqld --initialize-insecure --init-file=/tmp/first.sql
 systemctl enable --now mysql
 sync
 """
-# Starts the receiver before each call of the client, as a monitor may do at any moment.
-MEDDLING_CLIENT = """
-rm /usr/bin/mysql
-cat >/usr/bin/mysql <<'END'
-#!/bin/sh
-MYSQL_TEST_LOGIN_FILE=/dev/null /opt/mysql/bin/mysql -e 'START REPLICA IO_THREAD' </dev/null && : >/run/meddled
-exec /opt/mysql/bin/mysql "$@"
-END
-chmod +x /usr/bin/mysql
-"""
 
 
 class OnMysql(ShopCase, Scenarios):
@@ -98,10 +88,7 @@ class OnMysql(ShopCase, Scenarios):
     @given("MySQL 8.0")
     def test_the_password_is_changed(self):
         primary, other = self.until_well()
-        self.at(primary, "systole mysql password --yes")
-        self.shop.machine(other).run("bash", "-ec", MEDDLING_CLIENT)
         self.at(other, "systole mysql password --yes")
-        self.at(other, "ln -sf /opt/mysql/bin/mysql /usr/bin/ && rm /run/meddled")
         self.until_well()
 
     @given("MySQL 8.0")

@@ -34,6 +34,10 @@ class Rules(unittest.TestCase):
         self.holds("void f(const Lock&) { server.run(Phrase::start_both); }\n", name=name)
         self.holds("void f() { server.stop_receiver(); }\n", name="agents/mysql/server/a.cpp")
 
+    def test_a_question_for_the_product(self):
+        self.breaks("asks for the product", "bool a = b == Product::mysql;\n", name="tools/mysql/a.cpp")
+        self.holds("bool a = b == Product::mysql;\n", name="agents/mysql/server/a.cpp")
+
     def test_a_job_that_bypasses_the_runner(self):
         self.breaks("job_table", "void f() { launch_resident(); }\n", name="agents/mysql/helper/a.cpp")
 

@@ -103,7 +103,7 @@ std::vector<SyncEffect> SyncCoordinator::step(Time now, const SyncEvent& event) 
   std::visit([&](const auto& each) { on(now, each, out); }, event);
   if (!view_.leads()) {
     primary_.rest(out);
-    replica_.follow(now, out);
+    replica_.decide(now, out);
   } else if (view_.server.answers) {
     primary_.lead(now, out);
   }

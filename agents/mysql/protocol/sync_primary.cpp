@@ -102,7 +102,7 @@ void PrimarySync::lead_alone(Time now, SyncEffects& out) {
   if (!proof_.doubts()) view_.hold_writes(false, out);
   if (admission_.is_past_barrier() && !view_.writing) return admission_.confirm(now, out);
   if (admission_.is_under_way() || view_.writing) return;
-  if (!go_alone(now, out) || proof_.repair_history(out)) return;
+  if (!go_alone(now, out) || proof_.restore_history(out)) return;
   if (!admission_.is_ready(now, !proof_.outsiders().empty(), out)) return;
   set_source(true, out);
   admission_.commit_barrier(out);

@@ -119,7 +119,7 @@ void SyncProof::check_history(Time now, SyncEffects& out) {
 }
 
 /// Returns whether the history is not sound yet. Call this only while commits wait for no replica.
-bool SyncProof::repair_history(SyncEffects& out) {
+bool SyncProof::restore_history(SyncEffects& out) {
   if (history_ && history_->closed) {
     // The restart hides the gap in the log, so the cluster's record must show it first.
     if (view_.cluster.shared && view_.cluster.shared->rewinds >= rewinds_)

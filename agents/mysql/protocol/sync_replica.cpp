@@ -43,7 +43,7 @@ void ReplicaSync::describe(Report& report, bool was_behind) const {
   report.wants_copy = server.wants_copy;
 }
 
-void ReplicaSync::follow(Time now, SyncEffects& out) {
+void ReplicaSync::decide(Time now, SyncEffects& out) {
   const Record& now_true = view_.record();
   // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
   // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.

@@ -114,7 +114,7 @@ class SyncProof {
   std::uint64_t rewinds() const { return rewinds_; }
 
   void prove(Time now, SyncEffects& out);
-  bool repair_history(SyncEffects& out);
+  bool restore_history(SyncEffects& out);
   void doubt(Time now, std::string_view why, SyncEffects& out);
   void inherit_doubt();
   void end_doubt() { doubts_ = false; }
@@ -209,7 +209,7 @@ class ReplicaSync {
   /// The view has the sample already.
   void note_sample(Time now, const SeenServer& before);
   /// Call this after each event while the server is read-only.
-  void follow(Time now, SyncEffects& out);
+  void decide(Time now, SyncEffects& out);
 
  private:
   void acknowledge(Time now, bool wanted, SyncEffects& out);

@@ -17,10 +17,9 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
       return {fmt::format("{} has no copy of {}", node, resource),
               fmt::format("on {}, run 'systole mysql join {} --yes'", node, resource)};
     case Fault::Kind::login:
-      return {fmt::format("{} cannot log in to {}: {}", node, primary, fault.text),
-              fmt::format("give both nodes a new replication password: run 'systole mysql password {} --yes' on {}, "
-                          "then on {}",
-                          resource, primary, node)};
+      return {
+          fmt::format("{} cannot log in to {}: {}", node, primary, fault.text),
+          fmt::format("give all nodes a new replication password: run 'systole mysql password {} --yes'", resource)};
     case Fault::Kind::network:
       return {fmt::format("{} cannot connect to {}: {}", node, primary, fault.text),
               fmt::format("check that this address is right, that names are resolved, and that the firewall on {} lets "
@@ -284,6 +283,54 @@ bool has_whole_copy_elsewhere(const DatabaseFacts& facts, const std::string& nod
          reported->second.kind == Report::Kind::primary;
 }
 
+namespace {
+
+void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, const Report& report,
+                          std::vector<std::string>& all) {
+  const Fault* const fault = find(facts, node);
+  if (report.kind == Report::Kind::replica && is_closed_to_clients(facts, node))
+    all.push_back(
+        fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
+                    "{0} lets them through, usually to TCP port 3306",
+                    node));
+  if (report.canary.state == CanaryReport::State::fails_alone && report.epoch == facts.record.epoch)
+    all.push_back(fmt::format("{} cannot write as clients do ({}), although other writes succeed: {}", node,
+                              report.canary.why, how_to_let_clients_in(facts.record.primary)));
+  if (report.canary.state == CanaryReport::State::blind && report.epoch == facts.record.epoch)
+    all.push_back(
+        fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, report.canary.why));
+  if (report.tasks.awaits_restart)
+    all.push_back(
+        fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as another "
+                    "one can serve the clients",
+                    node));
+  if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
+    all.push_back(fmt::format(
+        "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
+  if (!report.held_up_by.empty())
+    all.push_back(
+        fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
+                    "writes wait. For backups, use a physical copy, or a dump with --single-transaction",
+                    report.held_up_by, node));
+  if (!report.events_off.empty())
+    all.push_back(
+        fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
+                    "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
+                    node, report.events_off));
+  if (report.receipts == Receipts::lost)
+    all.push_back(fmt::format(
+        "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
+        "are saved: run 'systole mysql receipts' on {0} to see how to apply them again",
+        node));
+  if (report.receipts == Receipts::errant)
+    all.push_back(
+        fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "
+                    "receipts' on {0} to see them",
+                    node));
+}
+
+}  // namespace
+
 std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_view resource) {
   std::vector<std::string> all = release_warnings(releases_of(facts), resource);
   const auto primary = facts.reports.find(facts.record.primary);
@@ -311,48 +358,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
         "statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE that waits "
         "for a long transaction: 'SHOW PROCESSLIST' shows them",
         facts.record.primary));
-  for (const auto& [node, report] : facts.reports) {
-    const Fault* const fault = find(facts, node);
-    if (report.kind == Report::Kind::replica && is_closed_to_clients(facts, node))
-      all.push_back(
-          fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
-                      "{0} lets them through, usually to TCP port 3306",
-                      node));
-    if (report.canary.state == CanaryReport::State::fails_alone && report.epoch == facts.record.epoch)
-      all.push_back(fmt::format("{} cannot write as clients do ({}), although other writes succeed: {}", node,
-                                report.canary.why, how_to_let_clients_in(facts.record.primary)));
-    if (report.canary.state == CanaryReport::State::blind && report.epoch == facts.record.epoch)
-      all.push_back(
-          fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, report.canary.why));
-    if (report.tasks.awaits_restart)
-      all.push_back(
-          fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as another "
-                      "one can serve the clients",
-                      node));
-    if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
-      all.push_back(fmt::format(
-          "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
-    if (!report.held_up_by.empty())
-      all.push_back(
-          fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
-                      "writes wait. For backups, use a physical copy, or a dump with --single-transaction",
-                      report.held_up_by, node));
-    if (!report.events_off.empty())
-      all.push_back(
-          fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
-                      "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
-                      node, report.events_off));
-    if (report.receipts == Receipts::lost)
-      all.push_back(fmt::format(
-          "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
-          "are saved: run 'systole mysql receipts' on {0} to see how to apply them again",
-          node));
-    if (report.receipts == Receipts::errant)
-      all.push_back(
-          fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "
-                      "receipts' on {0} to see them",
-                      node));
-  }
+  for (const auto& [node, report] : facts.reports) add_warnings_of_node(facts, node, report, all);
   return all;
 }
 

@@ -19,7 +19,7 @@ Result<std::vector<std::string>> possible_passwords(const std::string& resource,
 /// Returns the statements that give the account, written as 'user'@'host', the privileges that it needs.
 std::vector<std::string> replication_rights(std::string_view account, const Dialect& dialect);
 
-/// The table with the AccountState. Whoever sets the account's password in another way must drop it.
+/// The table with the AccountState. Code that sets the account's password in another way must drop it.
 inline constexpr std::string_view password_table = "systole.password";
 
 }  // namespace systole::mysql

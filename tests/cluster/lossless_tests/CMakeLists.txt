@@ -45,6 +45,8 @@ lossless_test(majority --mode majority
   --only power-primary cut-replication-then-kill cut-all isolated-returns cold-start-a-alone)
 lossless_test(none --mode none
   --only power-primary power-replica replica-in-standby cut-all cold-start-primary-first switch-over)
+lossless_test(ping --mode ping)
+set_tests_properties(lossless_ping PROPERTIES COST 1200 LABELS all)
 lossless_test(pacemaker --manager pacemaker
   --only kill-server power-primary switch-over replica-in-standby drain empty-disk)
 lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cut-all cut-replication-then-kill switch-over
@@ -81,4 +83,8 @@ set_tests_properties(lossless_unflushed PROPERTIES COST 300 LABELS full TIMEOUT 
 add_test(NAME lossless_slow COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/slow_test.py ${product})
 set_tests_properties(lossless_slow PROPERTIES COST 300 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_requests COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/requests_test.py ${product})
-set_tests_properties(lossless_requests PROPERTIES COST 300 LABELS full TIMEOUT 3600)
+set_tests_properties(lossless_requests PROPERTIES COST 400 LABELS full TIMEOUT 3600)
+add_test(NAME lossless_requests_pacemaker COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/requests_test.py ${product} --pacemaker)
+set_tests_properties(lossless_requests_pacemaker PROPERTIES COST 600 LABELS all TIMEOUT 3600 SKIP_REGULAR_EXPRESSION "not installed: ")
+add_test(NAME lossless_requests_mysql COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/requests_test.py ${product} --mysql)
+needs_mysql(lossless_requests_mysql 8.4.2)

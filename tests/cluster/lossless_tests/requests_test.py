@@ -3,27 +3,47 @@
 """Requests on a pair with writing clients: they are typed on any node, outlive their command, and leave nothing behind
 when either machine loses power at one of their steps.
 
-usage: requests_test.py BUILD_FOLDER [unittest's arguments]"""
+usage: requests_test.py BUILD_FOLDER [--pacemaker] [--mysql] [unittest's arguments]"""
+import itertools
 import os
 import re
+import sys
 import unittest
 
 from harness.cases import PATIENCE
-from harness.cluster import Cluster
+from harness.lossless.grounds import CrmdGrounds, PacemakerGrounds
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
+KIND = [word for word in ("--pacemaker", "--mysql") if word in sys.argv and not sys.argv.remove(word)]
+CREDENTIALS, PASSWORDS = "/etc/systole/mysql-db.cnf", "/etc/systole/passwords"
+numbers = itertools.count(1)
 
 
 class Requests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.pair = Cluster(BUILD, f"req{os.getpid() % 10000}", BUILD / "requests-logs")
+        place = (BUILD, f"req{os.getpid() % 10000}", BUILD / f"requests{''.join(KIND)}-logs")
+        cls.pair = PacemakerGrounds(*place, 3000) if "--pacemaker" in KIND else CrmdGrounds(*place, "none", 3000, 2)
+        if cls.pair.missing():
+            raise unittest.SkipTest(cls.pair.missing())
+        cls.pair.product = "mysql" if "--mysql" in KIND else "mariadb"
+        cls.pair.settings = {"credentials": CREDENTIALS}
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.prepare()
         cls.pair.make_databases()
-        cls.pair.start(PATIENCE)
+        for node in cls.pair.names:
+            cls.write(node, CREDENTIALS, "[systole-replication]\nuser=repl\npassword=repl\n")
+            cls.pair.rig.poweron(node)
+        cls.pair.load_configuration()
+
+    @classmethod
+    def write(cls, node, path, text):
+        file = cls.pair.rig.disk(node, path.lstrip("/"))
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        file.chmod(0o600)
 
     def setUp(self):
         self.restore()
@@ -37,7 +57,10 @@ class Requests(unittest.TestCase):
             self.pair.end_children("writers", seconds=60)
 
     def wait(self, condition, what, every=0.3):
-        return wait_until(condition, PATIENCE, what, every, lambda: self.said("n1", "systole", "status"))
+        return wait_until(condition, PATIENCE, what, every, self.state)
+
+    def state(self):
+        return self.pair.words_of_manager("n1") + self.said("n1", self.pair.tool, "mysql", "status")
 
     def said(self, node, *command):
         done = self.pair.at(node, *command, check=False)
@@ -48,7 +71,39 @@ class Requests(unittest.TestCase):
 
     def is_at_rest(self):
         is_open = re.search(r'value="\w+ (?!done|failed)', self.requests("n1"))
-        return not is_open and self.pair.at("n1", "systole", "status", check=False).returncode == 0
+        return not is_open and self.is_idle()
+
+    def is_idle(self):
+        if self.pair.at("n1", self.pair.tool, "mysql", "status", check=False).returncode != 0:
+            return False
+        if "--pacemaker" in KIND:
+            return self.pair.idle()
+        return self.pair.at("n1", "systole", "status", check=False).returncode == 0
+
+    def servers(self):
+        return {node: self.pair.server(node) for node in self.pair.names}
+
+    def set_parameter(self, name, value):
+        self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text",
+                     f'<instance_attributes id="db-params"><nvpair id="db-{name}" name="{name}" value="{value}"/>'
+                     "</instance_attributes>")
+
+    def offer_password(self):
+        """Returns the command that makes it the replication password."""
+        number = next(numbers)
+        for node in self.pair.names:
+            self.write(node, f"{PASSWORDS}/{number}", f"New-password-{number}\n")
+        return "password", "--yes", "--password-file", f"{PASSWORDS}/{number}"
+
+    def assert_one_password(self):
+        """Both nodes have the same password, and the account has no other one."""
+        second = ("mysql.user WHERE User_attributes LIKE '%additional_password%'" if self.pair.is_mysql else
+                  "mysql.global_priv WHERE JSON_LENGTH(Priv, '$.auth_or') > 1")
+
+        def is_complete():
+            files = {self.said(node, "grep", "password=", CREDENTIALS) for node in self.pair.names}
+            return len(files) == 1 and self.pair.sql(self.primary, f"SELECT User FROM {second} AND User = 'repl'") == []
+        self.wait(is_complete, "one password")
 
     def restore(self):
         for node in self.pair.names:
@@ -66,47 +121,89 @@ class Requests(unittest.TestCase):
 
     def reach(self, step, *command):
         """Types the command on the replica, and kills it when the request has come at least as far as the step."""
-        stages = ["switching", "following", f"restarting .* {self.primary} \\d+ ", "done"]
+        stages = ["switching", "following", f"restarting .* {self.primary} \\d+ ", "copying", "renewing", "done"]
         if command[0] == "restart":
             stages.insert(0, f"restarting .* {self.replica} \\d+ ")
-        child = self.pair.background("command", self.replica, "systole", "mysql", *command)
+        child = self.pair.background("command", self.replica, self.pair.tool, "mysql", *command)
         reached = rf'value="{command[0]} ({"|".join(stages[step:])})'
         self.wait(lambda: re.search(reached, self.requests(self.primary)), reached, 0.05)
         os.killpg(child.pid, 9)
         self.pair.children.pop("command").wait()
 
     def lose_power_at(self, step, *command):
+        """Without a command, the password is changed."""
         for victim in ("primary", "replica"):
             self.pair.at(self.primary, "attrd_updater", "--private", "--name", "db-request", "--update", "")
-            self.reach(step, *command)
+            self.reach(step, *(command or self.offer_password()))
             self.pair.rig.poweroff(getattr(self, victim))
             self.restore()
         self.assert_nothing_lost_or_left()
 
     def test_a_switchover_is_checked_when_typed_on_the_replica(self):
         replica = self.replica
-        self.pair.switch_over("systole", replica, replica)
+        self.pair.switch_over(self.pair.tool, replica, replica)
         self.assert_nothing_lost_or_left()
         self.assertEqual(self.primary, replica)
 
     def test_a_restart_outlives_its_command_and_excludes_others(self):
-        before, replica = {node: self.pair.server(node) for node in self.pair.names}, self.replica
+        before, replica = self.servers(), self.replica
         self.reach(0, "restart", "--yes")
-        self.assertRegex(self.said(replica, "systole", "mysql", "status"), f"request +restart by .*@{replica}")
-        self.assertIn("nothing was changed", self.said(replica, "systole", "mysql", "switch", "--yes"))
+        self.assertRegex(self.said(replica, self.pair.tool, "mysql", "status"), f"request +restart by .*@{replica}")
+        self.assertIn("nothing was changed", self.said(replica, self.pair.tool, "mysql", "switch", "--yes"))
         self.assert_nothing_lost_or_left()
         self.assertEqual(self.primary, replica)
         for node, server in before.items():
             self.assertNotEqual(self.pair.server(node), server, node)
 
     def test_a_new_copy_is_not_a_failure(self):
-        self.pair.at(self.replica, "systole", "cleanup", "db")
+        self.pair.forget_failures(self.replica)
         self.restore()
         before = self.pair.server(self.replica)
-        self.pair.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.pair.at(self.primary, self.pair.tool, "mysql", "reseed", "--yes", "--node", self.replica)
         self.wait(lambda: self.pair.server(self.replica) not in (before, None), "the server of the new copy")
         self.assert_nothing_lost_or_left()
         self.assertNotIn("fail-count-db", self.said("n1", "cibadmin", "--query"))
+
+    def test_a_new_password_is_typed_once_and_restarts_nothing(self):
+        before, command = self.servers(), self.offer_password()
+        self.pair.at(self.replica, self.pair.tool, "mysql", *command)
+        self.assert_one_password()
+        self.assertIn(f"New-password-{os.path.basename(command[-1])}", self.said(self.replica, "cat", CREDENTIALS))
+        self.assertEqual(self.servers(), before)
+        self.pair.switch_over(self.pair.tool, self.replica, self.replica)  # the former primary logs in
+        self.assert_nothing_lost_or_left()
+
+    def test_a_node_that_was_off_gets_the_new_password(self):
+        self.pair.rig.poweroff(self.replica)
+        self.wait(lambda: f'"{self.replica}"' not in self.said(
+            self.primary, "attrd_updater", "--query", "--all", "--name", "db-report"), "the loss of the replica")
+        self.wait(lambda: self.pair.record(self.primary)["s"] == "-", "the release of the replica")
+        self.pair.at(self.primary, self.pair.tool, "mysql", *self.offer_password())
+        self.assert_nothing_lost_or_left()
+        self.assert_one_password()
+
+    def test_a_parameter_that_needs_no_restart_causes_none(self):
+        before, primary = self.servers(), self.primary
+        self.set_parameter("max_failover_time", str(100 + next(numbers)))
+        self.wait(lambda: all("reload-agent" in self.pair.log_of(node) for node in self.pair.names), "the reloads")
+        self.assert_nothing_lost_or_left()
+        self.assertEqual((self.servers(), self.primary), (before, primary))
+
+    def test_an_option_of_the_server_is_applied_in_turn(self):
+        def values():
+            servers = self.servers()
+            self.assertTrue(any(servers.values()), "both servers are stopped")
+            return [self.pair.sql(node, "SELECT @@net_retry_count") for node in servers]
+        self.set_parameter("additional_parameters", "--net-retry-count=17")
+        self.wait(lambda: values() == [[["17"]]] * 2, "the option on both servers")
+        self.assert_nothing_lost_or_left()
+
+    def test_power_fails_during_a_change_of_the_password(self):
+        self.lose_power_at(0)
+        self.assert_one_password()
+
+    def test_power_fails_when_a_copy_is_requested(self):
+        self.lose_power_at(0, "reseed", "--yes")
 
     def test_power_fails_during_a_switchover(self):
         self.lose_power_at(0, "switch", "--yes")

@@ -338,10 +338,7 @@ class CreateAndJoin(PairTest, Scenarios):
 
     @given("n2 is the primary", leaves=SPENT)
     def test_each_goes_back_to_its_own_service(self):
-        code, said = self.systole("n2", "leave", "--yes")
-        self.assertEqual(code, 1, said)
-        self.assertIn("n2 is the primary", said)
-        for node in ("n1", "n2"):
+        for node in ("n2", "n1"):  # the primary hands over first
             code, said = self.systole(node, "leave", "--yes")
             self.assertEqual(code, 0, said)
             for old in self.pair.at(node, "sh", "-c", f"ls -d /{DATADIR}.*-* || :").stdout.split():

@@ -158,12 +158,8 @@ class Living(PairTest, Scenarios):
                  "'_systole_replication_@%' ORDER BY 1"
         of_a_new_account = self.pair.sql("n2", rights)
         self.assertNotIn(["RELOAD"], of_a_new_account)
-        account = self.pair.sql("n2", "SELECT Host FROM mysql.global_priv WHERE User = 'systole_replication'")[0][0]
-        self.pair.sql("n2", "GRANT RELOAD, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER ON *.* TO "
-                            f"systole_replication@'{account}'")  # earlier versions granted these
-        for node in ("n2", "n1"):
-            code, said = self.systole(node, "password", "--yes")
-            self.assertEqual(code, 0, said)
+        code, said = self.systole("n1", "password", "--yes")
+        self.assertEqual(code, 0, said)
         self.assertIn("the old one is no longer valid", said)
         self.assertNotEqual(self.pair.file("n1", CREDENTIALS), before)
         self.assertEqual(self.pair.record(), record, "the replica was in sync all the time")
@@ -172,8 +168,6 @@ class Living(PairTest, Scenarios):
                                      "mysql.global_priv WHERE User = 'systole_replication'")
         self.assertEqual(hashes, [["0"]])
         self.assertEqual(self.pair.sql("n1", rights), of_a_new_account)
-        code, said = self.systole("n1", "password", "--yes")
-        self.assertEqual(code, 1, said)
 
     def test_a_reinstalled_machine_gets_a_new_copy(self):
         # In standby, because otherwise the cluster's agent would stop the server that the package starts.

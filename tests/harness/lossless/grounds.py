@@ -17,7 +17,8 @@ from harness.programs import find_program
 from harness.waiting import Failure, wait_until
 
 # {mode: (number of nodes, no-quorum-policy)}
-MODES = {"witness": (3, "stop"), "majority": (3, "stop"), "none": (2, "ignore"), "fencing": (2, "ignore")}
+MODES = {"witness": (3, "stop"), "majority": (3, "stop"), "none": (2, "ignore"), "ping": (2, "stop"),
+         "fencing": (2, "ignore")}
 SMALL_VAR_MB = 512
 
 
@@ -104,6 +105,8 @@ class CrmdGrounds(Grounds, Cluster):
         count, self.policy = MODES[mode]
         super().__init__(build, prefix, logs, count, max(20, min(200, deadtime // 5)), deadtime)
         self.quorum, self.databases = f"    mode: {mode}\n", databases
+        if mode == "ping":
+            self.quorum += f"    ping_target: {self.rig.address('gw')}\n"
         self.mode = f"{mode}, three databases" if databases == 3 else mode
         self.voter = "n3" if count > databases else None
         self.witness = self.voter if mode == "witness" else None

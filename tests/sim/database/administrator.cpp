@@ -105,13 +105,14 @@ void World::file_request(int n, mysql::AdminRequest::Kind kind) {
   const Record record = cluster_.record(n);
   if (!node(n).up || !record.exists()) return;
   if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); })) return;
-  const mysql::AdminRequest request{
-      .kind = kind,
-      .by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch())),
-      .epoch = record.epoch,
-      .since_s = to_ms(now_.time_since_epoch()) / 1000,
-      .skips_checks = dice_.chance(1, 2) || kind == mysql::AdminRequest::Kind::reseed,
-      .node = kind == mysql::AdminRequest::Kind::reseed ? node(victim(databases_)).name : ""};
+  const mysql::AdminRequest request{.kind = kind,
+                                    .by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch())),
+                                    .epoch = record.epoch,
+                                    .since_s = to_ms(now_.time_since_epoch()) / 1000,
+                                    .skips_checks = dice_.chance(1, 2) || kind == mysql::AdminRequest::Kind::reseed,
+                                    .node = kind == mysql::AdminRequest::Kind::reseed
+                                                ? node(is_aiming_ ? index_of(record.in_sync) : victim(databases_)).name
+                                                : ""};
   note_statement(n, request_words(request).substr(0, request_words(request).find(' ')));
   cluster_.ask(
       n, wire::ipc::SetAttribute{mysql::request_attribute(resource), record.primary, to_string(request), {}, true});
@@ -172,7 +173,7 @@ void World::meddle_with_primary(int n) {
   } else if (kind == 2) {
     note_statement(n, "SET GLOBAL gtid_slave_pos");  // as a dump does
     server.replicated = {{.server = 99, .sequence = 1 + dice_.below(3)}};
-  } else if (kind == 3 && server.waiters.empty()) {
+  } else if (kind == 3 && server.waiters.empty() && !is_running(n, "promote")) {
     note_statement(n, "SET GLOBAL read_only=1");
     server.read_only = true;
   } else if (kind > 3 && server.waiters.empty() && node(n).checks > 0) {

@@ -30,8 +30,13 @@ enum class Scenario {
   rewind_forgotten,
   voter_loses_store,
   slow_promotion,
+  request_interrupted,
+  copy_without_primary,
+  primary_on_standby,
+  return_after_move,
+  forced_release,
 };
-inline constexpr std::array<std::string_view, 10> scenario_names{"none",
+inline constexpr std::array<std::string_view, 15> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -40,7 +45,12 @@ inline constexpr std::array<std::string_view, 10> scenario_names{"none",
                                                                  "myisam-replica-crashes",
                                                                  "rewind-forgotten",
                                                                  "voter-loses-store",
-                                                                 "slow-promotion"};
+                                                                 "slow-promotion",
+                                                                 "request-interrupted",
+                                                                 "copy-without-primary",
+                                                                 "primary-on-standby",
+                                                                 "return-after-move",
+                                                                 "forced-release"};
 
 /// What happens to one call of a port.
 struct Harm {

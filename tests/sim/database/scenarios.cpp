@@ -10,8 +10,9 @@ void adjust_to_scenario(Plan& plan) {
   const Scenario scenario = plan.scenario;
   if (scenario == none) return;
   const bool fences = scenario == unknown_safeguards || scenario == fenced_node_returns;
-  plan.mode = fences ? Mode::fencing : Mode::majority;
-  if (fences) plan.nodes = 2;
+  plan.mode = fences ? Mode::fencing : scenario == forced_release ? Mode::pair : Mode::majority;
+  if (plan.mode != Mode::majority) plan.nodes = 2;
+  if (plan.mode == Mode::pair) plan.loses_stores = false;
   plan.durability = mysql::Durability::lossless;
   plan.cuts = true;
   plan.waits_for_all = plan.watchdog_fencing = false;
@@ -52,6 +53,16 @@ void World::play_scenario() {
       return play_voter_loses_store(n, replica);
     case Scenario::slow_promotion:
       return play_slow_promotion(n, replica);
+    case Scenario::request_interrupted:
+      return play_request_interrupted(n, replica);
+    case Scenario::copy_without_primary:
+      return play_copy_without_primary(n);
+    case Scenario::primary_on_standby:
+      return play_primary_on_standby(n);
+    case Scenario::return_after_move:
+      return play_return_after_move(n);
+    case Scenario::forced_release:
+      return play_forced_release(n, replica);
   }
 }
 
@@ -60,6 +71,10 @@ bool World::run_until(Duration timeout, const std::function<bool()>& condition) 
   for (const Time end = now_ + timeout; now_ < end && !cluster_.judge_.verdict(); run_for(5ms))
     if (condition()) return true;
   return false;
+}
+
+bool World::is_running(int n, std::string_view action) const {
+  return node(n).action && node(n).action->name() == action;
 }
 
 /// Returns both directions of all links of this node.
@@ -178,10 +193,64 @@ void World::play_slow_promotion(int n, int replica) {
   if (!applies) return;
   const std::uint64_t life = server.life;
   cluster_.power_off(n, ms(10'000, 80'000));
-  const auto is_promoting = [&] { return node(replica).action && node(replica).action->name() == "promote"; };
+  const auto is_promoting = [&] { return is_running(replica, "promote"); };
   if (!run_until(40s, is_promoting) || !run_until(40s, std::not_fn(is_promoting)) || dice_.chance(1, 2)) return;
   if (!run_until(80s, [&] { return primary() >= 0; })) return fail("a slow promotion has not ended", false);
   if (server.life > life + (plan_.restarts ? 2 : 0)) fail("a slow promotion was aborted by a restart", false);
+}
+
+/// A machine loses power, or a helper dies, just after any step of any request.
+void World::play_request_interrupted(int n, int replica) {
+  using enum mysql::AdminRequest::Kind;
+  const auto kind = std::array{switchover, restart, reseed, password, password}.at(dice_.below(5));
+  file_request(n, kind);
+  const auto progress = [&] { return std::pair(requests(n), account_on(n).passwords); };
+  for (std::uint64_t steps = 2 + dice_.below(kind == restart ? 7 : 3); steps > 0; --steps)
+    run_until(5s, [&, before = progress()] { return progress() != before; });
+  run_for(ms(0, 100));
+  const int struck = dice_.chance(2, 3) ? n : replica;
+  if (dice_.chance(1, 4))
+    kill_helper(struck);
+  else
+    cluster_.power_off(struck, ms(500, 15'000));
+  run_for(20s);
+}
+
+/// The primary loses power when a healthy replica has just learned that it is to get a new copy.
+void World::play_copy_without_primary(int n) {
+  file_request(n, mysql::AdminRequest::Kind::reseed);
+  const auto wants_copy = [](const Node& each) { return each.repairs.request.wants_copy; };
+  if (!run_until(10s, [&] { return std::ranges::any_of(nodes_, wants_copy); })) return;
+  cluster_.power_off(n, 20s);
+  run_for(20s);
+}
+
+/// Clients do not wait until the former primary has shut down.
+void World::play_primary_on_standby(int n) {
+  run_for(2s);  // the replica's score follows the record
+  set_standby(n, true);
+  if (!run_until(20s, [&] { return is_running(n, "stop"); })) return fail("a node on standby is not stopped", false);
+  if (primary() < 0) fail("the primary is stopped before another one is promoted", false);
+}
+
+/// A constraint prefers the node of the primary, which fails and returns.
+void World::play_return_after_move(int n) {
+  move_to(n);
+  run_for(1s);
+  cluster_.power_off(n, 15s);
+  if (!run_until(15s, [&] { return primary() >= 0; })) return;
+  const int successor = primary();
+  if (run_until(40s, [&] { return is_running(successor, "demote"); }) &&
+      cluster_.record(successor).in_sync != node(n).name)
+    fail("the primary gives way to a node that is not in sync", false);
+}
+
+/// Without a safeguard, commits wait for a lost replica until an administrator confirms that it is off.
+void World::play_forced_release(int n, int replica) {
+  cluster_.power_off(replica, 10s);
+  run_for(6s);
+  force(n);
+  run_for(10s);
 }
 
 }  // namespace systole::sim_database

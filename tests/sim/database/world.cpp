@@ -59,8 +59,8 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode, std::optional<Scena
   // Here no majority and no fencing stands behind the protocol, so each of its rules matters.
   if (plan.mode == Mode::pair && dice.chance(1, 2))
     std::tie(plan.durability, plan.cuts) = std::pair(mysql::Durability::lossless, true);
-  // Every tenth seed has a scenario, each in its turn.
-  const auto in_turn = static_cast<Scenario>(seed % 10 == 0 ? 1 + seed / 10 % (scenario_names.size() - 1) : 0);
+  // Every fifth seed has a scenario, each in its turn.
+  const auto in_turn = static_cast<Scenario>(seed % 5 == 0 ? 1 + seed / 5 % (scenario_names.size() - 1) : 0);
   plan.scenario = mode ? Scenario::none : scenario.value_or(in_turn);
   adjust_to_scenario(plan);
   return plan;

@@ -289,6 +289,12 @@ class World {
   void play_rewind_at_founding(int n, int replica);
   void play_voter_loses_store(int n, int replica);
   void play_slow_promotion(int n, int replica);
+  void play_request_interrupted(int n, int replica);
+  void play_copy_without_primary(int n);
+  void play_primary_on_standby(int n);
+  void play_return_after_move(int n);
+  void play_forced_release(int n, int replica);
+  bool is_running(int n, std::string_view action) const;
 
   // administrator.cpp
   void administer();

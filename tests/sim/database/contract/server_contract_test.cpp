@@ -285,7 +285,13 @@ TEST_P(ServerContract, permission_to_acknowledge_ends_with_the_connection) {
   ASSERT_TRUE(succeeds(port(replica).revoke_acknowledgement_on_reconnect(lock, within())));
   insert(primary);
   ASSERT_TRUE(succeeds(port(primary).end_streams(within())));
-  ASSERT_TRUE(eventually([&] { return !sample(replica).acknowledges && sample(replica).streams; }));
+  ASSERT_TRUE(eventually([&] {
+    const SeenServer seen = sample(replica);
+    if (seen.receiver_has_quit) {  // MySQL's does, and the helper starts it again
+      EXPECT_TRUE(succeeds(port(replica).start_receiver(lock, within())));
+    }
+    return !seen.acknowledges && seen.streams;
+  }));
   insert_and_stall();
   EXPECT_TRUE(eventually([&] { return sample(primary).clients == 0; })) << "MySQL counts the old one for a second";
 }

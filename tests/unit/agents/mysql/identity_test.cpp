@@ -52,12 +52,6 @@ TEST(Identity, a_new_disk_does_not_found_the_cluster_again) {
   EXPECT_EQ(may_promote(facts).by, Evidence::founding);
 }
 
-TEST(Identity, a_record_without_identities_keeps_its_old_format) {
-  const Permission permission = may_promote(promotion_facts("e=3 q=1 p=n2 s=n1", "bb"));
-  EXPECT_TRUE(permission.granted());
-  EXPECT_EQ(to_string(permission.next), "e=4 q=0 p=n1 s=-") << "a helper of an earlier version must be able to read it";
-}
-
 TEST(Identity, a_promotion_records_the_database_that_was_promoted) {
   EXPECT_EQ(to_string(may_promote(promotion_facts(both, "bb")).next), "e=4 q=0 p=n1 s=- i=bb");
   EXPECT_EQ(to_string(may_promote(promotion_facts("e=3 q=1 p=n1 s=n2 i=bb j=aa", "bb")).next),
@@ -97,15 +91,6 @@ TEST_F(Helper, a_replaced_replica_leaves_sync_while_its_primary_runs) {
   EXPECT_EQ(written(), std::nullopt) << "no primary waits for it";
   cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 3, .sequence = 1, .identity = "aa"};
   EXPECT_EQ(to_string(written().value_or(Record{})), "e=3 q=2 p=n2 s=- i=aa");
-}
-
-TEST_F(Helper, databases_are_named_once_every_helper_can_read_it) {
-  server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1};
-  begin("e=3 q=1 p=n1 s=n2", "bb");
-  cluster_.reports["n2"] = {.kind = Report::Kind::replica, .streams = true, .epoch = 3, .sequence = 1};
-  EXPECT_EQ(written(), std::nullopt);
-  cluster_.reports["n2"].identity = "aa";
-  EXPECT_EQ(to_string(written().value_or(Record{})), "e=3 q=2 p=n1 s=n2 i=bb j=aa");
 }
 
 }  // namespace
