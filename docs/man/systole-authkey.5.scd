@@ -25,7 +25,7 @@ first key and accepts packets that were encrypted with any of the keys. The file
 as one binary key.
 
 *systole mysql create* and *systole mysql join* derive the replication password from this key and store it in _/etc/systole/mysql-NAME.cnf_.
-Changing the key does not change the password of an existing database. To change that, use *systole mysql password*.
+*systole keygen --rotate* also renews such a password. After changing the key by hand, run *systole mysql password*.
 
 # CHANGING THE KEY
 

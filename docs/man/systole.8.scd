@@ -431,6 +431,9 @@ Replaces this node's database by a new copy of the primary's. Use it if the data
 automatically, for example with the agent's parameter *reseed=ask*. The command refuses if this node and the primary have different
 release series of MariaDB.
 
+*--node* _NODE_
+	Replace the replica on that node instead. Its server must be running.
+
 *--yes*
 	Replace the database even if no fault is known. The primary's database is never replaced. Without this option, the command says in
 	this case what it would do, and exits with code 107.
@@ -515,12 +518,12 @@ The command refuses to replace a database that contains data, unless you add *--
 
 ## systole mysql password [RESOURCE]
 
-Changes the replication password without interrupting replication. Run it on the primary's node first: the replication account then
-accepts both the old and the new password, requires TLS if all servers offer it, and loses any privileges
-that it does not need. Then run the command on each replica's node. The last one removes the old password.
+Changes the replication password without interrupting replication. Run it once, on any node. The account accepts the old password until
+all running servers use the new one. A node that is off takes the new one when it returns.
 
 *--password-file* _FILE_
-	A file whose only line is the new password. Use the same password on each node. Default: the password is derived from the cluster's key.
+	A file whose only line is the new password. It must be in _/etc/systole/passwords_, on each node. Default: the password is derived from
+	the cluster's key.
 
 *--yes*
 	Apply the changes.
@@ -554,7 +557,7 @@ _/usr/share/doc/systole/upgrading.md_ in the package _systole-doc_ shows all ste
 
 Removes this node's database server from the cluster. The server keeps its data, and its own systemd service starts it again. The other
 nodes continue without it. If no other node has a copy, the command also removes the database and its address from the cluster. A node
-that is offline counts as one with a copy until it is removed from the cluster. On the primary's node, run *systole mysql switch* first.
+that is offline counts as one with a copy until it is removed from the cluster. On the primary's node, a switchover comes first.
 
 At the end the command names the directories that it leaves behind: old databases and archived transactions.
 
