@@ -125,7 +125,9 @@ void notify_all(Plan& plan, Item& clone, Task task, const Phase& phase, PlanActi
     act.extra_meta = lists;
     add_edge(plan, from, act, edge::order);
     add_edge(plan, act, to, edge::loose);
-    // Monitors begin after the notifications, so that they see what the agents have changed.
+    // Monitors begin after the notifications, so that they see what the agents have changed. A database does nothing
+    // when another one stops, which can take minutes.
+    if (task == Task::stop && is_database(plan, *leaf)) continue;
     for (PlanAction* monitor : phase.pre ? std::vector<PlanAction*>{} : find_actions(*leaf, Task::monitor))
       add_edge(plan, to, *monitor, edge::order);
   }

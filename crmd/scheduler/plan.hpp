@@ -368,6 +368,11 @@ std::string meta_of(const Item& item, std::string_view name, std::string_view ot
 std::vector<Item*> leaves(Item& item);
 const Item& first_leaf(const Item& item);
 bool any_failed(const Item& item);
+/// Returns whether Capabilities::switch_databases applies to the instance.
+inline bool is_database(const Plan& plan, const Item& instance) {
+  const cib::Primitive* const agent = instance.primitive;
+  return plan.view.can.switch_databases && agent != nullptr && agent->provider == "systole" && agent->type == "mysql";
+}
 bool within(const Item& item, const Item& ancestor);
 const ResourceId& history_on(const Item& item, int node);
 

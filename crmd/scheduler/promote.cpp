@@ -53,13 +53,8 @@ std::string score_name(const Item& instance) {
   return cib::promotion_score_name(leaf.history_id);
 }
 
-bool is_database(const Plan& plan, const Item& instance) {
-  const cib::Primitive* const agent = instance.primitive;
-  return plan.view.can.switch_databases && agent != nullptr && agent->provider == "systole" && agent->type == "mysql";
-}
-
-/// A promotion waits for all stops of its clone, and a database can need minutes to shut down. So a healthy primary
-/// that must stop is only demoted while another instance takes over. The next transition stops it.
+/// A promotion waits for all stops of its clone, and a database can need minutes to shut down. So a healthy instance
+/// that must stop is at most demoted while another one takes over. The next transition stops it.
 void hand_over_first(const Plan& plan, Item& clone) {
   const auto is_healthy = [&](const Item* each) {
     if (!is_database(plan, *each) || each->failed || !each->managed || each->redefined || each->running_on.size() != 1)
@@ -73,7 +68,7 @@ void hand_over_first(const Plan& plan, Item& clone) {
   };
   if (std::ranges::none_of(clone.children, takes_over)) return;
   for (Item* each : clone.children) {
-    if (!is_healthy(each) || each->role != Role::promoted || each->allocated != nowhere) continue;
+    if (!is_healthy(each) || each->allocated != nowhere) continue;
     each->role_why = why_leave(plan, *each);
     each->allocated = each->running_on.front();
     each->next_role = Role::unpromoted;
