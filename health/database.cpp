@@ -113,7 +113,9 @@ void judge_database(const std::string& resource, const mysql::DatabaseFacts& fac
                   node,
                   resource,
                   fmt::format("{}: {}", resource, mysql::outdated_words(node)),
-                  {fmt::format("on {}, see the journal. The next monitor starts the helper again", node)}});
+                  {fmt::format("on {}, see the journal. This ends with a slow stop of its server, or with the "
+                               "maintenance; otherwise restart that machine",
+                               node)}});
   if (const auto report = facts.reports.find(primary);
       report != facts.reports.end() && report->second.stalled && !in_sync.empty())
     findings.add({Kind::writes_blocked,

@@ -124,6 +124,8 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
   const std::string& resource = view.resource;
   const auto meaning = meaning_of_force(view, options.restored);
   if (!meaning) return fail(here, mysql_tool, meaning.error());
+  for (const std::string& node : view.outdated)
+    here.out += fmt::format("WARNING: {}. It may still be running.\n", mysql::outdated_words(node));
   here.out += fmt::format("{}: {}\n{}\n", resource,
                           view.record.exists() ? mysql::record_words(view.record) : "no record yet", *meaning);
   if (!options.yes) {
@@ -246,8 +248,9 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   const std::string self = agents::Attributes(env).local_node(deadline);
   mysql::DatabaseFacts facts{.record = mysql::newer(*shared, *own), .reports = *reports};
   drop_outdated(facts, self, manager.wall_seconds());
-  if (!facts.outdated.empty() && tolerates != Tolerates::old_reports)
-    return Error{Errc::timeout, mysql::outdated_words(facts.outdated.front())};
+  for (const std::string& node : {facts.record.primary, facts.record.in_sync, self})
+    if (has(facts.outdated, node) && tolerates != Tolerates::old_reports)
+      return Error{Errc::timeout, mysql::outdated_words(node) + ". 'systole status' says what to do"};
 
   MysqlView view{.resource = resource,
                  .self = self,
@@ -399,8 +402,9 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const ViewReader read_view = [&]() -> Result<MysqlView> {
-    auto view = check_database(*resource, env, log,
-                               name == "status" || name == "backup" ? Tolerates::old_reports : Tolerates::nothing);
+    auto view = check_database(
+        *resource, env, log,
+        name == "status" || name == "backup" || name == "force" ? Tolerates::old_reports : Tolerates::nothing);
     const auto cut_off = view ? read_cut_off(here) : view.error();
     if (!cut_off) return Error{cut_off.error().code, "the state of the database is unknown: " + cut_off.error().what};
     view->cut_off = *cut_off;

@@ -85,9 +85,9 @@ Result<bool> is_in_maintenance(const Environment& env, Time deadline);
 enum class Tolerates {
   nothing,
   damaged_record,  // this node's copy, which counts as none because the command replaces it
-  old_reports,     // for a command that changes nothing in the cluster
+  old_reports,     // for a command that changes nothing, or is the last resort
 };
-/// Fails if any part cannot be read, or is too old.
+/// Fails if any part cannot be read, or if the report of this node or of one in the record is too old.
 Result<MysqlView> check_database(const std::string& resource, const Environment& env, Log& log,
                                  Tolerates tolerates = Tolerates::nothing);
 std::string mysql_status_text(const MysqlView& view);

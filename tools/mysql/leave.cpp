@@ -37,8 +37,8 @@ std::vector<std::string> other_copies(const ClusterSeen& cluster) {
 }
 
 /// The primary's report outlives its machine by the deadtime, so its server is asked.
-Result<void> check_primary_serves(const Leaving& it) {
-  auto login = login_at(it.cluster.view.record.primary, it.names, it.server);
+Result<void> check_serves(const Leaving& it, const std::string& primary) {
+  auto login = login_at(primary, it.names, it.server);
   if (!login) return login.error();
   login->user = it.server.settings.replication.user;
   login->password = it.server.settings.replication.password;
@@ -47,14 +47,22 @@ Result<void> check_primary_serves(const Leaving& it) {
   return *read_only == "0" ? Result<void>() : Error{Errc::refused, "it is read-only"};
 }
 
+Error cannot_hand_over(const Error& error) {
+  return {error.code, "this node is the primary, and 'systole mysql switch' would say: " + error.what};
+}
+
 /// Another node must have the data before this copy leaves.
 void check_others(Leaving& it) {
   const MysqlView& view = it.cluster.view;
   const auto successor = successor_for_leaving(view);
   if (successor) it.successor = *successor;
+  if (const auto fit = it.successor.empty() ? Result<void>() : check_configuration(view, it.successor, false); !fit)
+    it.faults.push_back(cannot_hand_over(fit.error()).what);
   if (!successor)
     it.faults.push_back(successor.error().what);
-  else if (const auto serves = view.record.in_sync == view.self ? check_primary_serves(it) : Result<void>(); !serves)
+  else if (const auto serves =
+               view.record.in_sync == view.self ? check_serves(it, view.record.primary) : Result<void>();
+           !serves)
     it.faults.push_back(fmt::format("this node's copy may be needed, because the primary {} does not serve: {}",
                                     view.record.primary, serves.error().what));
   if (it.faults.empty()) return;
@@ -143,11 +151,17 @@ std::vector<std::string> left_behind(const Leaving& it) {
 
 Result<void> hand_over(const Leaving& it, Log& log) {
   const ViewReader read_view = [&] { return check_database(it.names.resource, process_environment(), log); };
-  return run_command([&](ToolContext& here) {
+  const auto switched = run_command([&](ToolContext& here) {
     const int code = switch_over(here, {}, it.cluster.view, read_view);
     say(here.out);
     return code;
   });
+  if (!switched) return cannot_hand_over(switched.error());
+  const auto serves = check_serves(it, it.successor);
+  if (serves) return {};
+  return Error{serves.error().code,
+               fmt::format("this node's copy may be needed, because the new primary {} does not serve: {}",
+                           it.successor, serves.error().what)};
 }
 
 Result<void> act(const Leaving& it, Log& log) {

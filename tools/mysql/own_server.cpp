@@ -74,6 +74,8 @@ void take_control_account(OwnServer& server, const std::string& credentials) {
   if (found->control.password) server.settings.control.password = *found->control.password;
   if (found->replication.user) server.settings.replication.user = *found->replication.user;
   if (found->replication.password) server.settings.replication.password = *found->replication.password;
+  server.settings.password_round =
+      mysql::parse_password_round(found->replication.round.value_or("")).value_or(mysql::PasswordRound{});
 }
 
 /// Only texts and numbers, which both sides print alike.

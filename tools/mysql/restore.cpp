@@ -269,7 +269,8 @@ class RestoreRun {
                                              server_.dialect[mysql::Phrase::accounts], sql_literal(account.user));
     auto hosts = restored.ask(question, tool_timeout);
     auto present = MysqlClient(control_login(server_)).ask(question, tool_timeout);
-    if (!present && present.error().code == Errc::not_connected) present = Rows{};  // the server may be damaged
+    if (!present && (present.error().code == Errc::not_connected || present.error().code == Errc::io))
+      present = Rows{};  // the server may be damaged
     if (!hosts || !present) return (hosts ? present : hosts).error();
     hosts->insert(hosts->end(), present->begin(), present->end());
     std::string statements = "SET SESSION sql_mode='';\n";

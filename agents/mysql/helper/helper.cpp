@@ -111,7 +111,7 @@ class Helper {
     const bool was_opened = guard_.close_if_opened(seen);
     if (was_opened) seen = sampler.at(is_alive, settings_.ack_timeout);
     if (sampler.take_was_written_to() || was_opened) jobs_.note_writes();
-    may_answer_ = seen.answers && seen.longest_wait < sample_interval;
+    may_answer_ = seen.answers && seen.longest_wait < sample_interval && !awaits_restart_;
     if (files_.is_due()) read_files(seen);
 
     readers_.check(seen.readers, members_, sync_.record().in_sync);

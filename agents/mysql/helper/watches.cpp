@@ -14,6 +14,7 @@
 #include "agents/mysql/server/account_change.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
@@ -217,6 +218,8 @@ Result<std::string> LocalPasswordPort::password_of(const PasswordRound& round) c
   const agents::Call& call = instance_.call;
   if (!call.params().given("credentials")) return Error{Errc::refused, "the resource has no parameter credentials"};
   if (settings_.credentials_fault) return *settings_.credentials_fault;
+  if (const std::string& user = settings_.replication.user; user == "root" || user == settings_.control.user)
+    return Error{Errc::refused, fmt::format("replication has no account of its own, and '{}' is not changed", user)};
   if (round == settings_.password_round) return settings_.replication.password;
   const auto all =
       possible_passwords(call.meta().resource(), round, agents::crmd_called(call.environment()), settings_.product);
@@ -236,6 +239,15 @@ Result<void> LocalPasswordPort::adopt(const PasswordRound& round) {
   refresh_accounts(settings_, instance_.call.params());
   instance_.call.log().notice("this node uses a new replication password");
   return {};
+}
+
+Result<void> LocalPasswordPort::log_in(const std::string& node, const PasswordRound& round, Time deadline) {
+  const auto password = password_of(round);
+  if (!password) return password.error();
+  Settings changed = settings_;
+  changed.replication.password = *password;
+  const auto peer = ask_peer(changed, {instance_.cluster.address_of(node), changed.peer_port()}, Deadline(deadline));
+  return peer ? Result<void>() : peer.error();
 }
 
 Result<AccountState> LocalPasswordPort::account(Time deadline) {

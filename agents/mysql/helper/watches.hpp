@@ -139,6 +139,7 @@ class LocalPasswordPort final : public PasswordPort {
   LocalPasswordPort(LocalInstance& instance, Settings& settings) : instance_(instance), settings_(settings) {}
   PasswordRound own_round() override { return settings_.password_round; }
   Result<void> adopt(const PasswordRound& round) override;
+  Result<void> log_in(const std::string& node, const PasswordRound& round, Time deadline) override;
   Result<AccountState> account(Time deadline) override;
   Result<void> set_account(const AccountState& state, Time deadline) override;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/policy/password.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -13,17 +15,31 @@ namespace {
 constexpr Duration password_retry_after = 2s;
 constexpr std::int64_t clock_error_max_s = 365 * 86'400;
 
-PasswordRound round_of_primary(const std::map<std::string, Report>& reports) {
-  PasswordRound newest;
+/// Takes over a primary's newer password, and returns whether there is one. This node may have another key or file than
+/// the primary, so it does not give up its password for one that is refused.
+Result<bool> adopt_from_primary(PasswordPort& port, const std::map<std::string, Report>& reports, Time deadline) {
+  std::string primary;
+  PasswordRound newest = port.own_round();
   for (const auto& [node, report] : reports)
-    if (report.kind == Report::Kind::primary) newest = std::max(newest, report.tasks.password);
-  return newest;
+    if (report.kind == Report::Kind::primary && report.tasks.password > newest)
+      std::tie(primary, newest) = std::pair(node, report.tasks.password);
+  if (primary.empty()) return false;
+  if (const auto tried = port.log_in(primary, newest, deadline); !tried && tried.error().code == Errc::permission)
+    return Error{Errc::permission, fmt::format("its new password is not that of {}: {}", primary, tried.error().what)};
+  const auto adopted = port.adopt(newest);
+  return adopted ? Result<bool>(true) : adopted.error();
+}
+
+/// The statements are commits. They must not wait for an acknowledgement, because only this helper can release them.
+bool may_commit(const Instance& instance, const std::map<std::string, Report>& reports) {
+  const auto record = instance.state.read();
+  return record &&
+         (record->in_sync.empty() || (reports.contains(record->in_sync) && reports.at(record->in_sync).streams));
 }
 
 }  // namespace
 
 void PasswordPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
-  // The statements are commits, and must not join others that wait.
   const bool may_write = seen.longest_wait < instance_.rules.ack_timeout / 4 && !seen.locked && !seen.holds_writes;
   if (seen.answers && may_write && instance_.host.time() >= next_attempt_) {
     const auto done = seen.writable ? lead(seen, reports) : follow(reports);
@@ -65,6 +81,7 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
       !(account_->keeps_old && reports.contains(instance_.self()) && std::ranges::all_of(reports, has_changed)))
     return {};
 
+  if (!may_commit(instance_, reports)) return {};
   const AccountState next{.round = wanted, .keeps_old = !is_valid};
   account_.reset();  // a statement that fails may have taken effect
   if (const auto set = port_.set_account(next, instance_.within(instance_.sql_timeout)); !set) return set;
@@ -77,10 +94,10 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
 
 Result<void> PasswordPolicy::follow(const std::map<std::string, Report>& reports) {
   account_.reset();
-  const PasswordRound own = port_.own_round(), wanted = round_of_primary(reports);
-  if (wanted <= own) return {};
+  const PasswordRound own = port_.own_round();
+  const auto adopted = adopt_from_primary(port_, reports, instance_.within(instance_.rules.ack_timeout));
+  if (!adopted || !*adopted) return adopted ? Result<void>() : adopted.error();
   // A receiver that misses this is set up again when its login fails.
-  if (const auto adopted = port_.adopt(wanted); !adopted) return adopted;
   before_ = own;
   request_reconnect(instance_);
   return {};
@@ -88,9 +105,10 @@ Result<void> PasswordPolicy::follow(const std::map<std::string, Report>& reports
 
 void catch_up_with_password(const Instance& instance, PasswordPort& port, Time deadline) {
   const auto reports = instance.manager.reports(instance.within(tool_timeout, deadline));
-  if (!reports || round_of_primary(*reports) <= port.own_round()) return;
-  probe("password adopted at the start");
-  instance.warn_unless(port.adopt(round_of_primary(*reports)), "the replication password");
+  if (!reports) return;
+  const auto adopted = adopt_from_primary(port, *reports, instance.within(instance.sql_timeout, deadline));
+  if (!adopted) return instance.warn("the replication password: " + adopted.error().what);
+  if (*adopted) probe("password adopted at the start");
 }
 
 }  // namespace systole::mysql

@@ -26,6 +26,8 @@ class PasswordPort {
   virtual PasswordRound own_round() = 0;
   /// Writes that round's password into the file.
   virtual Result<void> adopt(const PasswordRound& round) = 0;
+  /// Tries that round's password on the node's server. Errc::permission: it is refused.
+  virtual Result<void> log_in(const std::string& node, const PasswordRound& round, Time deadline) = 0;
 
   virtual Result<AccountState> account(Time deadline) = 0;
   /// Gives the account this round's password, and the one in the file if `keeps_old`. Then it stores the state.

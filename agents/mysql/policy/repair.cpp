@@ -61,7 +61,8 @@ class RepairJob {
   void check_copy_request() {
     if (!request_.wants_copy || request_.reason.empty()) return;
     if (const auto lacks = instance_.manifest.why_incomplete(); lacks && !lacks->empty()) return;
-    auto accepted = port_.check_room();
+    const bool is_allowed = instance_.rejoins && port_.copy_facts().policy != CopyPolicy::never;
+    auto accepted = is_allowed ? port_.check_room() : Error{Errc::refused, "the parameter reseed or rejoin is 'never'"};
     if (accepted) accepted = check_primary_serves();
     if (accepted) accepted = instance_.manifest.mark_incomplete(request_.reason);
     if (accepted) return;

@@ -18,7 +18,12 @@ using Stage = AdminRequest::Stage;
 constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, stray_request_read_every = 30s;
 constexpr Duration ban_again = 10s;
 constexpr Duration reload_timeout = 5s;  // until all nodes have the same parameters
-constexpr std::int64_t result_kept_s = 30;
+constexpr std::string_view helper_user = "systole@";
+
+/// The helper files no request while the result of another one is kept, so this delays the repetition of its own.
+std::int64_t result_kept_s(const AdminRequest& request) {
+  return request.stage == Stage::failed && request.by.starts_with(helper_user) ? 3600 : 30;
+}
 
 std::int64_t timeout_s(Stage stage) {
   switch (stage) {
@@ -301,14 +306,16 @@ void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& 
 /// Applies new parameters to one server after the other. A request that has failed is tried again when it has expired.
 void RequestPolicy::request_restart(const std::map<std::string, Report>& reports) {
   const auto awaits = [](const auto& each) { return each.second.tasks.awaits_restart; };
-  if (!is_known_ || request_ || std::ranges::none_of(reports, awaits)) return restart_awaited_since_.reset();
+  const auto has_request = [](const auto& each) { return each.second.tasks.request.has_value(); };
+  if (!is_known_ || request_ || std::ranges::none_of(reports, awaits) || std::ranges::any_of(reports, has_request))
+    return restart_awaited_since_.reset();
   const Time now = instance_.host.time();
   if (now - restart_awaited_since_.emplace(restart_awaited_since_.value_or(now)) < reload_timeout) return;
   const auto record = instance_.state.read();
   if (!record || !switch_target({*record, reports}, "", "")) return;
   const std::int64_t now_s = instance_.manager.wall_seconds();
   AdminRequest request{.kind = AdminRequest::Kind::restart,
-                       .by = fmt::format("systole@{}:{}", instance_.self(), now_s),
+                       .by = fmt::format("{}{}:{}", helper_user, instance_.self(), now_s),
                        .epoch = record->epoch,
                        .since_s = now_s};
   for (const auto& each : reports)
@@ -345,7 +352,7 @@ void RequestPolicy::advance() {
   request_ = *stored;
   if (!request_ || request_->stage != Stage::checking) check_.cancel();
   if (!is_open()) {
-    if (request_ && std::abs(instance_.manager.wall_seconds() - request_->since_s) > result_kept_s)
+    if (request_ && std::abs(instance_.manager.wall_seconds() - request_->since_s) > result_kept_s(*request_))
       instance_.warn_unless(instance_.manager.store_admin_request(instance_.self(), std::nullopt, deadline),
                             "the finished request");
     return;

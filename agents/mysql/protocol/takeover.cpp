@@ -302,7 +302,7 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
   if (report.tasks.awaits_restart)
     all.push_back(
         fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as another "
-                    "one can serve the clients",
+                    "one can serve the clients. If that has failed, run 'systole mysql restart'",
                     node));
   if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
     all.push_back(fmt::format(

@@ -176,16 +176,17 @@ OcfCode MysqlAgent::notify(Call& call) {
   return OcfCode::ok;
 }
 
-/// Only the jobs keep parameters. If the server needs a restart, its helper reports that, and the primary's requests
-/// it.
+/// Only the jobs keep parameters. If the server needs a restart, the primary's helper requests it; for a single server,
+/// the next monitor fails. This action must not fail for that, because Pacemaker would count it as a failed start.
 OcfCode MysqlAgent::reload(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   LocalInstance local(call, settings, program_);
-  const bool is_alone = !settings.promotable || call.meta().clone_max() < 2;
-  if (LongStart(call).is_unfinished() || (is_alone && local.cluster.has_old_parameters()))
-    return call.explain(OcfCode::error, "the server must be restarted for its new parameters");
   if (!settings.promotable) return OcfCode::ok;
+  if (LongStart(call).is_unfinished()) {
+    call.log().warning("the server is still starting: its helper gets the new parameters at the next change of role");
+    return OcfCode::ok;
+  }
   if (const auto ended = end_jobs(local.ports(), {Job::helper, Job::repair, Job::comparison}); !ended)
     return call.explain(OcfCode::error, ended.error().what);
   request_reconnect(local.ports());  // the account or its TLS may have changed

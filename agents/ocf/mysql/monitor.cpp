@@ -192,6 +192,13 @@ bool restarts_with_copy(const Call& call, const Settings& settings) {
   return !call.is_probe() && is_folder(CopyPlaces(settings).ready());
 }
 
+/// No other server can take over from a single one, so its manager is to restart it for new parameters.
+bool is_restart_due(const Call& call, const Cluster& cluster) {
+  const bool is_managed = agents::pacemaker_called(call.environment()) || agents::crmd_called(call.environment());
+  const bool is_single = !call.meta().is_promotable() || call.meta().clone_max() < 2;
+  return is_managed && is_single && !call.is_probe() && cluster.has_old_parameters();
+}
+
 OcfCode no_server(LocalInstance& local) {
   Call& call = local.call;
   const Settings& settings = local.settings;
@@ -272,6 +279,8 @@ OcfCode MysqlAgent::monitor(Call& call) {
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
   if (const auto code = LongStart(call).monitor()) return *code;
+  if (is_restart_due(call, cluster))
+    return call.explain(OcfCode::error, "the server must be restarted for its new parameters");
   std::optional<LocalServer> server;
   Facts facts = gather(settings, deadline, true, &server);
   if (facts.refused) return refused(call, settings, cluster, *process, facts.silence);

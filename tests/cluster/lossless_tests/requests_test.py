@@ -124,6 +124,7 @@ class Requests(unittest.TestCase):
         stages = ["switching", "following", f"restarting .* {self.primary} \\d+ ", "copying", "renewing", "done"]
         if command[0] == "restart":
             stages.insert(0, f"restarting .* {self.replica} \\d+ ")
+        self.pair.at(self.primary, "attrd_updater", "--private", "--name", "db-request", "--update", "")
         child = self.pair.background("command", self.replica, self.pair.tool, "mysql", *command)
         reached = rf'value="{command[0]} ({"|".join(stages[step:])})'
         self.wait(lambda: re.search(reached, self.requests(self.primary)), reached, 0.05)
@@ -133,7 +134,6 @@ class Requests(unittest.TestCase):
     def lose_power_at(self, step, *command):
         """Without a command, the password is changed."""
         for victim in ("primary", "replica"):
-            self.pair.at(self.primary, "attrd_updater", "--private", "--name", "db-request", "--update", "")
             self.reach(step, *(command or self.offer_password()))
             self.pair.rig.poweroff(getattr(self, victim))
             self.restore()
@@ -171,6 +171,31 @@ class Requests(unittest.TestCase):
         self.assertIn(f"New-password-{os.path.basename(command[-1])}", self.said(self.replica, "cat", CREDENTIALS))
         self.assertEqual(self.servers(), before)
         self.pair.switch_over(self.pair.tool, self.replica, self.replica)  # the former primary logs in
+        self.assert_nothing_lost_or_left()
+
+    def test_a_replica_takes_no_password_that_is_refused(self):
+        command = self.offer_password()
+        right, before = self.said(self.replica, "cat", command[-1]), self.said(self.replica, "cat", CREDENTIALS)
+        self.write(self.replica, command[-1], "Mistyped-password-1\n")
+        self.reach(0, *command)
+        self.wait(lambda: "new password is not that of" in self.pair.log_of(self.replica), "the refusal")
+        self.assertEqual(self.said(self.replica, "cat", CREDENTIALS), before)
+        self.write(self.replica, command[-1], right)
+        self.assert_one_password()
+        self.assert_nothing_lost_or_left()
+
+    def test_a_single_server_is_restarted_for_an_option(self):
+        def set_instances(count):
+            self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text", '<meta_attributes id="db-clone-meta">'
+                         f'<nvpair id="db-clone-max" name="clone-max" value="{count}"/></meta_attributes>')
+        set_instances(1)
+        self.primary = self.wait(lambda: None in self.servers().values() and self.pair.primary(), "a single server")
+        self.set_parameter("additional_parameters", "--net-retry-count=16")
+        self.wait(lambda: self.pair.sql(self.primary, "SELECT @@net_retry_count, @@read_only") == [["16", "0"]],
+                  "the option")
+        self.assertNotRegex(self.said("n1", "cibadmin", "--query"), r"fail-count-db#start")
+        set_instances(2)
+        self.pair.forget_failures(self.primary)
         self.assert_nothing_lost_or_left()
 
     def test_a_node_that_was_off_gets_the_new_password(self):

@@ -213,11 +213,11 @@ class UnknownTest(Scenarios):
                   'name="durability" value="crash-safe"/></instance_attributes></primitive>')
         servers = {self.pair.server(node) for node in self.pair.names}
         self.pair.at("n1", "cibadmin", "--modify", "--xml-text", change)
-        wait_until(lambda: not servers & {self.pair.server(n) for n in self.pair.names}, PATIENCE, "the restart", 1)
         for command in ("systole status", "systole mysql status"):
             wait_until(lambda: re.search("durability +crash-safe", self.run_at("n1", command)[1]) and
                        self.run_at("n1", command)[0] == 0, PATIENCE, f"'{command}' to succeed", 1,
                        lambda: self.run_at("n1", command)[1])
+        self.assertEqual({self.pair.server(node) for node in self.pair.names}, servers, "it needs no restart")
 
 
 if __name__ == "__main__":

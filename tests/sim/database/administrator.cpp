@@ -69,6 +69,15 @@ void World::change_parameters() {
   parameters_ += 1;
 }
 
+/// As the status advises.
+void World::repeat_failed_restart() {
+  const int n = primary();
+  const auto is_old = [&](const Node& each) { return each.server.alive && each.server.parameters != parameters_; };
+  const auto has_failed = [](const auto& each) { return each.second.stage == mysql::AdminRequest::Stage::failed; };
+  if (n >= 0 && std::ranges::any_of(nodes_, is_old) && std::ranges::any_of(requests(n), has_failed))
+    file_request(n, mysql::AdminRequest::Kind::restart);
+}
+
 void World::set_standby(int n, bool on) {
   if (!on && !cluster_.attribute(n, "standby").contains(node(n).name)) return;
   say(fmt::format("{}: standby {}", node(n).name, on ? "on" : "off"));

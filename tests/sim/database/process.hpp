@@ -208,6 +208,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   // mysql::PasswordPort; repair_port.cpp
   mysql::PasswordRound own_round() override { return here().password; }
   Result<void> adopt(const mysql::PasswordRound& round) override;
+  Result<void> log_in(const std::string& node, const mysql::PasswordRound& round, Time deadline) override;
   Result<mysql::AccountState> account(Time deadline) override;
   Result<void> set_account(const mysql::AccountState& state, Time deadline) override;
 

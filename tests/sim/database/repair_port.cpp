@@ -90,6 +90,15 @@ Result<void> Process::adopt(const mysql::PasswordRound& round) {
   return perform(Port::disk, "adopt", never, [&] { here().password = round; });
 }
 
+Result<void> Process::log_in(const std::string& node, const mysql::PasswordRound& round, Time deadline) {
+  return call(Port::host, "log_in", deadline, [&]() -> Result<void> {
+    const int other = world_.index_of(node);
+    if (!world_.node(other).server.alive || !world_.replicates(n_, other))
+      return Error{Errc::not_connected, "no server"};
+    return world_.admits(other, round) ? Result<void>() : Error{Errc::permission, "access denied"};
+  });
+}
+
 Result<mysql::AccountState> Process::account(Time deadline) {
   return call(Port::server, "account", deadline,
               [&] { return Result<mysql::AccountState>(world_.account_on(n_).state); });

@@ -203,6 +203,10 @@ void World::play_slow_promotion(int n, int replica) {
 void World::play_request_interrupted(int n, int replica) {
   using enum mysql::AdminRequest::Kind;
   const auto kind = std::array{switchover, restart, reseed, password, password}.at(dice_.below(5));
+  if (kind == password) {  // the replica connects again while it has not applied what it has acknowledged
+    node(replica).server.apply_time = 30ms;
+    after(5s, [this, replica] { node(replica).server.apply_time = 1ms; });
+  }
   file_request(n, kind);
   const auto progress = [&] { return std::pair(requests(n), account_on(n).passwords); };
   for (std::uint64_t steps = 2 + dice_.below(kind == restart ? 7 : 3); steps > 0; --steps)
@@ -221,8 +225,11 @@ void World::play_copy_without_primary(int n) {
   file_request(n, mysql::AdminRequest::Kind::reseed);
   const auto wants_copy = [](const Node& each) { return each.repairs.request.wants_copy; };
   if (!run_until(10s, [&] { return std::ranges::any_of(nodes_, wants_copy); })) return;
+  const Node& replica = *std::ranges::find_if(nodes_, wants_copy);
+  const bool is_undecided = !replica.repair && replica.server.why_incomplete.empty();
   cluster_.power_off(n, 20s);
-  run_for(20s);
+  if (!run_until(18s, [&] { return primary() >= 0; }) && is_undecided)
+    fail("the last complete database was given up for a new copy", false);
 }
 
 /// Clients do not wait until the former primary has shut down.

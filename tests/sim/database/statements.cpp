@@ -103,6 +103,7 @@ class Process::Statements final : public mysql::FollowSteps, public mysql::Drain
   Result<void> change_primary(const mysql::Variables&) override {
     return run("change_primary", [&] {
       delete_relay_log();
+      world_.check_successors();  // it would have fetched everything again before the next regular check
       server_.needs_copy = server_.delays = server_.receiver.diverged = false;
       server_.receiver.password = process_.here().password;
       server_.receiver.is_denied = false;

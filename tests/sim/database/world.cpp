@@ -395,6 +395,7 @@ void World::settle() {
       set_standby(n, false);
       unblock(n);
     }
+    repeat_failed_restart();
     const int leader = cluster_.leader();
     run_for(1s);
     if (cluster_.judge_.verdict()) return;

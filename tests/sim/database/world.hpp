@@ -307,6 +307,7 @@ class World {
   mysql::Overview overview_on(int n);
   void force(int n);
   void change_parameters();
+  void repeat_failed_restart();
   void connect_outsider(int n);
   void connect_outsider(int n, bool acknowledges, Duration span);
   void reset_master(int n);
