@@ -60,6 +60,21 @@ std::string explain_refusal(const std::string& path) {
       user, has_group ? "" : "groupadd --system haclient; ", has_group ? "" : "; systole daemon reexec");
 }
 
+bool is_closed(const Fd& socket) {
+  pollfd state{socket.get(), 0, 0};
+  return ::poll(&state, 1, 0) > 0;
+}
+
+template <class... Kinds>
+bool is_any_of(const ipc::Request& request) {
+  return (std::holds_alternative<Kinds>(request) || ...);
+}
+
+bool is_query(const ipc::Request& request) {
+  return is_any_of<ipc::QueryCib, ipc::QueryAttribute, ipc::QueryCluster, ipc::QueryChronicle, ipc::QueryRights,
+                   ipc::Why>(request);
+}
+
 std::string value_of(const char* name) {
   const char* const value = std::getenv(name);
   return value == nullptr ? "" : value;
@@ -151,7 +166,13 @@ Result<std::string> SocketLink::receive(std::size_t size, Time until) {
 Result<ipc::Reply> SocketLink::ask(const ipc::Request& request) {
   if (!std::holds_alternative<ipc::QueryCluster>(request))  // a sandbox has no node list
     if (const auto allowed = check_no_sandbox(); !allowed) return allowed.error();
+  if (socket_ && is_closed(socket_)) socket_.reset();
   auto reply = converse(request);
+  // A re-exec closes all connections, but not the listening socket.
+  if (!reply && reply.error().code == Errc::not_connected && socket_ && is_query(request)) {
+    socket_.reset();
+    reply = converse(request);
+  }
   if (!reply) socket_.reset();  // the rest of it must not be read as the next reply
   return reply;
 }

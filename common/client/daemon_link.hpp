@@ -18,7 +18,8 @@ class DaemonLink {
   virtual Result<wire::ipc::Reply> ask(const wire::ipc::Request& request) = 0;
 };
 
-/// Connects on the first request and keeps the connection. Refuses to work in a sandbox.
+/// Connects on the first request and keeps the connection. A query outlasts a re-exec of the daemon; a change that
+/// it has interrupted fails, because it may have taken effect. Refuses to work in a sandbox.
 class SocketLink final : public DaemonLink {
  public:
   explicit SocketLink(std::string run_directory = default_run_directory());

@@ -197,16 +197,20 @@ IpcServer::~IpcServer() {
 }
 
 Result<std::unique_ptr<IpcServer>> IpcServer::open(asio::io_context& context, const std::string& path, Log& log,
-                                                   OnRequest on_request) {
+                                                   OnRequest on_request, Fd inherited) {
   std::unique_ptr<IpcServer> server(new IpcServer(context, path, log, std::move(on_request)));
   if (path.size() >= sizeof(sockaddr_un{}.sun_path))
     return Error{Errc::too_big, fmt::format("the path of the socket '{}' is too long for a unix socket", path)};
-  ::unlink(path.c_str());
   boost::system::error_code code;
-  server->acceptor_.open(stream_protocol(), code);
-  const mode_t before = ::umask(0177);  // no access before the owner and the mode are set
-  if (!code) server->acceptor_.bind(stream_protocol::endpoint(path), code);
-  ::umask(before);
+  if (inherited && ::access(path.c_str(), F_OK) == 0) {
+    server->acceptor_.assign(stream_protocol(), inherited.release(), code);
+  } else {
+    ::unlink(path.c_str());
+    server->acceptor_.open(stream_protocol(), code);
+    const mode_t before = ::umask(0177);  // no access before the owner and the mode are set
+    if (!code) server->acceptor_.bind(stream_protocol::endpoint(path), code);
+    ::umask(before);
+  }
   if (!code)
     if (const auto admitted = admit_tools(path); !admitted) return admitted.error();
   if (!code) server->acceptor_.listen(128, code);

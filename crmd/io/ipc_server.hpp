@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 
+#include "common/base/handles.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/log/log.hpp"
@@ -27,9 +28,12 @@ class IpcServer {
   using OnRequest = std::function<void(std::uint64_t client, wire::ipc::Request request, std::string user)>;
 
   /// Binds `path`. An existing socket belongs to a dead daemon and is replaced: the caller holds the pid file's lock.
+  /// `inherited` is the listener() from before a re-exec, at which tools have waited meanwhile.
   static Result<std::unique_ptr<IpcServer>> open(boost::asio::io_context& context, const std::string& path, Log& log,
-                                                 OnRequest on_request);
+                                                 OnRequest on_request, Fd inherited = {});
   ~IpcServer();
+
+  int listener() { return acceptor_.native_handle(); }
 
   /// Replies to the request with this number. Nothing happens if its client has disconnected.
   void reply(std::uint64_t client, const wire::ipc::Reply& reply);

@@ -40,7 +40,8 @@ gid_t number_of_group(std::string_view name, const std::string& path) {
 Result<void> admit_tools(const std::string& path, const AccountFiles& files) {
   const std::string tried = fmt::format("cannot change the owner of the socket {} to user {} and group {}", path,
                                         privileged_user, privileged_group);
-  // Set the mode first: changing it on another user's file would need one more capability.
+  // Changing the mode of another user's file, as after a re-exec, would need one more capability.
+  if (::chown(path.c_str(), ::geteuid(), static_cast<gid_t>(-1)) != 0) return errno_error(tried);
   if (::chmod(path.c_str(), 0660) != 0) return errno_error(tried);
   if (::geteuid() != 0) return {};
   if (::chown(path.c_str(), number_of_user(privileged_user, files.users),

@@ -66,7 +66,7 @@ std::string name_of(const udp::endpoint& endpoint) {
   return name;
 }
 
-bool listens_as(int socket, std::string_view abstract_name) {
+bool listens_as(int socket, std::string_view wanted) {
   int listens = 0;
   socklen_t listens_size = sizeof listens;
   sockaddr_un address{};
@@ -74,9 +74,9 @@ bool listens_as(int socket, std::string_view abstract_name) {
   if (::getsockopt(socket, SOL_SOCKET, SO_ACCEPTCONN, &listens, &listens_size) != 0 || listens == 0 ||
       ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0)
     return false;
-  if (address.sun_family != AF_UNIX) return abstract_name.empty();
-  const char* const name = address.sun_path + 1;
-  return abstract_name == std::string_view(name, ::strnlen(name, sizeof address.sun_path - 1));
+  if (address.sun_family != AF_UNIX) return wanted.empty();
+  const char* const name = address.sun_path + (address.sun_path[0] == '\0' ? 1 : 0);
+  return wanted == std::string_view(name, ::strnlen(name, sizeof address.sun_path - 1));
 }
 
 void discard_received(int socket) {
@@ -151,9 +151,8 @@ Fd KeptSockets::take(const udp::endpoint& endpoint) {
   return socket;
 }
 
-Fd KeptSockets::take_listener(std::string_view abstract_name) {
-  const auto found =
-      std::ranges::find_if(sockets_, [&](const Fd& each) { return listens_as(each.get(), abstract_name); });
+Fd KeptSockets::take_listener(std::string_view name) {
+  const auto found = std::ranges::find_if(sockets_, [&](const Fd& each) { return listens_as(each.get(), name); });
   if (found == sockets_.end()) return {};
   Fd socket = std::move(*found);
   sockets_.erase(found);

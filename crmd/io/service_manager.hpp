@@ -30,9 +30,8 @@ class KeptSockets {
 
   /// The socket that is bound to this endpoint. What it received meanwhile is discarded. Invalid if there is none.
   Fd take(const boost::asio::ip::udp::endpoint& endpoint);
-  /// A listening stream socket: with this name in the abstract namespace, or else one for TCP. Invalid if there is
-  /// none.
-  Fd take_listener(std::string_view abstract_name = {});
+  /// A listening stream socket: with this path or abstract name, or else one for TCP. Invalid if there is none.
+  Fd take_listener(std::string_view name = {});
   /// Closes the sockets that were not taken, and systemd's copies of them: the configuration no longer uses them.
   void release_rest();
 

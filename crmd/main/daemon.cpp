@@ -115,11 +115,15 @@ Daemon::Daemon(const Options& options, Setting setting, Memory memory, Log& log)
 
 Started<void> Daemon::open(io::KeptSockets kept) {
   web_port_.take_from(kept);
+  const std::string tools_path = options_.run_directory + "/crmd.sock";
+  Fd listener = kept.take_listener(tools_path);
   if (const auto opened = open_links(std::move(kept)); !opened) return opened.error();
-  auto tools = io::IpcServer::open(context_, options_.run_directory + "/crmd.sock", log_,
-                                   [this](std::uint64_t client, ipc::Request request, std::string user) {
-                                     asked(client, std::move(request), std::move(user));
-                                   });
+  auto tools = io::IpcServer::open(
+      context_, tools_path, log_,
+      [this](std::uint64_t client, ipc::Request request, std::string user) {
+        asked(client, std::move(request), std::move(user));
+      },
+      std::move(listener));
   if (!tools) return Failure{exit_code::io, tools.error().what};
   tools_ = std::move(*tools);
   if (const auto opened = open_pinger(); !opened) return opened.error();
@@ -535,6 +539,7 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     alerts_.end();
     web_.end();
     std::vector<int> sockets = links_->sockets();
+    sockets.push_back(tools_->listener());
     if (web_port_.socket()) sockets.push_back(web_port_.socket().get());
     const Error problem = become_successor(options_.command_line, sockets);
     log_.error("re-exec failed, so crmd keeps running as it is: {}", problem.what);

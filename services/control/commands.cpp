@@ -356,6 +356,7 @@ int reexec(ToolContext& here, const Pause& pause) {
   for (int n = 0; n < 50; ++n) {
     pause(200ms);
     const auto back = here.daemon->ask(ipc::QueryCluster{});
+    if (!back && back.error().code == Errc::timeout) break;
     if (!back || !back->cluster) continue;
     here.out += fmt::format("crmd {} runs on {}.\n", back->cluster->daemon_version, back->cluster->self);
     return 0;

@@ -185,6 +185,38 @@ TEST_F(IpcServerTest, several_questions_go_over_one_connection) {
   EXPECT_EQ(users.size(), 3u);
 }
 
+/// The daemon is replaced while it has not answered a request.
+struct IpcReexec : IpcServerTest {
+  void reexec(IpcServer::OnRequest on_request) {
+    const std::string path = folder + "/crmd.sock", kept = path + ".kept";
+    Fd listener(::dup(server->listener()));
+    // Unlike an exec, the destructor would remove the name.
+    ASSERT_EQ(::link(path.c_str(), kept.c_str()), 0);
+    server->close();
+    ASSERT_EQ(::rename(kept.c_str(), path.c_str()), 0);
+    server.reset();
+    server = IpcServer::open(context, path, log, std::move(on_request), std::move(listener)).value();
+  }
+
+  Result<ipc::Reply> ask_across_reexec(const ipc::Request& request) {
+    bool has_arrived = false;
+    reexec([&](auto&&...) { has_arrived = true; });
+    auto answer = std::async(std::launch::async, [&] { return SocketLink(folder).ask(request); });
+    EXPECT_TRUE(test::run_until(context, [&] { return has_arrived; }));
+    reexec([this](std::uint64_t client, auto&&...) { server->reply(client, {}); });
+    EXPECT_TRUE(test::run_until(context, [&] { return answer.wait_for(0s) == std::future_status::ready; }));
+    return answer.get();
+  }
+};
+
+TEST_F(IpcReexec, a_query_is_answered_by_the_new_daemon) {
+  EXPECT_TRUE(ask_across_reexec(ipc::QueryCib{}));
+}
+
+TEST_F(IpcReexec, a_change_is_not_made_twice) {
+  EXPECT_FALSE(ask_across_reexec(ipc::ChangeCib{}));
+}
+
 TEST_F(IpcServerTest, a_dead_daemons_socket_is_replaced) {
   server.reset();
   write("crmd.sock", "", 0644);
