@@ -540,9 +540,11 @@ withdraws the request; if the command is killed, the cluster finishes it.
 
 ## systole mysql upgrade [RESOURCE]
 
-Takes this node through the next steps of an upgrade of MariaDB or of the system, and says what to type next, and where. The replicas are
-upgraded first, and the primary after a switchover. A node is in standby while you replace its packages. When it returns, the command
-runs *mariadb-upgrade*. It also restarts a server whose program was replaced.
+Puts the installed server packages to use on all nodes. The cluster restarts each server whose program was replaced, the replicas first
+and the primary after a switchover, and runs *mariadb-upgrade* where it is needed. It continues if the command is killed.
+
+For a new release series or a new system, the command also puts its own machine into standby while you replace the packages there, and
+brings it back afterwards.
 
 The command derives its steps from the state of the cluster, so you can interrupt it, repeat it, and run it on any node. The guide
 _/usr/share/doc/systole/upgrading.md_ in the package _systole-doc_ shows all steps.
@@ -558,6 +560,9 @@ _/usr/share/doc/systole/upgrading.md_ in the package _systole-doc_ shows all ste
 Removes this node's database server from the cluster. The server keeps its data, and its own systemd service starts it again. The other
 nodes continue without it. If no other node has a copy, the command also removes the database and its address from the cluster. A node
 that is offline counts as one with a copy until it is removed from the cluster. On the primary's node, a switchover comes first.
+
+If the command is interrupted or the machine fails, the temporary unit *systole-leave-*_RESOURCE_ completes it, or withdraws it if the
+cluster had not begun to stop the server. Without systemd, run the command again.
 
 At the end the command names the directories that it leaves behind: old databases and archived transactions.
 

@@ -49,6 +49,8 @@ add_test(NAME shop COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/shop_test.py)
 set_tests_properties(shop PROPERTIES LABELS all TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME shop_confined COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/confined_test.py ${product})
 set_tests_properties(shop_confined PROPERTIES COST 500 LABELS all TIMEOUT 3600 SKIP_RETURN_CODE 77)
+add_test(NAME shop_leave COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product})
+set_tests_properties(shop_leave PROPERTIES COST 300 LABELS all TIMEOUT 3600 SKIP_RETURN_CODE 77)
 add_test(NAME shop_month COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/month_test.py ${product})
 set_tests_properties(shop_month PROPERTIES COST 900 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77)
 

@@ -269,7 +269,7 @@ class Upgrade(ShopCase, Scenarios):
             with self.during(self.disturbances):  # dpkg competes with a running server for its disk
                 self.type([(name, "apt install --reinstall mariadb-server-core mariadb-server")])
             self.until_status(name, 0, f"the server on {name} still runs .* replaced")
-        self.refused("db1", "systole mysql upgrade --yes", "on db2 first")
+        self.assertRegex(self.at("db2", "systole mysql upgrade", code=107), "on db2; switch over.* on db1")
         self.assertIn("no upgrade is under way", self.type(guide("A minor update of MariaDB")[0]))
         self.until_well("db2")
         self.switch_there_and_back()

@@ -193,6 +193,7 @@ void describe_setup(CLI::App& verb, SetupOptions& options) {
   }
   auto* const leave = verb.add_subcommand(
       "leave", "take this node's server out of the cluster and hand it back to its system service; the data stays");
+  leave->add_flag("--finish", options.finishes)->group("");
   for (auto* const each : {create, join, leave}) {
     each->add_option("resource", options.resource, "the database's name in the cluster")->capture_default_str();
     each->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
@@ -348,9 +349,8 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   auto* const restart = verb->add_subcommand(
       "restart", "restart the replica, switch over, and restart the former primary, as after a change of my.cnf");
   restart->add_flag("--yes", options.yes, "skip the same checks as switch --yes");
-  auto* const upgrade = verb->add_subcommand(
-      "upgrade",
-      "take this node through the next step of an upgrade of the server or the system, and say what follows");
+  auto* const upgrade =
+      verb->add_subcommand("upgrade", "put new server packages to use on all nodes, one after the other");
   upgrade->add_flag("--begin", options.begin, "take this node out of service, so that its packages can be replaced");
   upgrade->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   auto* const password =

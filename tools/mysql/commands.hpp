@@ -37,6 +37,7 @@ struct SetupOptions {
   std::string address;              // where other nodes reach this server; "" is the cluster's address
   std::string password_file;        // "" derives the password from the cluster's key
   bool yes = false;
+  bool finishes = false;      // leave: only complete or withdraw an earlier run
   bool discard_data = false;  // join: an existing datadir may be moved aside
   bool is_one_step = false;   // create: `systole init` says what comes next
   bool again = false;         // join: the cluster manages this server already, and keeps doing so if the copy fails

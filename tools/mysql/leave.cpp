@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole mysql leave` reverts `create` and `join`: the server keeps its data and belongs to its own service again.
+// One change of the configuration decides it. Before that, an interruption changes nothing; after it, the remaining
+// steps follow from what is observed, and systemd has them taken (ADR 68).
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
@@ -14,13 +17,58 @@
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
+#include "common/os/subprocess.hpp"
+#include "services/control/commands.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
 
 namespace systole::tools {
 namespace {
+
+constexpr Duration command_timeout = 1h, stop_timeout = 10min;
+
+/// A unit that runs this command again when it has ended or the machine has booted, until it is removed. The cluster
+/// cannot do that, because it no longer runs the agent here. Without systemd, the administrator has to.
+class Continuation {
+ public:
+  explicit Continuation(std::string resource) : resource_(std::move(resource)) {}
+
+  Result<void> install() const {
+    if (!is_folder("/run/systemd/system")) return {};
+    std::error_code unknown;
+    const std::string program = std::filesystem::read_symlink("/proc/self/exe", unknown);
+    if (unknown) return errno_error("cannot find this program's file", unknown.value());
+    const std::string text = fmt::format(
+        "# Written by 'systole mysql leave', which also removes it.\n[Unit]\n"
+        "Description=Complete 'systole mysql leave {0}'\nAfter=systole.service pacemaker.service\n"
+        "StartLimitIntervalSec=infinity\nStartLimitBurst=720\n\n"
+        "[Service]\nExecStart={1} mysql leave --finish {0}\nRestart=on-failure\nRestartSec=5\n\n"
+        "[Install]\nWantedBy=multi-user.target\n",
+        resource_, program);
+    if (auto written = write_file(path_, text, true); !written) return written;
+    if (auto enabled = set_at_boot(unit_, true); !enabled) return enabled;
+    if (auto flushed = flush_folder(folder_of(path_) + "/multi-user.target.wants"); !flushed) return flushed;
+    return set_running(unit_, true);
+  }
+
+  /// `is_itself`: the unit runs this process.
+  Result<void> remove(bool is_itself) const {
+    std::error_code failed;
+    if (!std::filesystem::exists(path_, failed) && !failed) return {};
+    if (auto stopped = is_itself ? Result<void>() : set_running(unit_, false); !stopped) return stopped;
+    if (auto disabled = set_at_boot(unit_, false); !disabled) return disabled;
+    std::filesystem::remove(path_, failed);
+    return failed ? errno_error("cannot remove " + path_, failed.value()) : Result<void>();
+  }
+
+ private:
+  const std::string resource_;
+  const OwnService unit_{.kind = OwnService::Kind::unit, .name = fmt::format("systole-leave-{}.service", resource_)};
+  const std::string path_ = "/etc/systemd/system/" + unit_.name;
+};
 
 struct Leaving : SetupState {
   bool listed = false;         // the cluster may run an instance here
@@ -54,12 +102,14 @@ Error cannot_hand_over(const Error& error) {
 /// Another node must have the data before this copy leaves.
 void check_others(Leaving& it) {
   const MysqlView& view = it.cluster.view;
-  const auto successor = successor_for_leaving(view);
-  if (successor) it.successor = *successor;
+  const auto plan = plan_leaving(view, other_copies(it.cluster));
+  it.last = plan && plan->dissolves;
+  if (it.last) return;
+  if (plan) it.successor = plan->successor;
   if (const auto fit = it.successor.empty() ? Result<void>() : check_configuration(view, it.successor, false); !fit)
     it.faults.push_back(cannot_hand_over(fit.error()).what);
-  if (!successor)
-    it.faults.push_back(successor.error().what);
+  if (!plan)
+    it.faults.push_back(plan.error().what);
   else if (const auto serves =
                view.record.in_sync == view.self ? check_serves(it, view.record.primary) : Result<void>();
            !serves)
@@ -77,17 +127,16 @@ void check_others(Leaving& it) {
 Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   Leaving it{check_setup(options, log)};
   it.listed = has(it.cluster.cib.databases, it.cluster.self);
-  it.last = it.listed && other_copies(it.cluster).empty();
   const Environment env = process_environment();  // the attributes refer to it
   const auto events =
       agents::Attributes(env).property(mysql::events_property(it.names.resource),
                                        std::string(mysql::replication_properties), boot_time() + tool_timeout);
   it.events = (events && *events == "on") || mysql::is_switched_on(it.server.options, "event-scheduler");
-  if (!it.faults.empty()) return it;
+  if (!it.faults.empty() || options.finishes) return it;
   if (!it.listed && !it.drop_in.ours)
     it.faults.push_back(
         fmt::format("the server on {} does not belong to the cluster's '{}'", it.cluster.self, options.resource));
-  if (it.listed && !it.last) check_others(it);
+  if (it.listed) check_others(it);
   return it;
 }
 
@@ -164,8 +213,7 @@ Result<void> hand_over(const Leaving& it, Log& log) {
                            it.successor, serves.error().what)};
 }
 
-Result<void> act(const Leaving& it, Log& log) {
-  if (const auto switched = it.successor.empty() ? Result<void>() : hand_over(it, log); !switched) return switched;
+Result<void> act(const Leaving& it) {
   if (it.last) {
     if (const auto done = dissolve(it.names, it.cluster.crmd, it.server.settings.place(), ""); !done) return done;
     say(fmt::format("  - the cluster no longer has '{}'\n", it.names.clone()));
@@ -173,10 +221,16 @@ Result<void> act(const Leaving& it, Log& log) {
     if (const auto done = leave_cluster(it.names, it.cluster.self, it.cluster.crmd, it.server.settings.place()); !done)
       return done;
     say(fmt::format("  - the cluster runs '{}' without {}\n", it.names.clone(), it.cluster.self));
+  } else {  // an earlier run may have ended while the cluster was stopping the server
+    const auto wait = [&] { return control::wait_until_idle(it.cluster.crmd, stop_timeout); };
+    if (const auto done = it.cluster.cib.resource ? unlist(it.names, it.cluster.self, wait) : wait(); !done)
+      return done;
   }
   // An earlier run that started the service has done this already.
-  const bool serves = !it.listed && it.server.pid;
-  if (!serves)
+  const auto services_now = find_services();
+  if (!services_now) return services_now.error();
+  if (is_absent(mysql::ServerProcess::find(it.server.settings.place())) ||
+      std::ranges::none_of(*services_now, &OwnService::active))
     if (const auto done = forget_replication(it); !done) return done;
   const bool ended = it.last || !it.cluster.cib.resource;
   if (const auto done = forget_records(it.names, it.server.settings, it.cluster.self, ended); !done) return done;
@@ -210,23 +264,44 @@ Result<void> act(const Leaving& it, Log& log) {
   return {};
 }
 
+Result<void> leave(const Leaving& it, Log& log) {
+  const Continuation continuation(it.names.resource);
+  return run_steps({[&] { return it.successor.empty() ? Result<void>() : hand_over(it, log); },
+                    [&] { return continuation.install(); }, [&] { return act(it); },
+                    [&] { return continuation.remove(false); }});
+}
+
+/// A command that had not taken this node out yet is withdrawn, because its checks are out of date.
+int finish(const Leaving& it) {
+  auto done = !it.listed && it.drop_in.ours ? act(it) : Result<void>();
+  if (done) done = Continuation(it.names.resource).remove(true);
+  if (!done) complain(fmt::format("systole mysql leave: {}\n", done.error().what));
+  return done ? exit_code::ok : exit_code::error;
+}
+
+Result<LockFile> await_setup_lock(Duration timeout) {
+  for (const Time end = boot_time() + timeout;;)
+    if (auto lock = lock_setup(); lock || !pause_for(200ms, end)) return lock;
+}
+
 }  // namespace
 
 int mysql_leave(const SetupOptions& options) {
   if (!is_database_name(options.resource))
     return refuse("leave", {fmt::format("'{}' is not a valid database name", options.resource)});
-  const auto lock = lock_setup();
+  const auto lock = await_setup_lock(options.finishes ? command_timeout : Duration{});
   if (!lock) return refuse("leave", {lock.error().what});
   Log log;
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
+  if (options.finishes) return finish(it);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                   it.server.settings.datadir, numbered(plan_of(it))));
   if (!options.yes) return end_dry_run("leave");
   const InterruptMark mark;
   const TerminalMayGo terminal;
-  if (const auto done = act(it, log); !done) {
+  if (const auto done = leave(it, log); !done) {
     complain(fmt::format("systole mysql leave: {}\nThe completed steps remain. Run the command again to continue.\n",
                          done.error().what));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code_of(done.error());

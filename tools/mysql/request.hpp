@@ -35,4 +35,7 @@ class FiledRequest {
   Time filed_at_{};
 };
 
+/// Files a restart or an upgrade, shows its steps, and waits for its end. Ctrl-C or a failed start withdraws it.
+Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view);
+
 }  // namespace systole::tools

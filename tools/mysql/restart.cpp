@@ -3,38 +3,40 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "agents/mysql/policy/requests.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/request.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
-#include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 
-namespace {
-
-constexpr Duration restart_timeout = 1h;  // each step has a shorter limit of its own
-
-/// Returns the new primary.
-Result<std::string> watch_restart(FiledRequest& request, const SetupNames& names, const ViewReader& read_view) {
+Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view) {
   using Stage = mysql::AdminRequest::Stage;
+  // Each step has a shorter limit of its own.
+  const Duration timeout = wanted.kind == mysql::AdminRequest::Kind::upgrade ? 72h : 1h;
+  const SetupNames names{view.resource};
+  if (const auto target = switch_target(view, ""); target && !has(wanted.restarted, view.record.primary))
+    if (const auto fit = check_configuration(view, *target, wanted.skips_checks); !fit) return fit;
+  FiledRequest request(view, std::move(wanted));
+  if (const auto filed = request.file(view); !filed) return filed;
   mysql::AdminRequest last;
-  std::string primary;
-  const auto has_ended = [&](const MysqlView& view) {
+  const auto has_ended = [&](const MysqlView&) {
     const mysql::AdminRequest before = std::exchange(last, request.poll());
-    const bool is_new = last.stage != before.stage || last.node != before.node;
-    if (is_new && last.stage == Stage::restarting) say(fmt::format("  - restarting the replica on {}\n", last.node));
-    if (is_new && last.stage == Stage::switching) {
+    if (last.stage == before.stage && last.node == before.node) return false;
+    if (last.stage == Stage::restarting) say(fmt::format("  - restarting the replica on {}\n", last.node));
+    if (last.stage == Stage::upgrading) say(fmt::format("  - running mariadb-upgrade on {}\n", last.node));
+    if (last.stage == Stage::switching) {
       say(fmt::format("  - making {} the primary\n", last.node));
       clear_moves(names.resource);
     }
-    primary = view.record.primary;
     return !last.is_open();
   };
-  const auto ended = await_cluster(names, restart_timeout, read_view, has_ended, "start");
-  if (ended) return last.stage == Stage::done ? Result<std::string>(primary) : Error{Errc::refused, last.why};
+  const auto ended = await_cluster(names, timeout, read_view, has_ended, "start");
+  if (ended) return last.stage == Stage::done ? Result<void>() : Error{Errc::refused, last.why};
   if (const auto withdrawn = request.withdraw(); !withdrawn)
     return Error{ended.error().code, fmt::format("{}; the cluster may still continue", ended.error().what)};
   if (ended.error().code != Errc::refused) return ended.error();
@@ -43,25 +45,20 @@ Result<std::string> watch_restart(FiledRequest& request, const SetupNames& names
                                           last.node, ended.error().what, names.resource)};
 }
 
-}  // namespace
-
 int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
-  const auto target = switch_target(view, "");
-  if (!target) return refuse("restart", {target.error().what});
-  if (const std::string why = why_versions_forbid_restart(view); !why.empty()) return refuse("restart", {why});
-  if (const auto fit = check_configuration(view, *target, options.yes); !fit)
-    return refuse("restart", {fit.error().what});
-
+  const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes};
+  if (const auto target = switch_target(view, ""); !target) return refuse("restart", {target.error().what});
+  if (const auto possible = may_begin(request, facts_of(view)); !possible)
+    return refuse("restart", {possible.error().what});
   const InterruptMark mark;
-  FiledRequest request(view, {.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes});
-  if (const auto filed = request.file(view); !filed) return refuse("restart", {filed.error().what});
-  const auto primary = watch_restart(request, {view.resource}, read_view);
-  if (!primary) {
+  if (const auto done = restart_in_turn(view, request, read_view); !done) {
     here.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",
-                            primary.error().what);
+                            done.error().what);
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
-  here.out += fmt::format("\nAll servers of {} were restarted. {} is the primary now.\n", view.resource, *primary);
+  const auto now = read_view();
+  here.out += fmt::format("\nAll servers of {} were restarted.{}\n", view.resource,
+                          now ? fmt::format(" {} is the primary now.", now->record.primary) : "");
   return exit_code::ok;
 }
 

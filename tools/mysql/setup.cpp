@@ -136,7 +136,7 @@ Result<LockFile> lock_setup() {
   auto lock = LockFile::take("/run/systole-mysql-setup.lock");
   if (!lock && lock.error().code == Errc::exists)
     return Error{Errc::refused,
-                 "another 'systole mysql create', 'join', 'upgrade' or 'restore' is running on this machine"};
+                 "another 'systole mysql create', 'join', 'leave', 'upgrade' or 'restore' is running on this machine"};
   return lock;
 }
 

@@ -386,18 +386,18 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
   const agents::Attributes attributes(env);
   if (const auto gone = attributes.delete_permanent(names.address_attribute(), node, boot_time() + tool_timeout); !gone)
     return gone;
-  const mysql::PeerTls tls(agents::paths_from(env), names.resource);
-  for (const std::string& file : {names.credentials_file(), tls.own_file(), tls.kept_file()})
-    if (const auto gone = remove_file(file); !gone) return gone;
-  say(fmt::format("  - {} removed\n", names.credentials_file()));
   // Keep the notes until the services run: another attempt would need them.
   const auto text = read_file(drop_in.path);
   if (is_unknown(text)) return text.error();
   std::string notes;
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (line.starts_with('#')) notes += line + "\n";
-  if (const auto kept = write_file(drop_in.path, notes); !kept) return kept;
+  if (const auto kept = write_file(drop_in.path, notes, true); !kept) return kept;
   if (const auto restored = restore_services(drop_in.services); !restored) return restored;
+  const mysql::PeerTls tls(agents::paths_from(env), names.resource);
+  for (const std::string& file : {names.credentials_file(), tls.own_file(), tls.kept_file()})
+    if (const auto gone = remove_file(file); !gone) return gone;
+  say(fmt::format("  - {} removed\n", names.credentials_file()));
   if (const auto gone = remove_file(drop_in.path); !gone) return gone;
   say(fmt::format("  - {} removed\n", drop_in.path));
   return {};

@@ -2,11 +2,12 @@
 // Gathers the facts for `systole mysql upgrade` and performs its steps; see upgrade.hpp.
 #include "tools/mysql/upgrade.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include "agents/kit/attributes.hpp"
+#include "agents/mysql/policy/upgrade_plan.hpp"
+#include "agents/mysql/server/data_version.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -14,11 +15,9 @@
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/subprocess.hpp"
-#include "crmd/io/agent_rules.hpp"
 #include "services/control/commands.hpp"
-#include "tools/agent/one_call.hpp"
-#include "tools/agent/verbs.hpp"
 #include "tools/mysql/datadir.hpp"
+#include "tools/mysql/request.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/versions.hpp"
@@ -26,19 +25,14 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration standby_timeout = 10min, follow_timeout = 1h, report_timeout = 30s, tables_timeout = 24h;
+using mysql::UpgradeFacts, mysql::UpgradeStep;
 
-bool is_locked(const char* path) {
-  const Fd file(::open(path, O_RDONLY | O_CLOEXEC));
-  struct flock lock {};
-  lock.l_type = F_WRLCK;
-  return file && ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-}
+constexpr Duration standby_timeout = 10min;
 
 /// Returns why programs or libraries may be missing on this machine now; "" if no reason is known.
 std::string why_packages_are_busy() {
-  for (const char* const lock : {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"})
-    if (is_locked(lock)) return "the package manager is running: wait until it has finished, and run this again";
+  if (mysql::is_package_manager_running())
+    return "the package manager is running: wait until it has finished, and run this again";
   const auto listed = run_tool({"dpkg-query", "--show", "--showformat", "${db:Status-Status} ${Package}\n"});
   if (!listed) return listed.error().code == Errc::not_found ? "" : listed.error().what;
   for (const std::string& line : split(*listed, '\n'))
@@ -69,14 +63,15 @@ class Upgrade {
     const auto maintenance = is_in_maintenance(env_, boot_time() + tool_timeout);
     if (!maintenance) return maintenance.error();
     facts.view.maintenance = *maintenance;
-    facts.packages_busy = why_packages_are_busy();
+    facts.obstacle = why_packages_are_busy();
     server_ = server_of(names_.resource);
     if (server_.settings.binary.empty() || (server_.release && !server_.layout_known))
       return Error{Errc::io, server_.faults.front()};
     facts.installed = server_.release;
     const auto data = facts.installed ? mysql::read_data_version(server_.settings) : mysql::DataVersion{};
     if (!data) return data.error();
-    facts.data = *data;
+    if (const auto why = facts.installed ? data->why_too_new_for(*facts.installed) : ""; !why.empty())
+      facts.obstacle = why + (facts.standby.contains(self_) ? ". For a copy, first run 'systole standby --off'" : "");
     return facts;
   }
 
@@ -88,33 +83,16 @@ class Upgrade {
         return enter_standby();
       case UpgradeStep::leave_standby:
         return leave_standby();
-      case UpgradeStep::catch_up:
-        return catch_up();
-      case UpgradeStep::upgrade_tables:
-        return upgrade_tables();
+      case UpgradeStep::request:
+        return request();
     }
     return {};
   }
 
  private:
-  /// A third database follows without being in sync.
-  static bool has_caught_up(const MysqlView& view) {
-    if (!is_primary(view) || view.record.primary == view.self) return is_primary(view);
-    return view.is_replicating(view.self) && view.report_of(view.self)->behind_s == 0 && !is_stalled(view) &&
-           !view.record.in_sync.empty();
-  }
-
-  /// A replica that needs a copy gets it by itself, but only from a primary of its own series.
-  Result<void> catch_up() const {
-    std::string hopeless;
-    const auto ended = await_cluster(names_, follow_timeout, read_view_, [&](const MysqlView& view) {
-      if (const std::string lacks = view.why_incomplete(view.self); !lacks.empty() && is_primary(view))
-        if (const auto why = mysql::why_no_copy(mysql::releases_of(facts_of(view)), self_, view.record.primary);
-            !why.empty())
-          hopeless = fmt::format("{} needs a new copy ({}). {}", self_, lacks, why);
-      return !hopeless.empty() || has_caught_up(view);
-    });
-    return hopeless.empty() ? ended : Error{Errc::refused, hopeless};
+  Result<void> request() {
+    const auto facts = gather();
+    return facts ? restart_in_turn(facts->view, upgrade_request(*facts), read_view_) : facts.error();
   }
 
   Result<void> hand_over() {
@@ -172,26 +150,13 @@ class Upgrade {
       return view.says(view.self, [](const mysql::Report& own) { return own.release.running.has_value(); });
     };
     const auto started = await_cluster(names_, standby_timeout, read_view_, runs, "start");
-    if (started || InterruptMark::is_set()) return started;
+    if (started)
+      return await_cluster(names_, standby_timeout, read_view_, [](const MysqlView& view) { return is_primary(view); });
+    if (InterruptMark::is_set()) return started;
     return Error{started.error().code,
                  fmt::format("the server does not start ({}). Correct the cause, such as an option in my.cnf that "
                              "the new release no longer has",
                              started.error().what)};
-  }
-
-  Result<void> upgrade_tables() const {
-    auto request = request_for_resource("ocf:systole:mysql", names_.resource, "upgrade");
-    if (!request) return request.error();
-    request->timeout = tables_timeout;
-    const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
-    const auto ran = run_watched(command, [](const std::string&) { return not_interrupted(); });
-    if (!ran) return ran.error();
-    if (ran->code != 0) return Error{Errc::io, "the tables were not upgraded: " + io::exit_reason_of(ran->err)};
-    // The next node decides by what this one publishes.
-    const auto is_reported = [](const MysqlView& view) {
-      return view.says(view.self, [](const mysql::Report& own) { return !own.release.old_tables; });
-    };
-    return await_cluster(names_, report_timeout, read_view_, is_reported);
   }
 
   ToolContext& here_;
@@ -204,6 +169,17 @@ class Upgrade {
   std::string self_;
   OwnServer server_;
 };
+
+std::string request_in_words(const UpgradeFacts& facts) {
+  const std::vector<std::string> unchanged = upgrade_request(facts).restarted;
+  const std::string& primary = facts.view.record.primary;
+  std::string text;
+  for (const auto& [node, report] : facts.view.reports)
+    if (!has(unchanged, node) && node != primary) text += fmt::format("restart the server on {}; ", node);
+  if (is_primary(facts.view) && !has(unchanged, primary))
+    text += fmt::format("switch over, which interrupts the clients for a moment; restart the server on {}; ", primary);
+  return text + "upgrade any tables of an older series, which locks them; wait until the replicas have caught up";
+}
 
 std::string step_in_words(UpgradeStep step, const UpgradeFacts& facts) {
   const std::string& self = facts.view.self;
@@ -218,10 +194,8 @@ std::string step_in_words(UpgradeStep step, const UpgradeFacts& facts) {
     case UpgradeStep::leave_standby:
       return fmt::format("let {} run resources again, and start {} {} there", self, product_of(*facts.installed),
                          to_string(*facts.installed));
-    case UpgradeStep::catch_up:
-      return fmt::format("wait until {} has caught up", self);
-    case UpgradeStep::upgrade_tables:
-      return fmt::format("run mariadb-upgrade on {} alone; a table that it must rebuild is locked meanwhile", self);
+    case UpgradeStep::request:
+      return request_in_words(facts);
   }
   return {};
 }

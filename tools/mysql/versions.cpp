@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <set>
-
 #include "tools/agent/verbs.hpp"
 #include "tools/mysql/setup.hpp"
 
@@ -21,21 +19,11 @@ std::string why_versions_forbid_switch(const MysqlView& view, const std::string&
   mysql::Releases releases = mysql::releases_of(facts_of(view));
   const std::string &from = view.record.primary, &to = wanted.empty() ? view.record.in_sync : wanted;
   const auto present = releases[from].running, next = releases[to].running;
-  if (!present || !next || next->series() <= present->series()) return {};
+  if (!is_older(releases, from, to)) return {};
   return fmt::format(
       "{0} runs {4} {1}, and could not follow {2}, which runs {3}. Run 'systole mysql upgrade' on "
       "{0} instead, which includes the switchover",
       from, series_of(*present), to, series_of(*next), product_of(*present));
-}
-
-std::string why_versions_forbid_restart(const MysqlView& view) {
-  std::set<mysql::Version> series;
-  for (const auto& [node, release] : mysql::releases_of(facts_of(view)))
-    for (const auto& version : {release.running, release.installed})
-      if (version) series.insert(version->series());
-  if (series.size() < 2) return {};
-  return fmt::format("an upgrade from {} {} to {} has begun: continue it with 'systole mysql upgrade'",
-                     product_of(*series.begin()), series_of(*series.begin()), series_of(*series.rbegin()));
 }
 
 std::string why_versions_forbid_reseed(const MysqlView& view, const std::optional<mysql::Version>& installed_here) {

@@ -16,7 +16,6 @@ OwnServer server_of(const std::string& resource);
 // These pure functions return "" if the versions allow the command.
 /// `wanted` is the new primary; "" is the replica in sync.
 std::string why_versions_forbid_switch(const MysqlView& view, const std::string& wanted);
-std::string why_versions_forbid_restart(const MysqlView& view);
 std::string why_versions_forbid_reseed(const MysqlView& view, const std::optional<mysql::Version>& installed_here);
 
 }  // namespace systole::tools

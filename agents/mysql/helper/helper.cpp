@@ -239,8 +239,8 @@ class Helper {
   const SyncCoordinator& sync_ = supervisor_.sync();
   LocalRepairPort repair_port_{instance_, settings_};
   JobPolicy jobs_{instance_.ports(), repair_port_};
-  LocalSwitchoverCheck switchover_check_{instance_};
-  RequestPolicy requests_{instance_.ports(), switchover_check_};
+  LocalRequestPort request_port_{instance_};
+  RequestPolicy requests_{instance_.ports(), request_port_};
   LocalPasswordPort password_port_{instance_, settings_};
   PasswordPolicy passwords_{instance_.ports(), password_port_};
   Donor donor_{call_, settings_, instance_.cluster.self()};

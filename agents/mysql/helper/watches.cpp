@@ -8,6 +8,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/instance/server_tls.hpp"
+#include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/preflight.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/account.hpp"
@@ -197,7 +198,7 @@ void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
   next_question_ = boot_time() + question_again;
 }
 
-std::optional<std::string> LocalSwitchoverCheck::poll(const std::string& target) {
+std::optional<std::string> LocalRequestPort::poll_check(const std::string& target) {
   constexpr std::string_view finished = "=";  // a message must not be empty
   if (!worker_.is_launched()) {
     const std::string host = instance_.cluster.address_of(target);
@@ -211,6 +212,20 @@ std::optional<std::string> LocalSwitchoverCheck::poll(const std::string& target)
   if (!message) return std::nullopt;
   worker_.end();
   return message->empty() ? "the check's process has failed" : message->substr(finished.size());
+}
+
+Result<void> LocalRequestPort::start_upgrade(const std::string& by) {
+  const auto child = instance_.jobs.start(Job::upgrade, instance_.settings, [&](agents::Call& own) {
+    const auto done = upgrade_all_tables(own, instance_.settings, Deadline::in(spec_of(Job::upgrade).timeout));
+    if (done) return 0;
+    own.log().warning("the tables were not upgraded: {}", done.error().what);
+    change_state(own, [&](State& state) {
+      state.repairs.request.by = by;
+      state.repairs.request.refusal = done.error().what;
+    });
+    return 1;
+  });
+  return child ? Result<void>() : child.error();
 }
 
 /// The cluster's key may have changed since the own password was derived.

@@ -120,12 +120,13 @@ class ReplicationProbe {
   Time next_question_{}, next_login_{};
 };
 
-/// Runs objection_to_switchover() in a child process, because it waits for the replica.
-class LocalSwitchoverCheck final : public SwitchoverCheck {
+/// The port RequestPort. It runs objection_to_switchover() in a child process, because that waits for the replica.
+class LocalRequestPort final : public RequestPort {
  public:
-  explicit LocalSwitchoverCheck(LocalInstance& instance) : instance_(instance) {}
-  std::optional<std::string> poll(const std::string& target) override;
-  void cancel() override { worker_.end(); }
+  explicit LocalRequestPort(LocalInstance& instance) : instance_(instance) {}
+  std::optional<std::string> poll_check(const std::string& target) override;
+  void cancel_check() override { worker_.end(); }
+  Result<void> start_upgrade(const std::string& by) override;
 
  private:
   LocalInstance& instance_;

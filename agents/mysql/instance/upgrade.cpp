@@ -125,6 +125,7 @@ const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServ
   if (!release_.running || seen.longest_wait > settings_.ack_timeout / 4) return release_;
   if (const auto data = read_data_version(settings_)) release_.old_tables = data->needs_upgrade_for(*release_.running);
   release_.replaced = release_.replaced || process.runs_replaced_program();
+  release_.is_installing = release_.replaced && is_package_manager_running();
   if (release_.replaced) check_new_program();
   return release_;
 }

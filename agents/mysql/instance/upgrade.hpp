@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What the agent does about a new release of MariaDB. The distribution's service would run mariadb-upgrade, but the
 // cluster does not use that service. So a start upgrades the system tables, which takes seconds. The users' tables can
-// take hours, and are left to the action "upgrade", which `systole mysql upgrade` calls.
+// take hours, and are left to the job `upgrade`, or for a single server to the action of that name.
 #pragma once
 
 #include <optional>

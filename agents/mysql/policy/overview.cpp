@@ -122,18 +122,19 @@ Result<std::string> switch_target(const Overview& view, const std::string& wante
                fmt::format("{} is cut off from the cluster: 'systole status' says what to do", view.self)};
 }
 
-Result<std::string> successor_for_leaving(const Overview& view) {
+Result<LeavePlan> plan_leaving(const Overview& view, const std::vector<std::string>& copies) {
+  if (copies.empty()) return LeavePlan{.dissolves = true};
   for (const auto& [node, report] : view.reports)
     if (const auto& other = report.tasks.request)
       return Error{Errc::exists, fmt::format("another request is under way ({})", request_words(*other))};
-  if (view.record.primary != view.self && is_primary(view)) return std::string{};
+  if (view.record.primary != view.self && is_primary(view)) return LeavePlan{};
   if (view.record.primary != view.self)
     return Error{
         Errc::refused,
         fmt::format("there is no primary now, and this node's copy may be needed: see 'systole mysql status {}'",
                     view.resource)};
   const auto target = switch_target(view, "");
-  if (target) return target;
+  if (target) return LeavePlan{.successor = *target};
   return Error{target.error().code,
                fmt::format("{} is the primary, and no other node can take over: {}", view.self, target.error().what)};
 }

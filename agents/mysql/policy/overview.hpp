@@ -89,7 +89,13 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored = false
 Result<std::string> meaning_of_reseed(const Overview& view, const std::string& node = {});
 /// Returns the new primary's node. The error says what prevents a switchover.
 Result<std::string> switch_target(const Overview& view, const std::string& wanted);
-/// For a node that leaves while others have a copy: returns the node that must become the primary first; "": none.
-Result<std::string> successor_for_leaving(const Overview& view);
+
+struct LeavePlan {
+  bool dissolves = false;      // no other node has a copy, so the cluster gives the database up
+  std::string successor = {};  // becomes the primary first; "": none has to
+};
+/// Decides how this node leaves. `copies` are the other nodes that the configuration lists for the database: one that
+/// is silent still has its copy.
+Result<LeavePlan> plan_leaving(const Overview& view, const std::vector<std::string>& copies);
 
 }  // namespace systole::mysql

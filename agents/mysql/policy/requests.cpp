@@ -16,7 +16,7 @@ namespace {
 using Stage = AdminRequest::Stage;
 
 constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, stray_request_read_every = 30s;
-constexpr Duration ban_again = 10s;
+constexpr Duration ban_again = 10s, upgrade_again = 5s;
 constexpr Duration reload_timeout = 5s;  // until all nodes have the same parameters
 constexpr std::string_view helper_user = "systole@";
 
@@ -25,17 +25,20 @@ std::int64_t result_kept_s(const AdminRequest& request) {
   return request.stage == Stage::failed && request.by.starts_with(helper_user) ? 3600 : 30;
 }
 
-std::int64_t timeout_s(Stage stage) {
-  switch (stage) {
+std::int64_t timeout_s(const AdminRequest& request) {
+  switch (request.stage) {
     case Stage::filed:
       return 300;  // the command's node has set the time, and its clock may differ
     case Stage::waiting:
       return 10;  // right after a switchover, or while a replica reconnects, obstacles soon disappear
     case Stage::restarting:
       return 780;
+    case Stage::upgrading:
+      return spec_of(Job::upgrade).timeout / 1s;
+    case Stage::following:
+      return has(request.restarted, request.node) ? 3600 : 60;  // it may have been in standby for hours
     case Stage::checking:
     case Stage::switching:
-    case Stage::following:
     case Stage::copying:
     case Stage::renewing:
       return 60;
@@ -76,9 +79,9 @@ class RequestSteps {
       case Stage::switching:
         return await_promotion();
       case Stage::following:
-        return is_redundant() && is_replicating(database_, facts_.self)
-                   ? restart(facts_.self)
-                   : wait(facts_.self + " does not follow the new primary, and was not restarted");
+        return await_following();
+      case Stage::upgrading:
+        return await_tables();
       case Stage::copying:
         return await_answer();
       case Stage::renewing:
@@ -94,28 +97,87 @@ class RequestSteps {
   /// Roles may change between any two steps. The request allows only the one change that it makes.
   std::string why_void() const {
     const bool is_mine = record_.primary == facts_.self;
-    const bool has_switched = request_.stage == Stage::following ||
-                              (request_.stage == Stage::restarting && request_.node == facts_.self) ||
-                              (request_.stage == Stage::switching && record_.primary == request_.node);
+    const bool is_own_turn = request_.node == facts_.self;
+    if (is_own_turn && request_.stage == Stage::upgrading) return {};  // in either role
+    const bool has_switched =
+        (is_own_turn && (request_.stage == Stage::following || request_.stage == Stage::restarting)) ||
+        (request_.stage == Stage::switching && record_.primary == request_.node);
     if (has_switched ? !is_mine : is_mine && record_.epoch == request_.epoch) return {};
     return fmt::format("{} was promoted meanwhile", record_.primary);
   }
 
   AdminRequest begin_next_step() {
-    if (request_.kind == AdminRequest::Kind::reseed) return begin_copy();
-    if (request_.kind == AdminRequest::Kind::password) return begin_password();
+    switch (request_.kind) {
+      case AdminRequest::Kind::switchover:
+        return begin_switchover();
+      case AdminRequest::Kind::restart:
+        return continue_restart();
+      case AdminRequest::Kind::reseed:
+        return begin_copy();
+      case AdminRequest::Kind::password:
+        return begin_password();
+      case AdminRequest::Kind::upgrade:
+        return continue_upgrade();
+    }
+    return request_;
+  }
+
+  AdminRequest begin_switchover() {
     const auto target = switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
-    if (request_.kind == AdminRequest::Kind::restart)
-      for (const auto& [node, report] : database_.reports)
-        if (report.kind == Report::Kind::replica && node != facts_.self && !has(request_.restarted, node))
-          return restart(node);
-    if (has(request_.restarted, facts_.self)) return enter(Stage::done);
     return enter(request_.skips_checks ? Stage::switching : Stage::checking, *target);
   }
 
+  AdminRequest continue_restart() {
+    if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
+    if (const auto target = switch_target(database_, "", ""); !target) return wait(target.error().what);
+    for (const auto& [node, report] : database_.reports)
+      if (report.kind == Report::Kind::replica && needs_restart(node)) return restart(node);
+    return needs_restart(facts_.self) ? restart_primary() : enter(Stage::done);
+  }
+
+  /// Unlike a restart, this also helps replicas that cannot follow before their upgrade.
+  AdminRequest continue_upgrade() {
+    if (const auto serving = switch_target(database_, "", facts_.self); !serving) return wait(serving.error().what);
+    for (const auto& [node, report] : database_.reports) {
+      if (report.kind != Report::Kind::replica) continue;
+      if (needs_restart(node)) {
+        const auto target = switch_target(database_, "", "");
+        const bool is_detached = record_.in_sync != node && !report.streams && !fault_of_primary(database_);
+        return target || is_detached ? restart(node) : wait(target.error().what);
+      }
+      if (report.release.old_tables) return enter(Stage::upgrading, node);
+      const bool can_follow = report.why_incomplete.empty() && !is_older(releases_, node, facts_.self);
+      if (can_follow && !has_caught_up(node)) return enter(Stage::following, node);
+    }
+    if (needs_restart(facts_.self)) return restart_primary();
+    return releases_.at(facts_.self).old_tables ? enter(Stage::upgrading, facts_.self) : enter(Stage::done);
+  }
+
+  /// Begins with a switchover, after which all servers must be able to follow.
+  AdminRequest restart_primary() {
+    if (const std::string why = why_start_would_fail(facts_.self); !why.empty()) return wait(why);
+    const Report* const target = report_from(database_, record_.in_sync);
+    const Version series = target == nullptr ? Version{} : target->release.running.value_or(Version{}).series();
+    for (const auto& [node, release] : releases_)
+      if (release.next() && release.next()->series() < series)
+        return fail(fmt::format("{} could not follow {}: install {} {} there first", node, record_.in_sync,
+                                product_of(series), series_of(series)));
+    return begin_switchover();
+  }
+
+  std::string why_start_would_fail(const std::string& node) const {
+    const Release& release = database_.reports.at(node).release;
+    if (release.is_installing) return "the package manager is running on " + node;
+    if (release.replaced && !release.installed) return fmt::format("the new server program on {} does not run", node);
+    if (release.installed && release.running && release.installed->series() < release.running->series())
+      return fmt::format("{} has an older series installed, which cannot use its data", node);
+    return {};
+  }
+
   AdminRequest restart(const std::string& node) {
+    if (const std::string why = why_start_would_fail(node); !why.empty()) return wait(why);
     request_.subject = std::to_string(database_.reports.at(node).pid);
     return enter(Stage::restarting, node);
   }
@@ -126,10 +188,38 @@ class RequestSteps {
     const Report* const report = report_from(database_, node);
     if (report == nullptr) return wait(node + " does not report");
     if (std::to_string(report->pid) == request_.subject) return wait(node + " was not stopped");
-    if (!is_replicating(database_, node) || !is_redundant()) return wait(node + " does not replicate again");
+    if (is_upgrade() ? !report->release.running : !has_caught_up(node)) return wait(node + " does not replicate again");
     request_.restarted.push_back(node);
-    return enter(node == facts_.self ? Stage::done : Stage::waiting);
+    return is_upgrade() ? enter(Stage::following, node) : finish(node);
   }
+
+  AdminRequest await_following() {
+    const std::string node = request_.node;
+    if (needs_restart(node))
+      return has_caught_up(node) || (is_upgrade() && is_older(releases_, node, record_.primary))
+                 ? restart(node)
+                 : wait(node + " does not follow the new primary, and was not restarted");
+    if (!runs(node)) return fail(fmt::format("the server on {} has stopped, or does not report", node));
+    const Report& report = database_.reports.at(node);
+    if (report.release.old_tables) return enter(Stage::upgrading, node);
+    if (!report.why_incomplete.empty())
+      return fail(fmt::format("{} needs a new copy: {}", node, report.why_incomplete));
+    return has_caught_up(node) ? finish(node) : wait(node + " has not caught up");
+  }
+
+  AdminRequest await_tables() {
+    const std::string node = request_.node;
+    if (!runs(node)) return fail(fmt::format("the server on {} has stopped, or does not report", node));
+    const Report& report = database_.reports.at(node);
+    if (report.tasks.answers == request_.by && !report.tasks.refusal.empty())
+      return fail(fmt::format("the tables on {} were not upgraded: {}", node, report.tasks.refusal));
+    if (!report.release.running || report.release.old_tables)
+      return wait("mariadb-upgrade has not finished on " + node);
+    return node == record_.primary ? finish(node) : enter(Stage::following, node);
+  }
+
+  /// The node that has the request is the last one.
+  AdminRequest finish(const std::string& node) { return enter(node == facts_.self ? Stage::done : Stage::waiting); }
 
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
@@ -145,7 +235,8 @@ class RequestSteps {
                                               : fail(request_.node + " is no longer in sync");
     const Report* const report = report_from(database_, request_.node);
     if (report == nullptr || report->kind != Report::Kind::primary) return wait(request_.node + " was not promoted");
-    return enter(request_.kind == AdminRequest::Kind::restart ? Stage::following : Stage::done, request_.node);
+    return request_.kind == AdminRequest::Kind::switchover ? enter(Stage::done, request_.node)
+                                                           : enter(Stage::following, facts_.self);
   }
 
   AdminRequest begin_copy() {
@@ -190,13 +281,19 @@ class RequestSteps {
     return lagging.empty() ? enter(Stage::done) : wait(lagging + " still uses the old password");
   }
 
+  bool is_upgrade() const { return request_.kind == AdminRequest::Kind::upgrade; }
+  bool needs_restart(const std::string& node) const { return !has(request_.restarted, node); }
+  bool runs(const std::string& node) const {
+    return database_.reports.contains(node) && database_.reports.at(node).kind != Report::Kind::down;
+  }
+  bool has_caught_up(const std::string& node) const { return is_replicating(database_, node) && is_redundant(); }
   bool is_redundant() const { return switch_target(database_, "", "").has_value(); }
-  bool is_overdue() const { return facts_.now_s - request_.since_s > timeout_s(request_.stage); }
+  bool is_overdue() const { return facts_.now_s - request_.since_s > timeout_s(request_); }
 
   AdminRequest wait(const std::string& why) { return is_overdue() ? fail(why) : request_; }
 
   AdminRequest fail(const std::string& why) {
-    request_.why = words_for_report(why);
+    request_.why = why;
     return enter(Stage::failed, request_.node);
   }
 
@@ -211,6 +308,7 @@ class RequestSteps {
   const RequestFacts& facts_;
   const DatabaseFacts& database_ = facts_.database;
   const Record& record_ = database_.record;
+  const Releases releases_ = releases_of(database_);
 };
 
 }  // namespace
@@ -281,7 +379,18 @@ Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node) {
 }
 
 AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
-  return RequestSteps(std::move(request), facts).next();
+  AdminRequest next = RequestSteps(std::move(request), facts).next();
+  next.why = words_for_report(next.why);
+  return next;
+}
+
+Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts) {
+  request.stage = Stage::waiting;
+  request.epoch = facts.record.epoch;
+  const RequestFacts overdue{
+      .self = facts.record.primary, .database = facts, .now_s = request.since_s + timeout_s(request) + 1};
+  const AdminRequest next = RequestSteps(std::move(request), overdue).next();
+  return next.stage == Stage::failed ? Error{Errc::refused, next.why} : Result<void>();
 }
 
 void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
@@ -296,11 +405,13 @@ void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& 
     read_at_ = instance_.host.time();
   }
   if (is_open()) seen.tasks.request = request_;
-  for (const auto& [node, report] : reports)
-    if (const auto& asked = report.tasks.request; asked && report.kind == Report::Kind::primary &&
-                                                  asked->stage == Stage::copying && asked->node == instance_.self() &&
-                                                  seen.answers && !seen.writable)
+  for (const auto& [node, report] : reports) {
+    const auto& asked = report.tasks.request;
+    if (!asked || asked->node != instance_.self() || !seen.answers) continue;
+    if (asked->stage == Stage::upgrading) take_upgrade_request(seen, *asked);
+    if (asked->stage == Stage::copying && report.kind == Report::Kind::primary && !seen.writable)
       take_copy_request(seen, *asked, needs_copy({.reports = reports}, instance_.self()));
+  }
 }
 
 /// Applies new parameters to one server after the other. A request that has failed is tried again when it has expired.
@@ -312,7 +423,7 @@ void RequestPolicy::request_restart(const std::map<std::string, Report>& reports
   const Time now = instance_.host.time();
   if (now - restart_awaited_since_.emplace(restart_awaited_since_.value_or(now)) < reload_timeout) return;
   const auto record = instance_.state.read();
-  if (!record || !switch_target({*record, reports}, "", "")) return;
+  if (!record) return;
   const std::int64_t now_s = instance_.manager.wall_seconds();
   AdminRequest request{.kind = AdminRequest::Kind::restart,
                        .by = fmt::format("{}{}:{}", helper_user, instance_.self(), now_s),
@@ -320,6 +431,7 @@ void RequestPolicy::request_restart(const std::map<std::string, Report>& reports
                        .since_s = now_s};
   for (const auto& each : reports)
     if (!awaits(each)) request.restarted.push_back(each.first);
+  if (!may_begin(request, {*record, reports})) return;
   probe("restart for new parameters");
   instance_.warn_unless(
       instance_.manager.store_admin_request(instance_.self(), request, instance_.within(tool_timeout)),
@@ -344,13 +456,30 @@ void RequestPolicy::take_copy_request(SeenServer& seen, const AdminRequest& requ
   seen.tasks.refusal = taken.by == request.by ? taken.refusal : instance_.self() + " has no known fault any more";
 }
 
+/// The job is started again if it was killed, but not if it has failed.
+void RequestPolicy::take_upgrade_request(SeenServer& seen, const AdminRequest& request) {
+  const auto status = instance_.host.job_status(Job::upgrade);  // first: the job stores its failure before it exits
+  const auto repairs = instance_.state.repairs();
+  if (!status || !repairs) return;
+  if (repairs->request.by == request.by) {
+    seen.tasks.answers = request.by;
+    seen.tasks.refusal = repairs->request.refusal;
+  } else if (status->is_alive()) {
+    seen.release.old_tables = true;  // the job has yet to check the work of mariadb-upgrade
+  } else if (seen.release.old_tables && instance_.host.time() >= next_upgrade_) {
+    next_upgrade_ = instance_.within(upgrade_again);
+    probe("upgrade of the tables");
+    instance_.warn_unless(port_.start_upgrade(request.by), "the upgrade of the tables");
+  }
+}
+
 void RequestPolicy::advance() {
   const Time deadline = instance_.within(instance_.rules.ack_timeout);
   const auto stored = instance_.manager.admin_request(instance_.self(), deadline);
   if (!stored) return;
   is_known_ = true;
   request_ = *stored;
-  if (!request_ || request_->stage != Stage::checking) check_.cancel();
+  if (!request_ || request_->stage != Stage::checking) port_.cancel_check();
   if (!is_open()) {
     if (request_ && std::abs(instance_.manager.wall_seconds() - request_->since_s) > result_kept_s(*request_))
       instance_.warn_unless(instance_.manager.store_admin_request(instance_.self(), std::nullopt, deadline),
@@ -363,7 +492,7 @@ void RequestPolicy::advance() {
   if (!record || !reports) return;
   RequestFacts facts{
       .self = instance_.self(), .database = {*record, *reports}, .now_s = instance_.manager.wall_seconds()};
-  if (request_->stage == Stage::checking) facts.objection = check_.poll(request_->node);
+  if (request_->stage == Stage::checking) facts.objection = port_.poll_check(request_->node);
   AdminRequest next = next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
   const bool is_new = next != *request_;
@@ -373,7 +502,7 @@ void RequestPolicy::advance() {
   if (is_new) {
     instance_.note("request: " + request_words(next));
     if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
-    if (next.stage == Stage::checking) check_.poll(next.node);
+    if (next.stage == Stage::checking) port_.poll_check(next.node);
   }
   if (next.stage == Stage::restarting) restart(next, facts.database, is_new);
 }

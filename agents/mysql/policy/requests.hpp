@@ -35,20 +35,26 @@ struct RequestFacts {
 /// Returns the request in its next stage, or as it is.
 AdminRequest next_step(AdminRequest request, const RequestFacts& facts);
 
-/// Checks whether a switchover would be short, and would end no long transaction.
-class SwitchoverCheck {
+/// The dry run: fails with the reason if the request could not take its first step now.
+Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts);
+
+/// What only requests need of the machine, beside the ports of the Instance.
+class RequestPort {
  public:
-  virtual ~SwitchoverCheck() = default;
-  /// Begins the check unless it is running, and does not wait. Returns RequestFacts::objection, and is then complete.
-  virtual std::optional<std::string> poll(const std::string& target) = 0;
-  virtual void cancel() = 0;
+  virtual ~RequestPort() = default;
+  /// Checks whether a switchover would be short, and would end no long transaction. Begins the check unless it is
+  /// running, and does not wait. Returns RequestFacts::objection, and is then complete.
+  virtual std::optional<std::string> poll_check(const std::string& target) = 0;
+  virtual void cancel_check() = 0;
+  /// Starts the job `upgrade`. If that fails, it stores `by` and the reason in the RepairRequest.
+  virtual Result<void> start_upgrade(const std::string& by) = 0;
 };
 
 /// The helper's part: it reads the request of its node, stores each new stage, and does what that needs.
 class RequestPolicy {
  public:
   /// Both must outlive this object.
-  RequestPolicy(const Instance& instance, SwitchoverCheck& check) : instance_(instance), check_(check) {}
+  RequestPolicy(const Instance& instance, RequestPort& port) : instance_(instance), port_(port) {}
 
   /// Call this before each step of the Supervisor, with the last reports. It sets the sample's Tasks::request and its
   /// answer.
@@ -59,14 +65,15 @@ class RequestPolicy {
   void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
   void request_restart(const std::map<std::string, Report>& reports);
   void take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty);
+  void take_upgrade_request(SeenServer& seen, const AdminRequest& request);
   bool is_open() const { return request_ && request_->is_open(); }
 
   const Instance& instance_;
-  SwitchoverCheck& check_;
+  RequestPort& port_;
   bool is_known_ = false;                // the request was read at least once
   std::optional<AdminRequest> request_;  // a closed one stays for a while, so that its command can read the result
   std::optional<Time> read_at_, restart_awaited_since_;
-  Time next_ban_{};
+  Time next_ban_{}, next_upgrade_{};
 };
 
 }  // namespace systole::mysql

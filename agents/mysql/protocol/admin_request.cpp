@@ -16,9 +16,10 @@ namespace systole::mysql {
 namespace {
 
 // In the order of the enumerations.
-constexpr std::array<std::string_view, 4> request_kinds{"switch", "restart", "reseed", "password"};
-constexpr std::array<std::string_view, 10> request_stages{"filed",     "waiting", "restarting", "checking", "switching",
-                                                          "following", "copying", "renewing",   "done",     "failed"};
+constexpr std::array<std::string_view, 5> request_kinds{"switch", "restart", "reseed", "password", "upgrade"};
+constexpr std::array<std::string_view, 11> request_stages{"filed",     "waiting",   "restarting", "checking",
+                                                          "switching", "following", "copying",    "renewing",
+                                                          "upgrading", "done",      "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
 
@@ -88,10 +89,10 @@ std::string request_words(const AdminRequest& request) {
   const std::string_view stage = request_stages.at(static_cast<std::size_t>(request.stage));
   return fmt::format("{} by {}: {}{}", request_kinds.at(static_cast<std::size_t>(request.kind)),
                      request.by.substr(0, request.by.rfind(':')), stage,
-                     request.stage == restarting                              ? " " + request.node
-                     : request.stage == switching || request.stage == copying ? " to " + request.node
-                     : request.stage == failed                                ? ", because " + request.why
-                                                                              : "");
+                     request.stage == restarting || request.stage == upgrading ? " " + request.node
+                     : request.stage == switching || request.stage == copying  ? " to " + request.node
+                     : request.stage == failed                                 ? ", because " + request.why
+                                                                               : "");
 }
 
 }  // namespace systole::mysql

@@ -31,6 +31,7 @@ struct AdminRequest {
     restart,     // each replica is restarted, then there is a switchover, and then the former primary is restarted
     reseed,      // a replica gets a new copy
     password,    // all nodes get a new replication password
+    upgrade,     // as `restart`, but into another release series, too; and old tables are upgraded
   };
   enum class Stage {
     filed,       // no helper has seen it yet
@@ -38,11 +39,11 @@ struct AdminRequest {
     restarting,  // `node`, until it is in sync again
     checking,    // whether a switchover would disturb clients for longer than usual
     switching,   // to `node`
-    following,   // until the former primary is a replica in sync
+    following,   // until `node` replicates, and a replica is in sync
     copying,     // until `node` has accepted that it gets a new copy
     renewing,    // until only the new password is used and valid
+    upgrading,   // the tables on `node`
     done,
-
     failed,
   };
   Kind kind = Kind::switchover;

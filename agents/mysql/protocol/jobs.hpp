@@ -35,6 +35,7 @@ enum class Job {
   removal,      // deletes databases that are no longer needed
   donor,        // sends a copy to another node
   proxy,        // flushes the relay log before acknowledgements pass (ADR 63)
+  upgrade,      // rebuilds the tables of an older release series
 };
 
 class InstanceStates {
@@ -59,7 +60,7 @@ struct JobSpec {
 /// In the order of Job. The helper comes first, because it would start the others again after they were ended.
 inline constexpr std::array job_table = [] {
   using enum InstanceState;
-  return std::array<JobSpec, 8>{{
+  return std::array<JobSpec, 9>{{
       {Job::helper, "helper", {stopped, unresponsive, primary, replica, detached}},
       {Job::start, "start", {starting, stopped, unresponsive, primary, replica, detached}, {}, true},
       {Job::start_watch, "start-watch", {stopping, stopped}},
@@ -68,6 +69,7 @@ inline constexpr std::array job_table = [] {
       {Job::removal, "removal", {unresponsive, primary, replica, detached}, 24h},
       {Job::donor, "donor", {changing_role, unresponsive, primary, replica, detached}, 24h},
       {Job::proxy, "proxy", {starting, changing_role, stopping, unresponsive, replica, detached}},
+      {Job::upgrade, "upgrade", {unresponsive, primary, replica, detached}, 24h},
   }};
 }();
 
@@ -107,7 +109,7 @@ struct RepairRequest {
   bool wants_reconnect = false;  // set replication up again although it works, as with a new password
   bool wants_copy = false;       // an administrator wants a new copy
   std::string reason = {};       // why the database is to be replaced although it seems complete; "": it is not
-  std::string refusal = {};      // why the last request for a copy was withdrawn
+  std::string refusal = {};      // why the last request for a copy or for an upgrade has failed
   std::string by = {};           // AdminRequest::by of that request
   bool operator==(const RepairRequest&) const = default;
 };

@@ -87,10 +87,10 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
                     versions_in_words(releases), command, oldest->first));
   }
   for (const auto& [node, release] : releases) {
-    if (release.replaced) all.push_back(fmt::format("{}: run {} there", replaced_in_words(node, release), command));
+    if (release.replaced) all.push_back(fmt::format("{}: run {}", replaced_in_words(node, release), command));
     if (release.old_tables)
-      all.push_back(fmt::format("the tables on {} are from an older release and need mariadb-upgrade: run {} there",
-                                node, command));
+      all.push_back(
+          fmt::format("the tables on {} are from an older release and need mariadb-upgrade: run {}", node, command));
   }
   return all;
 }
@@ -100,7 +100,7 @@ std::string why_no_copy(const Releases& releases, const std::string& joiner, con
     const auto found = releases.find(node);
     if (found == releases.end() || !found->second.running) continue;
     if (found->second.next()->series() != found->second.running->series())
-      return fmt::format("{}: run 'systole mysql upgrade' there first", replaced_in_words(node, found->second));
+      return fmt::format("{}: run 'systole mysql upgrade' first", replaced_in_words(node, found->second));
   }
   if (!releases.contains(joiner) || !releases.contains(donor)) return {};
   const auto ours = releases.at(joiner).next(), theirs = releases.at(donor).next();
@@ -109,6 +109,22 @@ std::string why_no_copy(const Releases& releases, const std::string& joiner, con
                      series_of(*theirs), joiner, series_of(*ours),
                      *ours < *theirs ? fmt::format("run 'systole mysql upgrade' on {} first", joiner)
                                      : "see upgrading.md, 'The upgraded replica needs a new copy'");
+}
+
+bool is_older(const Releases& releases, const std::string& replica, const std::string& primary) {
+  if (!releases.contains(replica) || !releases.contains(primary)) return false;
+  const auto &own = releases.at(replica).running, &theirs = releases.at(primary).running;
+  return own && theirs && own->series() < theirs->series();
+}
+
+std::string why_no_restart(const Releases& releases) {
+  std::set<Version> series;
+  for (const auto& [node, release] : releases)
+    for (const auto& version : {release.running, release.installed})
+      if (version) series.insert(version->series());
+  if (series.size() < 2) return {};
+  return fmt::format("an upgrade from {} {} to {} has begun: continue it with 'systole mysql upgrade'",
+                     product_of(*series.begin()), series_of(*series.begin()), series_of(*series.rbegin()));
 }
 
 }  // namespace systole::mysql

@@ -34,6 +34,7 @@ struct Release {
   bool replaced = false;                  // the server's program file was replaced after its start
   std::optional<Version> installed = {};  // of the new file, if that is known
   bool old_tables = false;                // mariadb-upgrade has not completed for the running series
+  bool is_installing = false;             // the program was replaced, and the package manager is still running
   bool operator==(const Release&) const = default;
   /// Returns the version after a restart.
   std::optional<Version> next() const { return installed ? installed : running; }
@@ -49,5 +50,9 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
 /// Returns why the versions do not allow `joiner` to get a copy from `donor`, with advice; "" if no known version is in
 /// the way. The installed versions count, too, because a copy is made and prepared by programs of the same packages.
 std::string why_no_copy(const Releases& releases, const std::string& joiner, const std::string& donor);
+/// Returns whether `replica` runs an older series than `primary`, so that it cannot follow it.
+bool is_older(const Releases& releases, const std::string& replica, const std::string& primary);
+/// Returns why a plain restart of all servers would be, or would disturb, an upgrade; "" if it would not.
+std::string why_no_restart(const Releases& releases);
 
 }  // namespace systole::mysql

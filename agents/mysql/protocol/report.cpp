@@ -24,8 +24,8 @@ constexpr std::array<std::string_view, 10> fault_kinds{"other", "applier", "logi
                                                        "disk",  "folder",  "stalled", "rejoin",   "manifest"};
 
 /// Calls `field` with the word and the value of each field that is a flag, a number or a text.
-template <class AnyNotice, class Field>
-void for_plain_fields(AnyNotice& report, Field field) {
+template <class AnyReport, class Field>
+void for_plain_fields(AnyReport& report, Field field) {
   field("streams", report.streams);
   field("behind", report.behind_s);
   field("failover", report.failover_s);
@@ -53,6 +53,7 @@ void for_plain_fields(AnyNotice& report, Field field) {
   field("held", report.held_up_by);
   field("off", report.events_off);
   field("replaced", report.release.replaced);
+  field("installing", report.release.is_installing);
   field("old-tables", report.release.old_tables);
   field("since", report.metrics.since_s);
   field("lag", report.metrics.lag_s);

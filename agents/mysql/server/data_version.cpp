@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/server/data_version.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -76,6 +77,16 @@ Result<Version> installed_version(const Settings& settings, Deadline deadline) {
   const auto dialect = Dialect::of_program(ran->out);
   if (!dialect) return dialect.error();
   return dialect->version();
+}
+
+bool is_package_manager_running() {
+  for (const char* const path : {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"}) {
+    const Fd file(::open(path, O_RDONLY | O_CLOEXEC));
+    struct flock lock {};
+    lock.l_type = F_WRLCK;
+    if (file && ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) return true;
+  }
+  return false;
 }
 
 }  // namespace systole::mysql

@@ -30,4 +30,7 @@ Result<void> note_checked_version(const Settings& settings, const Version& versi
 /// Asks the server's program. Errc::not_found: it is not installed. Errc::invalid: it is not MariaDB.
 Result<Version> installed_version(const Settings& settings, Deadline deadline);
 
+/// Returns whether dpkg or rpm has its lock, so that programs or libraries may be missing.
+bool is_package_manager_running();
+
 }  // namespace systole::mysql

@@ -18,6 +18,10 @@ from harness.waiting import wait_until
 BUILD = build_folder()
 KIND = [word for word in ("--pacemaker", "--mysql") if word in sys.argv and not sys.argv.remove(word)]
 CREDENTIALS, PASSWORDS = "/etc/systole/mysql-db.cnf", "/etc/systole/passwords"
+PACKAGE, PROGRAM = "/var/lib/server-package", "mysqld" if "--mysql" in KIND else "mariadbd"
+SERVER, TABLES_VERSION = f"{PACKAGE}/bin/{PROGRAM}", "/var/lib/mysql/mysql_upgrade_info"
+INSTALL = f"""program=$(realpath /usr/sbin/{PROGRAM}); mkdir -p {PACKAGE}/bin
+ln -sf ${{program%/*/*}}/lib ${{program%/*/*}}/share {PACKAGE}; cp $program {SERVER}.new; mv {SERVER}.new {SERVER}"""
 numbers = itertools.count(1)
 
 
@@ -29,13 +33,14 @@ class Requests(unittest.TestCase):
         if cls.pair.missing():
             raise unittest.SkipTest(cls.pair.missing())
         cls.pair.product = "mysql" if "--mysql" in KIND else "mariadb"
-        cls.pair.settings = {"credentials": CREDENTIALS}
+        cls.pair.settings = {"credentials": CREDENTIALS, "binary": SERVER}
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.prepare()
         cls.pair.make_databases()
         for node in cls.pair.names:
             cls.write(node, CREDENTIALS, "[systole-replication]\nuser=repl\npassword=repl\n")
             cls.pair.rig.poweron(node)
+            cls.pair.at(node, "sh", "-ec", INSTALL)
         cls.pair.load_configuration()
 
     @classmethod
@@ -95,6 +100,22 @@ class Requests(unittest.TestCase):
             self.write(node, f"{PASSWORDS}/{number}", f"New-password-{number}\n")
         return "password", "--yes", "--password-file", f"{PASSWORDS}/{number}"
 
+    def reports(self):
+        return self.said(self.primary, "attrd_updater", "--query", "--all", "--name", "db-report")
+
+    def offer_upgrade(self):
+        """Replaces both programs, and makes MariaDB's tables look old. Returns the command that completes this."""
+        for node in self.pair.names:
+            self.pair.at(node, "sh", "-ec", INSTALL)
+            if not self.pair.is_mysql:
+                self.pair.at(node, "sh", "-ec", f"echo 10.6.1-MariaDB >{TABLES_VERSION}; chown mysql {TABLES_VERSION}")
+        self.wait(lambda: self.reports().count(" installed=") == 2, "the reports of the new programs")
+        return "upgrade", "--yes"
+
+    def assert_upgraded(self):
+        self.assert_nothing_lost_or_left()
+        self.assertNotRegex(self.reports(), " replaced| old-tables")
+
     def assert_one_password(self):
         """Both nodes have the same password, and the account has no other one."""
         second = ("mysql.user WHERE User_attributes LIKE '%additional_password%'" if self.pair.is_mysql else
@@ -124,6 +145,10 @@ class Requests(unittest.TestCase):
         stages = ["switching", "following", f"restarting .* {self.primary} \\d+ ", "copying", "renewing", "done"]
         if command[0] == "restart":
             stages.insert(0, f"restarting .* {self.replica} \\d+ ")
+        if command[0] == "upgrade":
+            replica, primary = ([f"{stage} .* {node} \\d+ " for stage in ("restarting", "upgrading")]
+                                for node in (self.replica, self.primary))
+            stages = [*replica, "switching", *primary, "done"]
         self.pair.at(self.primary, "attrd_updater", "--private", "--name", "db-request", "--update", "")
         child = self.pair.background("command", self.replica, self.pair.tool, "mysql", *command)
         reached = rf'value="{command[0]} ({"|".join(stages[step:])})'
@@ -154,6 +179,20 @@ class Requests(unittest.TestCase):
         self.assertEqual(self.primary, replica)
         for node, server in before.items():
             self.assertNotEqual(self.pair.server(node), server, node)
+
+    def test_an_upgrade_is_typed_once_and_outlives_its_command(self):
+        replica = self.replica
+        self.reach(0, *self.offer_upgrade())
+        self.assert_upgraded()
+        self.assertEqual(self.primary, replica)
+
+    def test_power_fails_at_each_step_of_an_upgrade(self):
+        for step, victim in itertools.product(range(5), ("primary", "replica")):
+            self.reach(step, *self.offer_upgrade())
+            self.pair.rig.poweroff(getattr(self, victim))
+            self.restore()
+        self.pair.at(self.replica, self.pair.tool, "mysql", "upgrade", "--yes")
+        self.assert_upgraded()
 
     def test_a_new_copy_is_not_a_failure(self):
         self.pair.forget_failures(self.replica)

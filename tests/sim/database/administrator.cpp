@@ -3,13 +3,20 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "agents/mysql/policy/upgrade_plan.hpp"
+#include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
 
 void World::administer() {
   const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
-  switch (dice_.below(14)) {
+  switch (dice_.below(16)) {
+    case 14:
+      install_packages();
+      return after(ms(0, 4000), [this, n] { upgrade(n); });
+    case 15:
+      return leave(n);
     case 10:
       return file_request(n, mysql::AdminRequest::Kind::switchover);
     case 11:
@@ -63,6 +70,54 @@ void World::force(int n) {
   here.operator_confirmed = view.record;
 }
 
+/// The node later joins again with its data, so for the cluster this is a standby.
+void World::leave(int n) {
+  if (!node(n).up) return;
+  std::vector<std::string> copies;
+  for (int other = 0; other < databases_; ++other)
+    if (other != n) copies.push_back(node(other).name);
+  const auto plan = plan_leaving(overview_on(n), copies);
+  note_statement(n, plan ? "leave" : "leave, refused");
+  if (!plan) return;
+  if (plan->dissolves) return fail(node(n).name + " dissolves a database of which another node has a copy", false);
+  if (!plan->successor.empty()) return submit(n, {.node = plan->successor});
+  set_standby(n, true);
+  after(ms(1000, 9000), [this, n] { set_standby(n, false); });
+}
+
+void World::install_packages() {
+  mysql::Version version = node(0).installed;
+  (dice_.chance(1, 2) ? version.major : version.patch) += 1;
+  say("packages installed: " + to_string(version));
+  for (Node& each : nodes_) each.installed = version;
+}
+
+mysql::Release World::release_on(int n) const {
+  const Server& server = node(n).server;
+  const bool is_replaced = server.version != node(n).installed;
+  return {.running = server.version,
+          .replaced = is_replaced,
+          .installed = is_replaced ? std::optional(node(n).installed) : std::nullopt,
+          .old_tables = server.tables.series() < server.version.series()};
+}
+
+void World::upgrade(int n) {
+  if (!node(n).up) return;
+  const mysql::UpgradeFacts facts{.view = overview_on(n), .installed = node(n).installed};
+  if (const auto plan = plan_upgrade(facts); plan && plan->steps == std::vector{mysql::UpgradeStep::request})
+    submit(n, upgrade_request(facts));
+}
+
+/// Checks that a request which claims a restart has had one.
+void World::check_restarts(const mysql::AdminRequest& request) {
+  auto& pids = pids_[request.by];
+  if (request.stage == mysql::AdminRequest::Stage::restarting)
+    pids[request.node] = parse_int<int>(request.subject).value();
+  for (const auto& [name, pid] : pids)
+    if (has(request.restarted, name) && static_cast<int>(node(index_of(name)).server.life) + 1 == pid)
+      fail(fmt::format("a request counts {} as restarted, but its old server runs", name), false);
+}
+
 /// As the action reload-agent does, for a parameter that needs a restart.
 void World::change_parameters() {
   note_statement(0, "config set");
@@ -111,17 +166,19 @@ std::map<std::string, mysql::AdminRequest> World::requests(int n) {
 
 /// The command on this node makes none of its own checks, and is killed at once.
 void World::file_request(int n, mysql::AdminRequest::Kind kind) {
+  using enum mysql::AdminRequest::Kind;
+  const auto replica = [&] { return is_aiming_ ? cluster_.record(n).in_sync : node(victim(databases_)).name; };
+  submit(n,
+         {.kind = kind, .skips_checks = dice_.chance(1, 2) || kind == reseed, .node = kind == reseed ? replica() : ""});
+}
+
+void World::submit(int n, mysql::AdminRequest request) {
   const Record record = cluster_.record(n);
   if (!node(n).up || !record.exists()) return;
   if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); })) return;
-  const mysql::AdminRequest request{.kind = kind,
-                                    .by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch())),
-                                    .epoch = record.epoch,
-                                    .since_s = to_ms(now_.time_since_epoch()) / 1000,
-                                    .skips_checks = dice_.chance(1, 2) || kind == mysql::AdminRequest::Kind::reseed,
-                                    .node = kind == mysql::AdminRequest::Kind::reseed
-                                                ? node(is_aiming_ ? index_of(record.in_sync) : victim(databases_)).name
-                                                : ""};
+  request.by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch()));
+  request.epoch = record.epoch;
+  request.since_s = to_ms(now_.time_since_epoch()) / 1000;
   note_statement(n, request_words(request).substr(0, request_words(request).find(' ')));
   cluster_.ask(
       n, wire::ipc::SetAttribute{mysql::request_attribute(resource), record.primary, to_string(request), {}, true});

@@ -140,6 +140,19 @@ void World::start_repair(int n, mysql::RepairCause cause) {
   process.begin([&process, cause] { process.repair(cause); }, [&here] { here.repair.reset(); });
 }
 
+void World::start_upgrade(int n, const std::string& by) {
+  Node& here = node(n);
+  here.upgrade_pid = ++upgrades_;
+  after(ms(100, 3000), [this, &here, by, pid = here.upgrade_pid] {
+    if (here.upgrade_pid != pid) return;
+    here.upgrade_pid = 0;
+    if (here.server.alive && !(storming_ && !is_aiming_ && dice_.chance(1, 8)))
+      here.server.tables = here.server.version;
+    else
+      std::tie(here.repairs.request.by, here.repairs.request.refusal) = std::pair(by, "mariadb-upgrade has failed");
+  });
+}
+
 void World::kill_helper(int n) {
   Node& here = node(n);
   if (!here.helper) return;
@@ -162,6 +175,7 @@ void World::tear_down(int n) {
   kill_server(n);
   kill_helper(n);
   node(n).repair.reset();
+  node(n).upgrade_pid = 0;
   node(n).is_promoted = node(n).is_stopped = false;
   kill_action(n);
 }

@@ -75,6 +75,8 @@ constexpr const char* rare_branches[] = {
     "password adopted at the start",
     "restart for new parameters",
     "request failed",
+    "upgrade of the tables",
+    "by hand: leave, refused",
     "restart of a replica",
     "restart of the former primary",
     "job replaced: repair",

@@ -60,6 +60,7 @@ bool World::launch(int n, bool as_replica) {
   server.alive = true;
   server.frozen = false;
   server.life += 1;
+  server.version = node(n).installed;
   server.read_only = true;
   server.source_on = server.slave_enabled = false;
   server.alone = server.lapses = 0;

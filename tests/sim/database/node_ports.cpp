@@ -184,14 +184,19 @@ Result<std::optional<mysql::AdminRequest>> Process::admin_request(const std::str
 
 Result<void> Process::store_admin_request(const std::string& node, const std::optional<mysql::AdminRequest>& request,
                                           Time deadline) const {
+  if (request) world_.check_restarts(*request);
   return tell("store_admin_request",
               ipc::SetAttribute{mysql::request_attribute(resource), node, request ? to_string(*request) : "", {}, true},
               deadline);
 }
 
-std::optional<std::string> Process::poll(const std::string&) {
+std::optional<std::string> Process::poll_check(const std::string&) {
   if (world_.dice_.chance(1, 2)) return std::nullopt;
   return world_.storming_ && world_.dice_.chance(1, 8) ? "a transaction is too long" : "";
+}
+
+Result<void> Process::start_upgrade(const std::string& by) {
+  return perform(Port::host, "start_upgrade", never, [&] { world_.start_upgrade(n_, by); });
 }
 
 Result<Record> Process::read() const {
@@ -276,6 +281,7 @@ Result<mysql::Lock> Process::try_lock() {
 
 Result<mysql::JobStatus> Process::job_status(mysql::Job job) {
   using enum mysql::JobStatus::Kind;
+  if (job == mysql::Job::upgrade && here().upgrade_pid != 0) return mysql::JobStatus{runs, here().upgrade_pid};
   if (job != mysql::Job::repair || !here().repair) return mysql::JobStatus{};
   return mysql::JobStatus{.kind = here().repair->is_frozen() ? frozen : runs, .pid = here().repair_pid};
 }
@@ -283,6 +289,7 @@ Result<mysql::JobStatus> Process::job_status(mysql::Job job) {
 Result<void> Process::kill_jobs(const std::vector<mysql::Job>& jobs) {
   return perform(Port::host, "kill_jobs", never, [&] {
     if (std::ranges::count(jobs, mysql::Job::helper) > 0) world_.kill_helper(n_);
+    if (std::ranges::count(jobs, mysql::Job::upgrade) > 0) here().upgrade_pid = 0;
     if (std::ranges::count(jobs, mysql::Job::repair) == 0 || !here().repair) return;
     world_.count("repair ended by " + name_);
     here().repair.reset();

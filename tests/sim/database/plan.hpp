@@ -35,8 +35,11 @@ enum class Scenario {
   primary_on_standby,
   return_after_move,
   forced_release,
+  upgrade,
+  leave_without_primary,
+  split_pair,
 };
-inline constexpr std::array<std::string_view, 15> scenario_names{"none",
+inline constexpr std::array<std::string_view, 18> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -50,7 +53,10 @@ inline constexpr std::array<std::string_view, 15> scenario_names{"none",
                                                                  "copy-without-primary",
                                                                  "primary-on-standby",
                                                                  "return-after-move",
-                                                                 "forced-release"};
+                                                                 "forced-release",
+                                                                 "upgrade",
+                                                                 "leave-without-primary",
+                                                                 "split-pair"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -150,6 +150,7 @@ void Process::supervise() {
     if (seen.answers) here().checks += 1;
     if (!seen.writable) seen.why_incomplete = database().why_incomplete;
     seen.pid = static_cast<int>(life) + 1;
+    seen.release = world_.release_on(n_);
     seen.tasks.awaits_restart = database().parameters != world_.parameters_;
     requests.step(seen, supervisor.sync().reports());
     passwords.step(seen, supervisor.sync().reports());

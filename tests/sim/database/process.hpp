@@ -23,8 +23,7 @@ class Process final : public std::enable_shared_from_this<Process>,
                       mysql::Host,
                       mysql::RepairPort,
                       mysql::PasswordPort,
-
-                      mysql::SwitchoverCheck {
+                      mysql::RequestPort {
  public:
   using GtidList = mysql::GtidList;
   using Lock = mysql::Lock;
@@ -191,9 +190,10 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<mysql::JobStatus> job_status(mysql::Job job) override;
   Result<void> kill_jobs(const std::vector<mysql::Job>& jobs) override;
 
-  // mysql::SwitchoverCheck
-  std::optional<std::string> poll(const std::string& target) override;
-  void cancel() override {}
+  // mysql::RequestPort
+  std::optional<std::string> poll_check(const std::string& target) override;
+  void cancel_check() override {}
+  Result<void> start_upgrade(const std::string& by) override;
 
   // mysql::RepairPort; repair_port.cpp
   Result<void> start_job(mysql::RepairCause cause) override;

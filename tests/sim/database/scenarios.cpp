@@ -10,10 +10,12 @@ void adjust_to_scenario(Plan& plan) {
   const Scenario scenario = plan.scenario;
   if (scenario == none) return;
   const bool fences = scenario == unknown_safeguards || scenario == fenced_node_returns;
-  plan.mode = fences ? Mode::fencing : scenario == forced_release ? Mode::pair : Mode::majority;
+  plan.mode = fences                                                 ? Mode::fencing
+              : scenario == forced_release || scenario == split_pair ? Mode::pair
+                                                                     : Mode::majority;
   if (plan.mode != Mode::majority) plan.nodes = 2;
   if (plan.mode == Mode::pair) plan.loses_stores = false;
-  plan.durability = mysql::Durability::lossless;
+  plan.durability = scenario == split_pair ? mysql::Durability::crash_safe : mysql::Durability::lossless;
   plan.cuts = true;
   plan.waits_for_all = plan.watchdog_fencing = false;
   plan.has_myisam = scenario == myisam_replica_crashes;
@@ -63,6 +65,15 @@ void World::play_scenario() {
       return play_return_after_move(n);
     case Scenario::forced_release:
       return play_forced_release(n, replica);
+    case Scenario::upgrade:
+      return play_upgrade(n, replica);
+    case Scenario::leave_without_primary:
+      cluster_.power_off(n, 15s);
+      run_for(ms(0, 12'000));
+      return leave(replica);
+    case Scenario::split_pair:  // this loses writes, and so shows that the invariants notice a loss
+      cut_for(12s, ways_of(n), false);
+      return run_for(15s);
   }
 }
 
@@ -208,9 +219,21 @@ void World::play_request_interrupted(int n, int replica) {
     after(5s, [this, replica] { node(replica).server.apply_time = 1ms; });
   }
   file_request(n, kind);
+  interrupt_request(n, replica, 2 + dice_.below(kind == restart ? 7 : 3));
+}
+
+/// One request upgrades all nodes, unless it is interrupted.
+void World::play_upgrade(int n, int replica) {
+  install_packages();
+  run_for(2s);
+  upgrade(replica);
+  if (dice_.chance(2, 3)) return interrupt_request(n, replica, 2 + dice_.below(13));
+  if (!run_until(90s, [&] { return why_unsettled().empty(); })) fail("after an upgrade, " + why_unsettled(), false);
+}
+
+void World::interrupt_request(int n, int replica, std::uint64_t steps) {
   const auto progress = [&] { return std::pair(requests(n), account_on(n).passwords); };
-  for (std::uint64_t steps = 2 + dice_.below(kind == restart ? 7 : 3); steps > 0; --steps)
-    run_until(5s, [&, before = progress()] { return progress() != before; });
+  for (; steps > 0; --steps) run_until(5s, [&, before = progress()] { return progress() != before; });
   run_for(ms(0, 100));
   const int struck = dice_.chance(2, 3) ? n : replica;
   if (dice_.chance(1, 4))

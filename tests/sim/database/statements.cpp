@@ -64,7 +64,10 @@ class Process::Statements final : public mysql::FollowSteps, public mysql::Drain
   }
 
   Result<void> convert_position() override { return {}; }
-  Result<void> check_fit(const mysql::PeerHistory&) override { return {}; }
+  Result<void> check_fit(const mysql::PeerHistory&) override {
+    if (server_.version.series() >= world_.node(world_.index_of(primary_)).server.version.series()) return {};
+    return Error{Errc::protocol, "an older series cannot follow"};
+  }
   Result<void> set_strict(bool) override { return {}; }
   Result<unsigned> set_workers(unsigned) override { return 0U; }
   Result<std::optional<std::string>> archive_received(const mysql::PeerHistory&) override {

@@ -350,6 +350,7 @@ std::string World::why_unsettled() {
     return "a request is open";
   for (int each = 0; each < databases_; ++each) {
     if (node(each).server.parameters != parameters_) return "a server runs with old parameters";
+    if (release_on(each).replaced || release_on(each).old_tables) return "an upgrade is not complete";
     if (account_on(n).passwords != std::vector{node(each).password}) return "a change of the password is not complete";
   }
   if (!cluster_.attribute(n, "fail-count-db#takeover_0").empty()) return "a ban is left";
@@ -395,6 +396,7 @@ void World::settle() {
       set_standby(n, false);
       unblock(n);
     }
+    upgrade(0);  // as the status advises
     repeat_failed_restart();
     const int leader = cluster_.leader();
     run_for(1s);

@@ -46,8 +46,11 @@ struct Receiver {
   Time next_try{}, heard{};
 };
 
+inline constexpr mysql::Version first_release{10, 11, 1};
+
 struct Server {
   // On disk.
+  mysql::Version tables = first_release;  // for which they were made or upgraded
   std::string identity;
   std::vector<Trx> log;          // all transactions in the database
   std::size_t log_begin = 0;     // the binary log has those from here on
@@ -75,6 +78,7 @@ struct Server {
   Time last_commit{};
   bool read_only = true, source_on = false, slave_enabled = false;
   std::uint32_t id = 0;
+  mysql::Version version = first_release;
   int parameters = 0;       // with which it was launched
   std::uint64_t epoch = 0;  // of the primary record when the server became writable
   struct Waiter {
@@ -135,6 +139,7 @@ struct Node {
   Server server;
   Record own;
   mysql::PasswordRound password;
+  mysql::Version installed = first_release;
 
   // Until the power fails:
   bool up = false;
@@ -142,7 +147,7 @@ struct Node {
   std::shared_ptr<Process> helper, action, repair;
   std::weak_ptr<void> lock;  // it ends with the stack of the process that has it
   mysql::Repairs repairs;
-  int repair_pid = 0;
+  int repair_pid = 0, upgrade_pid = 0;
   std::uint64_t call = 0;         // crmd's number for the action
   std::uint64_t helper_life = 0;  // counts its starts and ends
   int checks = 0;                 // samples of this helper since the last change that only it can undo
@@ -251,6 +256,7 @@ class World {
   void start_helper(int n);
   void kill_helper(int n);
   void start_repair(int n, mysql::RepairCause cause);
+  void start_upgrade(int n, const std::string& by);
   void kill_process(int n, const Process* process);
   void tear_down(int n);
   void lose_power(int n);
@@ -294,6 +300,8 @@ class World {
   void play_primary_on_standby(int n);
   void play_return_after_move(int n);
   void play_forced_release(int n, int replica);
+  void play_upgrade(int n, int replica);
+  void interrupt_request(int n, int replica, std::uint64_t steps);
   bool is_running(int n, std::string_view action) const;
 
   // administrator.cpp
@@ -305,7 +313,13 @@ class World {
   void file_request(int n, mysql::AdminRequest::Kind kind);
   std::map<std::string, mysql::AdminRequest> requests(int n);
   mysql::Overview overview_on(int n);
+  void submit(int n, mysql::AdminRequest request);
+  void check_restarts(const mysql::AdminRequest& request);
   void force(int n);
+  void leave(int n);
+  void install_packages();
+  void upgrade(int n);
+  mysql::Release release_on(int n) const;
   void change_parameters();
   void repeat_failed_restart();
   void connect_outsider(int n);
@@ -339,6 +353,8 @@ class World {
   std::map<std::uint64_t, Record> rows_;       // by the transactions that have stored a record in the database
   std::map<std::uint64_t, Account> accounts_;  // by the transactions that have changed it
   int parameters_ = 0;                         // counts the changes of those that need a restart
+  int upgrades_ = 0;                           // counts the jobs
+  std::map<std::string, std::map<std::string, int>> pids_;  // by request and node: of the servers to restart
   std::uint64_t newest_acking_epoch_ = 0;
   int newest_acker_ = 0;  // the primary of that epoch
   Time last_ack_{}, storm_end_{};

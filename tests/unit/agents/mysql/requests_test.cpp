@@ -63,6 +63,31 @@ TEST_F(AdminRequests, restart_each_server_once_and_one_at_a_time) {
   EXPECT_EQ(step(after, "replica 4.1 streams pid=4", "primary 4.1 pid=3"), Stage::done);
 }
 
+TEST_F(AdminRequests, for_a_restart_never_begin_an_upgrade) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step(before, "primary 3.1 runs=10.11.1", "replica 3.1 streams runs=10.11.1 replaced installed=11.8.1"),
+            Stage::failed);
+}
+
+TEST_F(AdminRequests, for_an_upgrade_leave_no_server_unable_to_follow) {
+  request.kind = AdminRequest::Kind::upgrade;
+  request.restarted = {"n2"};
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step(before, "primary 3.1 runs=10.11.1 replaced installed=10.11.2", "replica 3.1 streams runs=11.8.1"),
+            Stage::failed);
+}
+
+TEST_F(AdminRequests, for_an_upgrade_end_with_the_jobs_failure) {
+  request.kind = AdminRequest::Kind::upgrade;
+  request.restarted = {"n2"};
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 runs=11.8.1 old-tables"), Stage::upgrading);
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1"), Stage::upgrading) << "a new helper has not looked yet";
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 runs=11.8.1 answers=root@n2:7 refusal=broken"), Stage::failed);
+  EXPECT_TRUE(request.why.ends_with("broken"));
+}
+
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which steps `systole mysql upgrade` takes in each state, and what the versions forbid to other commands.
-#include "tools/mysql/upgrade.hpp"
-
 #include <gtest/gtest.h>
 
+#include "agents/mysql/policy/upgrade_plan.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 namespace {
 
-using Step = UpgradeStep;
-using Steps = std::vector<UpgradeStep>;
+using mysql::UpgradeFacts;
+using Step = mysql::UpgradeStep;
+using Steps = std::vector<Step>;
 using tests::has_facts;
 
 constexpr mysql::Version v10{10, 11, 6}, v10_patched{10, 11, 9}, v11{11, 8, 2};
@@ -24,7 +24,7 @@ UpgradeFacts pair_on(const std::string& self, mysql::Version n1, mysql::Version 
   view.reports["n2"] = {
       .kind = mysql::Report::Kind::replica, .streams = true, .epoch = 3, .sequence = 1, .release = {.running = n2}};
   const mysql::Version own = self == "n1" ? n1 : n2;
-  return {.view = view, .installed = own, .data = {.system_tables = own, .checked = own}};
+  return {.view = view, .installed = own};
 }
 
 UpgradeFacts with_n2_in_standby(UpgradeFacts facts) {
@@ -101,32 +101,31 @@ TEST(MysqlUpgrade, refuses_if_the_cluster_cannot_act) {
 TEST(MysqlUpgrade, returns_the_replica_with_its_new_packages) {
   UpgradeFacts facts = with_n2_in_standby(pair_on("n2", v10, v10));
   facts.installed = v11;
-  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::upgrade_tables, Step::catch_up}));
+  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::request}));
   facts.standby.clear();
-  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::upgrade_tables, Step::catch_up})) << "start failed";
+  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::request})) << "start failed";
   facts = with_n2_in_standby(pair_on("n2", v10, v10));
   facts.installed = v10_patched;
-  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::catch_up}));
+  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::request}));
 }
 
 TEST(MysqlUpgrade, stays_in_standby_while_packages_are_incomplete) {
   UpgradeFacts facts = with_n2_in_standby(pair_on("n2", v10, v10));
-  facts.packages_busy = "dpkg runs";
+  facts.obstacle = "dpkg runs";
   EXPECT_EQ(refusal_for(facts), "dpkg runs");
-  facts.packages_busy.clear();
+  facts.obstacle.clear();
   facts.installed.reset();
   EXPECT_NE(refusal_for(facts), "");
 }
 
 TEST(MysqlUpgrade, completes_a_server_that_was_started_without_it) {
-  UpgradeFacts facts = pair_on("n2", v10, v11);
-  facts.data.checked = v10;
-  EXPECT_EQ(steps_for(facts), (Steps{Step::upgrade_tables, Step::catch_up}));
-  facts = pair_on("n1", v11, v11);
-  facts.data.checked = v10;
-  EXPECT_EQ(steps_for(facts), Steps{Step::upgrade_tables});
-  facts.view.reports["n2"].release.old_tables = true;
-  EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
+  for (const char* const self : {"n1", "n2"})
+    for (const char* const node : {"n1", "n2"}) {
+      UpgradeFacts facts = pair_on(self, v11, v11);
+      facts.view.reports[node].release.old_tables = true;
+      EXPECT_EQ(steps_for(facts), Steps{Step::request});
+      EXPECT_EQ(upgrade_request(facts).restarted.size(), 2U) << "no server is restarted";
+    }
 }
 
 TEST(MysqlUpgrade, switches_over_only_to_a_complete_replica) {
@@ -134,7 +133,8 @@ TEST(MysqlUpgrade, switches_over_only_to_a_complete_replica) {
   EXPECT_EQ(steps_for(facts), (Steps{Step::switch_over, Step::enter_standby}));
   EXPECT_TRUE(has_facts(advice_for(facts), {"MariaDB 11.8", "Next, on n1"}));
   facts.view.reports["n2"].release.old_tables = true;
-  EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
+  EXPECT_EQ(steps_for(facts), Steps{Step::request});
+  EXPECT_TRUE(has_facts(refusal_for(with_begin(facts)), {"on n2"}));
   facts = pair_on("n1", v10, v11);
   facts.view.record.in_sync.clear();
   EXPECT_TRUE(has_facts(refusal_for(facts), {"in sync"}));
@@ -162,27 +162,30 @@ TEST(MysqlUpgrade, continues_after_a_failover_to_the_newer_node) {
   EXPECT_TRUE(has_facts(advice_for(facts), {"MariaDB 11.8"}));
 }
 
-TEST(MysqlUpgrade, restarts_a_replaced_program_as_a_replica) {
-  UpgradeFacts facts = pair_on("n2", v10, v10);
-  facts.view.reports["n2"].release.replaced = true;
-  EXPECT_EQ(steps_for(facts), (Steps{Step::enter_standby, Step::leave_standby, Step::catch_up}));
-  facts = pair_on("n1", v10, v11);
-  facts.installed = v11;
-  EXPECT_EQ(steps_for(facts),
-            (Steps{Step::switch_over, Step::enter_standby, Step::leave_standby, Step::upgrade_tables, Step::catch_up}));
-  facts.view.reports["n2"].release.running = v10;
-  EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
+TEST(MysqlUpgrade, restarts_only_replaced_programs_from_any_node) {
+  for (const char* const self : {"n1", "n2"}) {
+    UpgradeFacts facts = pair_on(self, v10, v10);
+    facts.view.reports["n2"].release = {.running = v10, .replaced = true, .installed = v10};
+    EXPECT_EQ(steps_for(facts), Steps{Step::request});
+    EXPECT_EQ(upgrade_request(facts).restarted, std::vector<std::string>{"n1"});
+  }
+}
+
+TEST(MysqlUpgrade, stops_no_server_that_would_not_start_again) {
+  UpgradeFacts facts = pair_on("n1", v10, v10);
+  mysql::Release& release = facts.view.reports["n2"].release;
+  release.replaced = true;
+  EXPECT_TRUE(has_facts(refusal_for(facts), {"n2", "does not run"}));
+  release.installed = v10_patched;
+  release.is_installing = true;
+  EXPECT_TRUE(has_facts(refusal_for(facts), {"n2", "package manager"}));
+  release = {.running = v10, .replaced = true, .installed = mysql::Version{10, 6, 1}};
+  EXPECT_EQ(steps_for(facts), Steps{}) << "an older series";
 }
 
 TEST(MysqlUpgrade, leads_to_the_primary_after_a_minor_update) {
   EXPECT_TRUE(has_facts(advice_for(pair_on("n2", v10, v10_patched)), {"on n1", "--begin"}));
   EXPECT_EQ(steps_for(with_begin(pair_on("n1", v10, v10_patched))), (Steps{Step::switch_over, Step::enter_standby}));
-}
-
-TEST(MysqlUpgrade, never_starts_an_older_series_on_upgraded_data) {
-  UpgradeFacts facts = with_n2_in_standby(pair_on("n2", v10, v11));
-  facts.installed = v10;
-  EXPECT_TRUE(has_facts(refusal_for(facts), {"10.11", "11.8", "reseed"}));
 }
 
 TEST(MysqlVersions, forbid_a_copy_between_series) {
@@ -206,9 +209,9 @@ TEST(MysqlVersions, forbid_a_switchover_to_a_newer_series) {
 TEST(MysqlVersions, forbid_a_restart_into_another_series) {
   MysqlView view = pair_on("n1", v10, v10).view;
   view.reports["n2"].release.installed = v10_patched;
-  EXPECT_EQ(why_versions_forbid_restart(view), "");
+  EXPECT_EQ(why_no_restart(releases_of(facts_of(view))), "");
   view.reports["n2"].release.installed = v11;
-  EXPECT_NE(why_versions_forbid_restart(view), "");
+  EXPECT_NE(why_no_restart(releases_of(facts_of(view))), "");
 }
 
 TEST(MysqlVersions, are_in_the_status_with_what_is_unfinished) {
@@ -224,7 +227,7 @@ TEST(MysqlVersions, are_in_the_status_with_what_is_unfinished) {
   EXPECT_TRUE(has_facts(warnings[2], {"n2", "mariadb-upgrade"}));
 }
 
-TEST(MysqlVersions, travel_in_the_notice) {
+TEST(MysqlVersions, travel_in_the_report) {
   const mysql::Report report{.kind = mysql::Report::Kind::replica,
                              .why_incomplete = "runs=1.2.3 differs",
                              .release = {.running = v10, .replaced = true, .installed = v11, .old_tables = true}};

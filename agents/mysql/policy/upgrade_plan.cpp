@@ -1,55 +1,50 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The decisions of `systole mysql upgrade`; see upgrade.hpp.
+#include "agents/mysql/policy/upgrade_plan.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "tools/mysql/switch.hpp"
-#include "tools/mysql/upgrade.hpp"
+#include "agents/mysql/policy/requests.hpp"
+#include "common/base/text.hpp"
 
-namespace systole::tools {
+namespace systole::mysql {
 namespace {
+
+/// Of those that run or are installed on any node.
+Version newest_version(const UpgradeFacts& facts) {
+  std::optional<Version> newest = facts.installed;
+  for (const auto& [node, report] : facts.view.reports)
+    newest = std::max({newest, report.release.running, report.release.installed});
+  return newest.value_or(Version{});
+}
 
 class UpgradePlanner {
   using enum UpgradeStep;
 
  public:
   explicit UpgradePlanner(const UpgradeFacts& facts)
-      : facts_(facts), view_(facts.view), releases_(mysql::releases_of(facts_of(facts.view))) {
-    newest_ = facts.installed.value_or(mysql::Version{});
-    for (const auto& [node, release] : releases_)
-      for (const auto& version : {release.running, release.installed})
-        newest_ = std::max(newest_, version.value_or(newest_));
-  }
+      : facts_(facts),
+        view_(facts.view),
+        releases_(releases_of(facts_of(facts.view))),
+        newest_(newest_version(facts)) {}
 
   Result<UpgradePlan> plan() const {
     if (auto known = check_cluster(); !known) return known.error();
     const bool in_standby = facts_.standby.contains(view_.self);
     if (facts_.begin) return in_standby ? UpgradePlan{{enter_standby}, true} : take_out({{enter_standby}, true});
-    if (!facts_.packages_busy.empty()) return Error{Errc::refused, facts_.packages_busy};
+    if (!facts_.obstacle.empty()) return Error{Errc::refused, facts_.obstacle};
     if (!facts_.installed) return refusal("no database server is installed on {}, or it does not work", view_.self);
-    if (const std::string why = facts_.data.why_too_new_for(*facts_.installed); !why.empty())
-      return refusal("{}{}", why, in_standby ? ". For a copy, first run 'systole standby --off'" : "");
     const bool is_behind = facts_.installed->series() < newest_.series();
     // Without a primary, the database on this node may be needed, whatever its version.
     if (in_standby && is_behind && is_primary(view_)) return UpgradePlan{{}, true};
-    if (is_behind && !in_standby) return take_out({{enter_standby}, true});
-    UpgradePlan plan;
-    if (facts_.data.needs_upgrade_for(*facts_.installed)) plan.steps = {upgrade_tables};
-    if (in_standby || !releases_.contains(view_.self)) {
-      plan.steps.insert(plan.steps.begin(), leave_standby);
-      plan.steps.push_back(catch_up);
-    } else if (const mysql::Release& own = releases_.at(view_.self);
-               own.replaced || (own.running && own.running != facts_.installed)) {
-      plan.steps.insert(plan.steps.begin(), {enter_standby, leave_standby});
-      plan.steps.push_back(catch_up);
-      return take_out(plan);
-    } else if (!plan.steps.empty() && !leads()) {
-      plan.steps.push_back(catch_up);
-    } else if (const auto first = unfinished_replica(); first && !plan.steps.empty()) {
-      return replicas_first(*first);
-    }
-    return plan;
+    if (in_standby || (!is_behind && !releases_.contains(view_.self))) return UpgradePlan{{leave_standby, request}};
+    const AdminRequest wanted = upgrade_request(facts_);
+    const bool has_work = std::ranges::any_of(
+        releases_, [&](const auto& each) { return each.second.old_tables || !has(wanted.restarted, each.first); });
+    if (!has_work) return is_behind ? take_out({{enter_standby}, true}) : UpgradePlan{};
+    if (const auto possible = may_begin(wanted, facts_of(view_)); !possible) return possible.error();
+    return UpgradePlan{{request}};
   }
 
   std::string after(const UpgradePlan& plan) const {
@@ -62,8 +57,9 @@ class UpgradePlanner {
           command(""));
     }
     if (const auto node = unfinished_replica()) return next_on(*node, "");
-    if (!leads() && is_unfinished(view_.record.primary)) return next_on(view_.record.primary, "");
-    const std::string versions = mysql::versions_in_words(releases_);
+    for (const std::string& node : {view_.self, view_.record.primary})
+      if (is_unfinished(node)) return next_on(node, "");
+    const std::string versions = versions_in_words(releases_);
     if (!is_primary(view_) || view_.record.in_sync.empty())
       return fmt::format("Nothing to do on {}, but no replica is in sync: see 'systole mysql status'.\n", view_.self);
     for (const auto& [node, release] : releases_)
@@ -107,7 +103,7 @@ class UpgradePlanner {
     if (facts_.standby.contains(node)) return true;
     const auto found = releases_.find(node);
     if (found == releases_.end()) return false;
-    const mysql::Release& release = found->second;
+    const Release& release = found->second;
     return release.replaced || release.old_tables || (release.running && release.running->series() < newest_.series());
   }
 
@@ -125,10 +121,10 @@ class UpgradePlanner {
   /// Returns the plan if the clients can do without this node's server, with a switchover first if it is the primary.
   Result<UpgradePlan> take_out(UpgradePlan plan) const {
     if (!leads()) {
-      if (!is_primary(view_) || is_stalled(view_) || mysql::fault_of_primary(facts_of(view_)))
+      if (!is_primary(view_) || is_stalled(view_) || fault_of_primary(facts_of(view_)))
         return refusal("the primary does not work now, so {} may be needed: see 'systole mysql status'", view_.self);
       if (facts_.begin && !view_.why_incomplete(view_.self).empty() &&
-          mysql::why_no_copy(releases_, view_.self, view_.record.primary).empty())
+          why_no_copy(releases_, view_.self, view_.record.primary).empty())
         return refusal("{} needs a new copy, which it cannot get after an upgrade: see 'systole mysql status'",
                        view_.self);
       return plan;
@@ -149,9 +145,9 @@ class UpgradePlanner {
   }
 
   const UpgradeFacts& facts_;
-  const MysqlView& view_;
-  mysql::Releases releases_;
-  mysql::Version newest_;  // that runs or is installed on any node
+  const Overview& view_;
+  Releases releases_;
+  Version newest_;
 };
 
 }  // namespace
@@ -160,8 +156,21 @@ Result<UpgradePlan> plan_upgrade(const UpgradeFacts& facts) {
   return UpgradePlanner(facts).plan();
 }
 
+AdminRequest upgrade_request(const UpgradeFacts& facts) {
+  AdminRequest request{.kind = AdminRequest::Kind::upgrade};
+  const Version series = newest_version(facts).series();
+  for (auto [node, report] : facts.view.reports) {
+    Release& release = report.release;
+    if (node == facts.view.self && facts.installed) release.installed = facts.installed;
+    const bool is_replaced = release.replaced || (release.running && release.running != release.next());
+    const bool awaits_packages = release.installed && release.installed->series() < series;
+    if (!is_replaced || awaits_packages) request.restarted.push_back(node);
+  }
+  return request;
+}
+
 std::string after_upgrade_steps(const UpgradeFacts& facts, const UpgradePlan& plan) {
   return UpgradePlanner(facts).after(plan);
 }
 
-}  // namespace systole::tools
+}  // namespace systole::mysql
