@@ -199,19 +199,14 @@ void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
 }
 
 std::optional<std::string> LocalRequestPort::poll_check(const std::string& target) {
-  constexpr std::string_view finished = "=";  // a message must not be empty
-  if (!worker_.is_launched()) {
+  if (!worker_.is_busy()) {
     const std::string host = instance_.cluster.address_of(target);
     instance_.cluster.learn_missing_tls({host});
-    worker_.launch([&](const Worker::Channel& channel) {
-      channel.send(std::string(finished) + objection_to_switchover(instance_.settings, host, Deadline::in(30s)));
-    });
-    if (worker_.is_launched()) return std::nullopt;
+    worker_.run([&] { return objection_to_switchover(instance_.settings, host, Deadline::in(30s)); });
   }
-  const auto message = worker_.channel().poll();
-  if (!message) return std::nullopt;
-  worker_.end();
-  return message->empty() ? "the check's process has failed" : message->substr(finished.size());
+  const auto answer = worker_.answer();
+  if (!answer) return std::nullopt;
+  return *answer ? **answer : "the servers were not checked: " + answer->error().what;
 }
 
 Result<void> LocalRequestPort::start_upgrade(const std::string& by) {

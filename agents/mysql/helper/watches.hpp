@@ -130,7 +130,7 @@ class LocalRequestPort final : public RequestPort {
 
  private:
   LocalInstance& instance_;
-  Worker worker_;
+  Worker worker_{45s};
 };
 
 /// The port PasswordPort, with the file that the parameter credentials names.

@@ -62,12 +62,12 @@ std::optional<std::uint64_t> cpu_quota(std::string cgroup) {
 }
 
 void CheckWatch::step(const ServerProcess& process, SeenServer& seen) {
-  if (begun_) collect();
+  if (const auto answer = worker_.answer()) collect(*answer);
   // While commits wait, the helper must not wait with them.
   if (seen.answers && seen.longest_wait == Duration::zero() && boot_time() >= next_measure_) measure(process);
-  if (seen.answers && !seen.writable && !begun_ && boot_time() >= next_check_) {
+  if (seen.answers && !seen.writable && !worker_.is_busy() && boot_time() >= next_check_) {
     begun_ = boot_time();
-    worker_.launch([&](const Worker::Channel& channel) { channel.send(wire::encode(check_tables(settings_))); });
+    worker_.run([&] { return wire::encode(check_tables(settings_)); });
   }
   seen.checks.capacity = capacity_;
   if (seen.writable) return;
@@ -91,18 +91,14 @@ void CheckWatch::measure(const ServerProcess& process) {
   capacity_.buffer_pool_mib = parse_int<std::uint64_t>(pool->value()).value_or(0) >> 20;
 }
 
-void CheckWatch::collect() {
-  const auto message = worker_.channel().poll();
+void CheckWatch::collect(const Result<std::string>& answer) {
   const Time now = boot_time();
-  if (!message && now - *begun_ < 2 * checks_timeout) return;
-  const auto outcome = wire::decode<TableReport::Outcome>(message.value_or(""));
+  const auto outcome = wire::decode<TableReport::Outcome>(answer ? *answer : "");
   tables_.add(now, outcome.value_or(
                        TableReport::Outcome{.failure = could_not_check(Check::keys, "its process has failed").text}));
   // A failure may have taken long only because a table was locked, and its result is needed soon.
-  const Duration rest = (now - *begun_) * rest_per_work;
+  const Duration rest = (now - begun_) * rest_per_work;
   next_check_ = now + std::clamp<Duration>(rest, checks_every, outcome && outcome->failure.empty() ? 15min : 2min);
-  worker_.end();
-  begun_.reset();
 }
 
 }  // namespace systole::mysql

@@ -45,15 +45,14 @@ class CheckWatch {
 
  private:
   void measure(const ServerProcess& process);
-  void collect();
+  void collect(const Result<std::string>& answer);
 
   const Settings& settings_;
   Sampler& sampler_;
   Capacity capacity_;
   TableReport tables_;
-  Worker worker_;
-  std::optional<Time> begun_;  // the check that is running
-  Time next_check_{}, next_measure_{};
+  Worker worker_{1min};
+  Time begun_{}, next_check_{}, next_measure_{};
 };
 
 }  // namespace systole::mysql

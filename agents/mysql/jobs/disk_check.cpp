@@ -74,8 +74,8 @@ bool is_full(const std::string& folder) {
 }
 
 void DiskCheck::step(Time now) {
-  if (worker_.is_launched()) {
-    const auto answer = worker_.channel().poll();
+  if (worker_.is_busy()) {
+    const auto answer = worker_.answer();
     if (!answer) {
       if (now - begun_ < answer_within) return;
       has_answer_ = hangs_ = true;
@@ -84,16 +84,15 @@ void DiskCheck::step(Time now) {
                      .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
       return;
     }
-    worker_.end();
-    ended(now, parse_int<int>(*answer).value_or(0));
+    next_ = now + check_every;
+    if (const auto code = *answer ? parse_int<int>(**answer) : std::nullopt) ended(now, *code);
     return;
   }
   if (now < next_) return;
   begun_ = now;
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
-  worker_.launch([&](const Worker::Channel& channel) { channel.send(std::to_string(check(folders_, writes))); }, as_);
-  if (!worker_.is_launched()) next_ = now + check_every;
+  worker_.run([&] { return std::to_string(check(folders_, writes)); });
 }
 
 Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {
@@ -111,7 +110,6 @@ void DiskCheck::ended(Time now, int code) {
   hangs_ = false;
   scarce_ = code == scarce;
   if (scarce_) code = 0;
-  next_ = now + check_every;
   if (code == 0) {
     fault_.reset();
     failing_since_.reset();

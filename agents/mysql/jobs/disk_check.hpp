@@ -25,7 +25,8 @@ bool is_full(const std::string& folder);
 class DiskCheck {
  public:
   /// A child process writes to `folder`, because a disk that hangs blocks any process that uses it.
-  DiskCheck(const std::string& folder, std::optional<ProcessUser> as) : folders_{folder}, as_(std::move(as)) {}
+  DiskCheck(const std::string& folder, std::optional<ProcessUser> as)
+      : folders_{folder}, worker_(std::nullopt, std::move(as)) {}
 
   /// Adds a second folder. An empty name is ignored.
   void add(const std::string& folder) {
@@ -50,7 +51,6 @@ class DiskCheck {
   void ended(Time now, int code);
 
   std::vector<std::string> folders_;
-  std::optional<ProcessUser> as_;
   Worker worker_;
   Time begun_{}, next_{}, next_write_{};
   bool has_answer_ = false, scarce_ = false, hangs_ = false;

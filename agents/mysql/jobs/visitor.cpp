@@ -9,7 +9,7 @@ namespace systole::mysql {
 namespace {
 
 // An open connection may lead to a machine that has lost the address, so it is soon given up for a new one.
-constexpr Duration login_timeout = 2s, old_connection_timeout = 1s, statement_timeout = 4s, visit_timeout = 20s;
+constexpr Duration login_timeout = 2s, old_connection_timeout = 1s, statement_timeout = 4s;
 constexpr Duration overrun = 1s;  // a timeout that is noticed later than this says nothing about the server
 // A statement that waits for a lock ends by itself. A commit that waits holds the row, so there is at most one.
 constexpr const char* canary_write =
@@ -91,39 +91,27 @@ class CanaryClient {
   bool may_write_ = true;
 };
 
-void serve_visits(const Worker::Channel& channel) {
-  CanaryClient client;
-  while (const auto order = wire::decode<VisitOrder>(channel.receive())) {
-    VisitResult result = client.visit(*order);
-    std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
-    channel.send(wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why}));
-  }
-}
-
 }  // namespace
 
 void Visitor::begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account,
                     bool needs_writable) {
-  if (!worker_.is_launched()) worker_.launch(serve_visits, as_);
-  const bool sent = worker_.channel().send(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}));
-  deadline_ = boot_time() + (sent ? visit_timeout : Duration::zero());
+  CanaryClient client;  // only the child process uses it, for all its visits
+  worker_.ask(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}), [&](const std::string& question) {
+    const auto order = wire::decode<VisitOrder>(question);
+    VisitResult result = order ? client.visit(*order) : VisitResult{.why = "its settings are too long"};
+    std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
+    return wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why});
+  });
 }
 
 std::optional<VisitResult> Visitor::result() {
-  if (!deadline_) return std::nullopt;
-  const auto message = worker_.channel().poll();
-  if (!message && boot_time() < *deadline_) return std::nullopt;
-  deadline_.reset();
-  const auto answer = wire::decode<VisitAnswer>(message.value_or(""));
+  const auto message = worker_.answer();
+  if (!message) return std::nullopt;
+  const auto answer = wire::decode<VisitAnswer>(*message ? **message : "");
   if (answer && answer->kind <= static_cast<std::uint8_t>(VisitResult::Kind::no_write))
     return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_report(answer->why)};
   end();
   return VisitResult{.why = "its process has failed"};
-}
-
-void Visitor::end() {
-  worker_.end();
-  deadline_.reset();
 }
 
 }  // namespace systole::mysql

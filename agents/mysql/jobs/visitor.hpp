@@ -13,20 +13,18 @@ namespace systole::mysql {
 
 class Visitor {
  public:
-  explicit Visitor(std::optional<ProcessUser> as) : as_(std::move(as)) {}
+  explicit Visitor(std::optional<ProcessUser> as) : worker_(20s, std::move(as)) {}
 
   /// Begins a visit, while no other one is under way. Unless `needs_writable`, a login is all that it does.
   void begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account, bool needs_writable);
   /// Returns the result once. Each visit has one within 20 s.
   std::optional<VisitResult> result();
-  bool is_busy() const { return deadline_.has_value(); }
+  bool is_busy() const { return worker_.is_busy(); }
   /// Abandons the visit, and closes the connection.
-  void end();
+  void end() { worker_.end(); }
 
  private:
-  std::optional<ProcessUser> as_;
   Worker worker_;
-  std::optional<Time> deadline_;
 };
 
 }  // namespace systole::mysql

@@ -13,7 +13,6 @@
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
-#include "common/wire/codec.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -98,26 +97,20 @@ class BufferPool {
 
 /// The working set changes most after a start or a change of roles, so the pauses double from then on.
 void WarmUp::step(const SeenServer& seen, const std::string& primary) {
-  if (launched_at_) return collect();
+  if (const auto answer = worker_.answer()) {
+    const std::string failure = *answer ? **answer : answer->error().what;
+    if (std::exchange(complaint_, failure) != failure && !failure.empty())
+      call_.log().notice("the replica's buffer pool cannot be kept warm: {}", failure);
+  }
+  if (worker_.is_busy()) return;
   const Duration age = boot_time() - begin_ - (seen.writable ? 0s : replica_delay);
   if (age < next_after_ || !seen.answers || seen.disk_nearly_full || (!seen.writable && !seen.streams)) return;
   next_after_ = age + std::min(age, warm_up_every);
-  launched_at_ = boot_time();
-  worker_.launch([&](const Worker::Channel& channel) {
+  worker_.run([&] {
     ::setpriority(PRIO_PROCESS, 0, 10);
     const auto done = BufferPool(call_, settings_).exchange(seen.writable, primary);
-    channel.send(wire::encode(done ? std::string() : done.error().what));
+    return done ? std::string() : done.error().what;
   });
-}
-
-void WarmUp::collect() {
-  const auto message = worker_.channel().poll();
-  if (!message && boot_time() - *launched_at_ < 2 * warm_up_timeout) return;
-  worker_.end();
-  launched_at_.reset();
-  const std::string failure = wire::decode<std::string>(message.value_or("")).value_or("its process has failed");
-  if (std::exchange(complaint_, failure) != failure && !failure.empty())
-    call_.log().notice("the replica's buffer pool cannot be kept warm: {}", failure);
 }
 
 }  // namespace systole::mysql

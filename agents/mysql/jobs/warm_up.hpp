@@ -4,7 +4,6 @@
 // and each replica has InnoDB load those pages in the background, which takes no locks.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "agents/kit/agent.hpp"
@@ -24,13 +23,10 @@ class WarmUp {
   void step(const SeenServer& seen, const std::string& primary);
 
  private:
-  void collect();
-
   agents::Call& call_;
   const Settings& settings_;
-  Worker worker_;
+  Worker worker_{1min};
   const Time begin_ = boot_time();
-  std::optional<Time> launched_at_;
   Duration next_after_ = 10s;  // since begin_
   std::string complaint_;
 };

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include <fcntl.h>
-#include <algorithm>
 #include <array>
+#include <cerrno>
 
 #include "common/os/clock.hpp"
 
@@ -21,30 +21,58 @@ std::optional<ProcessUser> unprivileged_user(const Settings& settings) {
   return user ? std::optional(*user) : std::nullopt;
 }
 
-bool Worker::Channel::send(std::string_view message) const {
-  return ::send(socket_.get(), message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
+namespace {
+
+/// Each message begins with one more byte, because an empty one would look like the end of the connection.
+void send_message(int socket, const std::string& text) {
+  const std::string message = "=" + text;
+  ::send(socket, message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-std::optional<std::string> Worker::Channel::poll() const {
-  return read(MSG_DONTWAIT);
-}
-
-std::string Worker::Channel::receive() const {
-  return read(0).value_or("");
-}
-
-std::optional<std::string> Worker::Channel::read(int flags) const {
+/// Errc::timeout: none has arrived yet.
+Result<std::string> receive_message(int socket, int flags) {
   std::array<char, 16 << 10> buffer;
-  const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), flags);
-  if (size < 0 && errno == EAGAIN) return std::nullopt;
-  return std::string(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  const ssize_t size = ::recv(socket, buffer.data(), buffer.size(), flags);
+  if (size > 0) return std::string(buffer.data() + 1, buffer.data() + size);
+  if (size < 0 && errno == EAGAIN) return Error{Errc::timeout, "its process has not answered in time"};
+  return Error{Errc::io, "its process has failed"};
 }
 
-void Worker::launch(const std::function<void(const Channel&)>& work, const std::optional<ProcessUser>& as) {
+bool is_frozen_child(pid_t child) {
+  siginfo_t state{};
+  return ::waitid(P_PID, static_cast<id_t>(child), &state, WSTOPPED | WNOHANG) == 0 && state.si_pid != 0;
+}
+
+}  // namespace
+
+void Worker::run(const std::function<std::string()>& work) {
   end();
+  answers_once_ = true;
+  ask("", [&](const std::string&) { return work(); });
+}
+
+void Worker::ask(const std::string& question, const Work& work) {
+  if (child_ <= 0) launch(work);
+  send_message(socket_.get(), question);  // a failure shows in answer()
+  deadline_ = timeout_ ? boot_time() + *timeout_ : never;
+}
+
+std::optional<Result<std::string>> Worker::answer() {
+  if (!deadline_) return std::nullopt;
+  auto message = receive_message(socket_.get(), MSG_DONTWAIT);
+  if (!message && message.error().code == Errc::timeout && boot_time() < *deadline_) {
+    if (!is_frozen_child(child_)) return std::nullopt;
+    message = Error{Errc::io, "its process was frozen"};
+  }
+  deadline_.reset();
+  if (!message || answers_once_) end();
+  return message;
+}
+
+void Worker::launch(const Work& work) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
-  channel_ = Channel(Fd(ends[0]));
+  socket_ = Fd(ends[0]);
   const Fd theirs(ends[1]);
   child_ = ::fork();
   if (child_ != 0) return;
@@ -53,10 +81,13 @@ void Worker::launch(const std::function<void(const Channel&)>& work, const std::
   ::close_range(0, own - 1, 0);  // an action's pipes: its manager would wait for a process that hangs in the kernel
   ::close_range(own + 1, ~0U, 0);
   for (int standard = 0; standard < own; ++standard) ::open("/dev/null", O_RDWR);
-  if (as && !become_user(*as)) ::_exit(1);
+  if (as_ && !become_user(*as_)) ::_exit(1);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::signal(SIGPIPE, SIG_IGN);
-  work(Channel(Fd(own)));
+  while (const auto question = receive_message(own, 0)) {
+    send_message(own, work(*question));
+    if (answers_once_) break;
+  }
   ::_exit(0);
 }
 
@@ -65,7 +96,9 @@ void Worker::end() {
   if (child_ > 0 && ::kill(child_, SIGKILL) == 0)
     while (::waitpid(child_, nullptr, WNOHANG) == 0 && pause_for(1ms, end)) continue;
   child_ = 0;
-  channel_ = Channel();
+  socket_.reset();
+  answers_once_ = false;
+  deadline_.reset();
 }
 
 }  // namespace systole::mysql

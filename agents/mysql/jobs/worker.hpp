@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A forked child of the resident helper, for work that the helper must not wait for. The two exchange messages.
+// A job that only answers a question, for which its parent must not wait. Unlike those of job_table, it ends with its
+// parent, and so with each change of role (ADR 67).
 #pragma once
 
 #include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
+#include "common/base/result.hpp"
+#include "common/base/time.hpp"
 #include "common/os/launch.hpp"
 
 namespace systole::mysql {
@@ -16,40 +18,39 @@ namespace systole::mysql {
 /// Returns the server's user, for child processes; nullopt if this process cannot change its user.
 std::optional<ProcessUser> unprivileged_user(const Settings& settings);
 
-/// The process never outlives this object or its parent.
+/// The process never outlives this object or its parent. It has no other descriptors, and thus no log. Questions and
+/// answers have less than 16 KiB.
 class Worker {
  public:
-  /// One end of the connection between the two processes. A message is not empty, and has at most 16 KiB.
-  class Channel {
-   public:
-    explicit Channel(Fd socket = {}) : socket_(std::move(socket)) {}
-    /// Does not wait.
-    bool send(std::string_view message) const;
-    /// Returns nullopt if there is no message yet, and "" if the other process has ended or was never started.
-    std::optional<std::string> poll() const;
-    /// Waits for a message, and returns "" if the other process has ended.
-    std::string receive() const;
+  using Work = std::function<std::string(const std::string& question)>;
 
-   private:
-    std::optional<std::string> read(int flags) const;
-    Fd socket_;
-  };
-
-  Worker() = default;
+  /// Without a timeout, a process that hangs in the kernel is kept, so that no others pile up behind it.
+  explicit Worker(std::optional<Duration> timeout, std::optional<ProcessUser> as = {})
+      : timeout_(timeout), as_(std::move(as)) {}
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
   ~Worker() { end(); }
 
-  /// Runs `work` in a new process that has no other descriptors, and thus no log. A failure shows in Channel::poll().
-  void launch(const std::function<void(const Channel&)>& work, const std::optional<ProcessUser>& as = {});
-  bool is_launched() const { return child_ > 0; }
-  const Channel& channel() const { return channel_; }
+  /// Has a new process compute one answer.
+  void run(const std::function<std::string()>& work);
+  /// Passes the question to the process of the last one. If there is none, a new one answers with `work` from now on.
+  void ask(const std::string& question, const Work& work);
+  bool is_busy() const { return deadline_.has_value(); }
+  /// Returns the answer once, and does not wait. An error says nothing about the question: the process could not be
+  /// started, has exited, is frozen or is overdue, and has been ended.
+  std::optional<Result<std::string>> answer();
   /// Kills the process.
   void end();
 
  private:
+  void launch(const Work& work);
+
+  const std::optional<Duration> timeout_;
+  const std::optional<ProcessUser> as_;
   pid_t child_ = 0;
-  Channel channel_;
+  Fd socket_;
+  bool answers_once_ = false;
+  std::optional<Time> deadline_;  // of the open question
 };
 
 }  // namespace systole::mysql

@@ -7,9 +7,13 @@
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <filesystem>
+#include <fstream>
 
 namespace systole::mysql {
 namespace {
@@ -110,6 +114,26 @@ TEST_F(SmallDisk, with_an_inaccessible_folder_is_not_a_failed_disk) {
   ASSERT_TRUE(disk.fault());
   EXPECT_EQ(disk.fault()->kind, Fault::Kind::folder);
   EXPECT_FALSE(disk.failing_since());
+}
+
+TEST_F(SmallDisk, is_not_judged_by_a_killed_or_frozen_test) {
+  const std::string file = folder + "/.systole-write-test";
+  for (const int signal : {SIGKILL, SIGSTOP}) {
+    ASSERT_EQ(::mkfifo(file.c_str(), 0600), 0);  // the test waits there for the signal
+    DiskCheck disk(folder, std::nullopt);
+    const Time begin = boot_time();
+    disk.step(begin);
+    pid_t child = 0;
+    ASSERT_TRUE(std::ifstream("/proc/thread-self/children") >> child);
+    ASSERT_EQ(::kill(child, signal), 0);
+    siginfo_t ended{};
+    ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(child), &ended, WEXITED | WSTOPPED | WNOWAIT), 0);
+    disk.step(begin + 1min);
+    EXPECT_FALSE(disk.has_answer()) << signal;
+    ASSERT_EQ(::unlink(file.c_str()), 0);
+    while (!disk.has_answer()) disk.step(begin + 2min);
+    EXPECT_FALSE(disk.fault()) << signal;
+  }
 }
 
 TEST_F(SmallDisk, of_the_binary_logs_counts_as_well) {
