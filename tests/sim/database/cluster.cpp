@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <memory>
+
 #include "common/base/text.hpp"
 #include "tests/sim/database/world.hpp"
 
@@ -155,12 +157,14 @@ int Cluster::leader() const {
 }
 
 std::map<std::string, std::string> Cluster::attribute(int n, const std::string& name) {
-  std::map<std::string, std::string> values;
-  if (!node(n).machine || node(n).paused) return values;
-  ask(n, wire::ipc::QueryAttribute{name, "", true}, [&](const Result<wire::ipc::Reply>& reply) {
-    for (const wire::ipc::AttributeValue& each : reply->attributes) values[each.node] = each.value;
+  if (!node(n).machine || node(n).paused) return {};
+  // After a verdict the daemon no longer answers, so the callback may outlive this call.
+  const auto values = std::make_shared<std::map<std::string, std::string>>();
+  ask(n, wire::ipc::QueryAttribute{name, "", true}, [values](const Result<wire::ipc::Reply>& reply) {
+    if (!reply) return;
+    for (const wire::ipc::AttributeValue& each : reply->attributes) (*values)[each.node] = each.value;
   });
-  return values;
+  return std::move(*values);
 }
 
 bool Cluster::is_member(int viewer, int other) const {
