@@ -81,9 +81,9 @@ Verdict judge_for(const Question& question, const Json& state) {
 bool is_readable(const Seen& seen) {
   if (seen.writable || !seen.silence.empty()) return judge_primary(seen).yes;
   if (!seen.stream || !flows(*seen.stream)) return false;
-  mysql::Facts facts{.alive = true, .replication_known = true};
-  facts.variables = mysql::Variables{.read_only = true};
-  facts.replication = seen.stream->status;
+  const mysql::Facts facts{{.variables = mysql::Variables{.read_only = true},
+                            .replication_known = true,
+                            .replication = seen.stream->status}};
   return mysql::judge(facts, {.max_slave_lag_s = seen.max_slave_lag_s}).readable;
 }
 

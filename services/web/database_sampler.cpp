@@ -148,30 +148,20 @@ Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadl
     if (!opened) return opened.error();
     server_.emplace(std::move(*opened));
   }
-  const auto answer = server_->ask(
-      "SELECT " + mysql::variable_columns(server_->dialect()) +
-          ", @@global.max_connections AS places, (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE "
-          "VARIABLE_NAME = 'THREADS_CONNECTED') AS taken",
-      deadline);
-  if (!answer) return answer.error();
-  const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
-  const auto variables = mysql::variables_in(*answer);
-  if (!variables) return variables.error();
-  seen.writable = !variables->read_only;
-  seen.applied = variables->applied();
-  if (!seen.writable)
-    if (const auto reported = ask_stream(seen, deadline); !reported) return reported;
+  const std::string load =
+      fmt::format("@@global.max_connections AS places, {} AS taken", server_->dialect().status("Threads_connected"));
+  const mysql::Sample own = server_->sample(deadline, {.columns = load});
+  if (own.failure) return *own.failure;
+  seen.writable = own.is_writable();
+  seen.applied = own.variables->applied();
+  if (own.replication && own.replication->name.empty()) note_stream(*own.replication, seen, deadline);
   // If the server is full, close the connection: it may be the extra one that is reserved for administrators.
-  if (number("taken").value_or(0) > number("places").value_or(0)) server_.reset();
+  if (own.number("taken").value_or(0) > own.number("places").value_or(0)) server_.reset();
   return {};
 }
 
-Result<void> NodeSampler::ask_stream(Seen& seen, Deadline deadline) {
-  const auto answer = server_->ask(std::string(server_->dialect()[mysql::Phrase::show_connections]), deadline);
-  const auto status = answer ? server_->replication(*answer) : answer.error();
-  if (!status) return status.error();
-  if (!*status || !(*status)->name.empty()) return {};
-  Stream stream{.status = **status, .applied = seen.applied};
+void NodeSampler::note_stream(const mysql::Replication& status, Seen& seen, Deadline deadline) {
+  Stream stream{.status = status, .applied = seen.applied};
   const std::string progress = fmt::format("{} {}", stream.status.progress(), static_cast<int>(stream.status.io));
   if (std::exchange(progress_, progress) != progress) progressed_ = boot_time();
   stream.silent = boot_time() - progressed_;
@@ -179,7 +169,6 @@ Result<void> NodeSampler::ask_stream(Seen& seen, Deadline deadline) {
     stream.silence_max = std::max(silence_least, period * silent_heartbeats_max);
   ask_beat(stream, deadline);
   seen.stream = std::move(stream);
-  return {};
 }
 
 void NodeSampler::ask_beat(Stream& stream, Deadline deadline) {

@@ -87,7 +87,7 @@ class NodeSampler {
 
  private:
   Result<void> ask(const mysql::Settings& settings, Seen& seen, Deadline deadline);
-  Result<void> ask_stream(Seen& seen, Deadline deadline);
+  void note_stream(const mysql::Replication& status, Seen& seen, Deadline deadline);
   void ask_beat(Stream& stream, Deadline deadline);
   void note_silence(Seen& seen, const Error& error);
   void note_role(Seen& seen);

@@ -61,13 +61,12 @@ class LoadSampler {
     const Deadline deadline = Deadline::in(measure_timeout);
     auto server = mysql::LocalServer::connect((*known)->settings, deadline, false);
     if (!server) return {};
-    const auto answer =
-        server->ask("SELECT @@global.datadir AS datadir, " + mysql::variable_columns(server->dialect()), deadline);
-    if (!answer) return {};
-    datadir_ = answer->text(0, "datadir");
-    const auto variables = mysql::variables_in(*answer);
-    if (!variables || variables->read_only || !variables->log_bin) return {};
-    return variables->position();
+    const mysql::Sample own = server->sample(
+        deadline, {.columns = "@@global.datadir AS datadir", .reads_replication = [](const auto&) { return false; }});
+    if (own.failure) return {};
+    datadir_ = own.text("datadir");
+    if (!own.is_writable() || !own.variables->log_bin) return {};
+    return own.variables->position();
   }
 
   endpoint::ParameterKeeper keeper_;

@@ -32,11 +32,7 @@ Result<void> LocalRepairPort::start_job(RepairCause cause) {
 Facts LocalRepairPort::facts(const std::string& primary, Time deadline) {
   refresh_accounts(settings_, instance_.call.params());  // a new password may be the reason for this repair
   const PrimaryAddress address = primary.empty() ? PrimaryAddress{} : instance_.address_of(primary);
-  Facts facts = gather(settings_, Deadline(deadline), true);
-  facts.primary = primary;
-  facts.primary_host = address.host;
-  facts.primary_port = address.port;
-  return facts;
+  return {gather(settings_, Deadline(deadline)), {}, address.host, address.port};
 }
 
 PrimaryAddress LocalRepairPort::reach(const std::string& node) {

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "agents/mysql/jobs/proxy.hpp"
-#include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/rejoin.hpp"
@@ -30,17 +29,10 @@ Result<void> SqlServer::take_precedence(std::string work, Duration grace, Time d
   return {};
 }
 
-Result<ServerStatus> SqlServer::status(Time deadline) {
-  return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<ServerStatus> {
-    const auto variables = server.variables(end);
-    if (!variables) return variables.error();
-    const auto replication = server.replication(end);
-    if (!replication) return replication.error();
-    if (!*replication) return ServerStatus{.writable = !variables->read_only};
-    return ServerStatus{.writable = !variables->read_only,
-                        .receives = (*replication)->io != IoThread::stopped,
-                        .diverged = says_diverged(**replication),
-                        .gap = (*replication)->gap};
+Result<Sample> SqlServer::status(Time deadline) {
+  return with_connection(deadline, [](LocalServer& server, Deadline end) {
+    Sample sample = server.sample(end, {.reads_replication = [](const Sample&) { return true; }});
+    return sample.failure ? Result<Sample>(*sample.failure) : std::move(sample);
   });
 }
 
@@ -74,17 +66,12 @@ void SqlServer::locate(const std::vector<std::string>& nodes) {
   }
 }
 
-Result<PeerStatus> SqlServer::ask_peer(const std::string& node, Time deadline) {
+Result<PeerHistory> SqlServer::ask_peer(const std::string& node, Time deadline) {
   if (!hosts_.contains(node)) locate({node});
   const Result<std::string>& host = hosts_.at(node);
-  const auto peer =
-      host ? mysql::ask_peer(settings_, {*host, settings_.peer_port()}, Deadline(deadline)) : host.error();
+  auto peer = host ? mysql::ask_peer(settings_, {*host, settings_.peer_port()}, Deadline(deadline)) : host.error();
   was_refused_ = was_refused_ || !peer;
-  if (!peer) return peer.error();
-  return PeerStatus{.applied = peer->position,
-                    .acknowledges = peer->acknowledges,
-                    .logged = peer->written,
-                    .writable = peer->writable};
+  return peer;
 }
 
 Result<Relation> SqlServer::relation_to(const std::string& node, Time deadline) {

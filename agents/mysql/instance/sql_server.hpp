@@ -74,13 +74,13 @@ class SqlServer : public Server {
   bool acknowledges_at_shutdown() const override { return flavor_.acknowledges_at_shutdown(); }
   Result<void> kill() override;
 
-  Result<ServerStatus> status(Time deadline) override;
+  Result<Sample> status(Time deadline) override;
   SeenServer sample(Time deadline) override;
   Result<History> applied(Time deadline) override;
   Result<History> history(Time deadline) override;
   Result<Record> stored_record(Time deadline) override;
   void locate(const std::vector<std::string>& nodes) override;
-  Result<PeerStatus> ask_peer(const std::string& node, Time deadline) override;
+  Result<PeerHistory> ask_peer(const std::string& node, Time deadline) override;
   Result<Relation> relation_to(const std::string& node, Time deadline) override;
 
   Result<History> follow(const Lock& lock, const std::string& node, const MayAcknowledge& acknowledges,

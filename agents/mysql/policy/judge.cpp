@@ -11,10 +11,8 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr int success = 0, generic = 1, installed = 5, not_running = 7, running_promoted = 8;
-// With these errors the primary ends the transfer of its log: 1236, or 13114 since MySQL 8.
+constexpr int success = 0, generic = 1, installed = 5, running_promoted = 8;
 constexpr unsigned er_access_denied = 1045;
-constexpr unsigned er_master_fatal = 1236, er_server_source_fatal = 13114;
 
 bool wrong_primary(const Facts& facts, const Replication& replication) {
   if (facts.primary_host.empty()) return false;
@@ -100,17 +98,6 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
 
 }  // namespace
 
-bool cannot_be_served(const Replication& replication) {
-  return replication.io == IoThread::stopped &&
-         (replication.io_errno == er_master_fatal || replication.io_errno == er_server_source_fatal);
-}
-
-bool says_diverged(const Replication& replication) {
-  const auto says = [&](std::string_view words) { return replication.io_error.find(words) != std::string::npos; };
-  return (replication.io_errno == er_master_fatal || replication.io_errno == er_server_source_fatal) &&
-         (says("diverged") || says("not in the master") || says("more GTIDs than the"));
-}
-
 bool says_other_data(unsigned sql_errno) {
   // Database or table exists or is missing, column or key, row not found, duplicate key, foreign keys, other columns;
   // account or grant exists or is missing; GTID out of order; a client has begun an XA transaction here with the same
@@ -121,13 +108,12 @@ bool says_other_data(unsigned sql_errno) {
 }
 
 Verdict judge(const Facts& facts, const Limits& limits) {
-  if (!facts.alive) return {.code = not_running, .reason = "no server process"};
   if (!facts.variables)
     return {.code = generic,
-            .reason = fmt::format("the server's process is running but does not answer: {}", facts.silence)};
+            .reason = fmt::format("the server's process is running but does not answer: {}", facts.silence())};
   if (!facts.variables->read_only) return {.code = running_promoted, .readable = true};
   if (!facts.replication_known)
-    return {.code = generic, .reason = fmt::format("cannot read the replication status: {}", facts.silence)};
+    return {.code = generic, .reason = fmt::format("cannot read the replication status: {}", facts.silence())};
 
   if (facts.replication) return judge_replica(facts, *facts.replication, limits);
   return {.code = success, .repair = facts.primary_host.empty() ? Repair::none : Repair::follow};

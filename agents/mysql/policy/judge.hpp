@@ -36,11 +36,6 @@ struct Limits {
 
 Verdict judge(const Facts& facts, const Limits& limits);
 
-/// Whether the primary has refused to send its log from this replica's position, for example because it was purged.
-bool cannot_be_served(const Replication& replication);
-/// Whether the server reports that its history differs from the primary's (error 1236, or 13114 on MySQL 8).
-bool says_diverged(const Replication& replication);
-
 /// Returns whether this error of an applier means that the rows or tables here differ from the primary's.
 bool says_other_data(unsigned sql_errno);
 

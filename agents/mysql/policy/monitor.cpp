@@ -42,9 +42,9 @@ Verdict with_progress(Verdict verdict, const RepairProgress& progress, bool awai
 
 Verdict monitor_instance(const Instance& instance, Facts facts, const Limits& limits) {
   if (facts.variables) instance.manifest.note_reached(facts.variables->position());
-  if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return judge(facts, limits);
+  if (!facts.is_read_only() || !facts.replication_known) return judge(facts, limits);
 
-  const std::string gap = facts.replication ? facts.replication->gap : "";
+  const std::string gap = facts.gap();
   if (!gap.empty()) instance.warn_unless(instance.manifest.mark_incomplete(gap), gap);
   const auto lacks = instance.manifest.why_incomplete();
   facts.why_incomplete = lacks && !lacks->empty() ? *lacks : gap;

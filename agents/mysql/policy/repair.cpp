@@ -37,7 +37,7 @@ class RepairJob {
     check_copy_request();
 
     Facts facts = port_.facts(primary_, instance_.within(instance_.sql_timeout));
-    if (!facts.variables || !facts.variables->read_only || !facts.replication_known) return;
+    if (!facts.is_read_only() || !facts.replication_known) return;
     const auto lacks = instance_.manifest.why_incomplete();
     if (!lacks) return instance_.warn("replication is not repaired: " + lacks.error().what);
     facts.why_incomplete = *lacks;

@@ -27,14 +27,14 @@ std::string wait_for_replica(const Instance& instance, const std::string& node, 
   History reached;
   for (Time end = deadline;;) {
     const auto peer = instance.server.ask_peer(node, instance.within(1s, deadline));
-    if (peer && contains(peer->applied, last)) return {};
-    if (peer && peer->applied != reached) {
-      reached = peer->applied;
+    if (peer && contains(peer->position, last)) return {};
+    if (peer && peer->position != reached) {
+      reached = peer->position;
       end = instance.within(standstill_max, deadline);
     }
     if ((peer || peer.error().code == Errc::too_big) && instance.host.pause(5ms, end)) continue;
     return fmt::format("{}: {}", node,
-                       peer ? fmt::format("{} transactions behind", missing(peer->applied, last)) : peer.error().what);
+                       peer ? fmt::format("{} transactions behind", missing(peer->position, last)) : peer.error().what);
   }
 }
 
@@ -62,9 +62,9 @@ Reply demote_server(const Instance& instance, const Request& request) {
   const auto lock = seize_lock(instance, InstanceState::changing_role, instance.within(1s, deadline));
   if (!lock) instance.warn("closing the server without the lock: " + lock.error().what);
   instance.server.hand_over_events(soon());
-  if (before->writable)
+  if (before->is_writable())
     if (Reply closed = close_for_writers(instance, deadline); !closed.is_ok()) return closed;
-  instance.server.dismiss_clients(before->writable, deadline);
+  instance.server.dismiss_clients(before->is_writable(), deadline);
   const auto last = instance.server.applied(soon());
   if (!last) return failure(last.error().what);
   const Time end = instance.within(std::min<Duration>(5s, instance.left_until(deadline) / 2));

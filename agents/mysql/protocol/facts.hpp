@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A sample of a server: its Variables and its Replication at one moment. The actions, the resident helper, the agent
-// mysql-replication and the health checks all read it with the same code (server/server.hpp). It is then judged
+// mysql-replication and the health checks all read it with the same code (LocalServer::sample). It is then judged
 // by pure functions, so that no decision depends on a later answer. Values that could not be read are absent.
 #pragma once
 
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include "agents/mysql/binlog/history.hpp"
+#include "common/base/result.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::mysql {
 
@@ -40,7 +43,7 @@ struct Replication {
   GtidSet received_set = {};          // MySQL's Retrieved_Gtid_Set; kept when the server restarts
   // Positions in the primary's log, also when GTIDs are used. An empty file name: nothing yet.
   Coordinates received_to = {}, applied_to = {};
-  std::string gap = {};           // see gap_in()
+  std::string gap = {};           // of any connection, see gap_in()
   std::uint32_t primary_id = 0;   // the server_id at the last connection; 0: there was none
   std::int64_t delay_s = 0;       // MASTER_DELAY
   bool all_read = false;          // the applier waits for more
@@ -61,12 +64,25 @@ struct Replication {
   }
   /// Returns whether a drain of the relay log was interrupted, or did not finish in time.
   bool drain_interrupted() const { return !by_gtid && received_to.file == no_log_file; }
+  /// Returns whether the primary has ended the transfer of its log. The second error number is MySQL's.
+  bool was_refused() const { return io_errno == 1236 || io_errno == 13114; }
   /// Returns a value that changes whenever something arrives from the primary, also a heartbeat.
   std::string progress() const {
     return host + " " + received_to.file + " " + std::to_string(received_to.position) + " " +
            std::to_string(heartbeats);
   }
 };
+
+/// Whether the primary has refused to send its log from this replica's position, for example because it was purged.
+inline bool cannot_be_served(const Replication& replication) {
+  return replication.io == IoThread::stopped && replication.was_refused();
+}
+
+/// Whether the server reports that its history differs from the primary's.
+inline bool says_diverged(const Replication& replication) {
+  const auto says = [&](std::string_view words) { return replication.io_error.find(words) != std::string::npos; };
+  return replication.was_refused() && (says("diverged") || says("not in the master") || says("more GTIDs than the"));
+}
 
 /// The variables that are read with one statement.
 struct Variables {
@@ -93,16 +109,32 @@ struct Variables {
   }
 };
 
-struct Facts {
-  bool alive = false;        // the server's process exists
-  std::string silence = {};  // why SQL was not answered; "": it was
-  bool refused = false;      // it answered, but rejected all accounts of the agent
-  bool full = false;         // it answered, but all its connections are in use
+struct Sample {
   std::optional<Variables> variables = {};
-  bool replication_known = false;               // its status could be read
-  std::optional<Replication> replication = {};  // nullopt: not configured, or unknown
+  std::map<std::string, std::string, std::less<>> cells = {};  // of the statement that read them, by column
+  bool replication_known = false;                              // its status was read
+  std::optional<Replication> replication = {};                 // nullopt: not configured, or unknown
+  std::optional<Error> failure = {};  // of the login or of a statement; what was read before it is kept
+
+  // Both are false if the server has not answered.
+  bool is_writable() const { return variables && !variables->read_only; }
+  bool is_read_only() const { return variables && variables->read_only; }
+  std::string silence() const { return failure ? failure->what : std::string{}; }
+  std::string gap() const { return replication ? replication->gap : std::string{}; }
+  /// Returns whether the receiver runs, or tries to connect.
+  bool receives() const { return replication && replication->io != IoThread::stopped; }
+  /// Returns "" if the cell is missing or NULL.
+  std::string text(std::string_view column) const {
+    const auto found = cells.find(column);
+    return found == cells.end() ? std::string{} : found->second;
+  }
+  std::optional<std::uint64_t> number(std::string_view column) const { return parse_int<std::uint64_t>(text(column)); }
+};
+
+/// A sample with what the agent knows beside it.
+struct Facts : Sample {
   std::string why_incomplete = {};  // why this is not a complete copy of the primary (IncompleteMark); "": it is
-  std::string primary = {}, primary_host = {};  // the node to follow, and its address; "": unknown
+  std::string primary_host = {};    // of the server to follow; "": unknown
   unsigned primary_port = 0;
 };
 

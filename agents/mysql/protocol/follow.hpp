@@ -3,27 +3,13 @@
 // acknowledged transactions, so each of them is applied or archived first, or the database is marked.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/ports.hpp"
-#include "agents/mysql/protocol/release.hpp"
 
 namespace systole::mysql {
-
-/// The history of another server, as it reports it.
-struct PeerHistory {
-  History state = {};     // for diverged(): all that it has, also if the commit still waits, and who wrote it
-  History position = {};  // everything that it has applied or written
-  bool writable = false;  // it is a primary, and not just a server that answers
-  History logged = {};    // what it can send to a replica
-  Version version = {};
-  std::optional<std::uint32_t> server_id = {};
-  bool acknowledges = false;  // as a replica, on its present connection
-  History written = {};       // the part of `state` that its binary log confirms
-};
 
 /// The statements of one call of follow_primary(), which share its deadline.
 class FollowSteps {

@@ -15,7 +15,9 @@
 
 #include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/errors.hpp"
+#include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/jobs.hpp"
+#include "agents/mysql/protocol/release.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
 #include "agents/mysql/protocol/takeover.hpp"
 #include "common/base/exit_codes.hpp"
@@ -44,19 +46,16 @@ struct Launch {
   std::string primary = {};   // the node that has every acknowledged transaction, if `cuts_tail`
 };
 
-struct ServerStatus {
-  bool writable = false;
-  bool receives = false;  // its receiver runs, or tries to connect
-  bool diverged = false;  // its primary has refused its history
-  std::string gap = {};   // what its replication leaves out, such as by a filter; "": nothing
-};
-
-/// What another node's server says about itself.
-struct PeerStatus {
-  History applied;
-  bool acknowledges = false;  // its receiver acknowledges
-  History logged = {};        // in its binary log, also if their commits still wait
-  bool writable = false;
+/// The history of another server, as it reports it.
+struct PeerHistory {
+  History state = {};     // for diverged(): all that it has, also if the commit still waits, and who wrote it
+  History position = {};  // everything that it has applied or written
+  bool writable = false;  // it is a primary, and not just a server that answers
+  History logged = {};    // what it can send to a replica
+  Version version = {};
+  std::optional<std::uint32_t> server_id = {};
+  bool acknowledges = false;  // as a replica, on its present connection
+  History written = {};       // the part of `state` that its binary log confirms
 };
 
 /// How this server's history relates to the primary's.
@@ -99,7 +98,8 @@ class Server {
   /// Sends SIGKILL, and does not wait.
   virtual Result<void> kill() = 0;
 
-  virtual Result<ServerStatus> status(Time deadline) = 0;
+  /// Returns a complete sample, or the failure.
+  virtual Result<Sample> status(Time deadline) = 0;
   /// Never fails: an answer that is missing is in the sample.
   virtual SeenServer sample(Time deadline) = 0;
   /// The position up to which transactions are applied or were written here.
@@ -112,7 +112,7 @@ class Server {
   /// Finds out now how to reach these nodes, so that later questions take less time.
   virtual void locate(const std::vector<std::string>& nodes) = 0;
   /// Errc::too_big: that server has no free connection.
-  virtual Result<PeerStatus> ask_peer(const std::string& node, Time deadline) = 0;
+  virtual Result<PeerHistory> ask_peer(const std::string& node, Time deadline) = 0;
   virtual Result<Relation> relation_to(const std::string& node, Time deadline) = 0;
 
   /// Replicates from the node's server, and returns that one's position. It keeps what was received before.

@@ -27,14 +27,15 @@ class Promotion {
   Reply run() {
     auto status = instance_.server.status(within(instance_.sql_timeout));
     if (!status) return failure(status.error().what);
-    if (status->writable) {
+    if (status->is_writable()) {
       const auto closed = instance_.server.close_if_replica(within(instance_.sql_timeout));
       if (!closed) return failure(closed.error().what);
       if (!*closed) return {};  // it is promoted already
       instance_.warn(std::string(opened_replica_closed));
     }
-    if (!status->gap.empty())
-      if (const auto marked = instance_.manifest.mark_incomplete(status->gap); !marked) return refusal(marked.error());
+    if (!status->gap().empty())
+      if (const auto marked = instance_.manifest.mark_incomplete(status->gap()); !marked)
+        return refusal(marked.error());
     const Reply reply = take_over();
     instance_.host.start_helper();
     if (reply.is_ok()) instance_.server.take_over_events(deadline_);
@@ -142,7 +143,7 @@ class Promotion {
       const Election election = elect({.node = instance_.self(), .history = std::move(*history)}, candidates);
       if (election.better.empty()) return election;
       const auto status = instance_.server.status(deadline_);
-      if (!status || !status->receives || !instance_.host.pause(5ms, end)) return election;
+      if (!status || !status->receives() || !instance_.host.pause(5ms, end)) return election;
     }
   }
 
@@ -249,7 +250,7 @@ class Promotion {
     const Time end = within(2 * instance_.rules.ack_timeout);
     do {
       const auto peer = instance_.server.ask_peer(replica, end);
-      if (peer && contains(peer->applied, position)) return {};
+      if (peer && contains(peer->position, position)) return {};
     } while (instance_.host.pause(20ms, end));
     const auto guards = retried([&] { return instance_.manager.safeguards(within(tool_timeout)); });
     if (!guards) return guards.error();
@@ -316,7 +317,8 @@ class Promotion {
 Result<History> history_for_election(const Instance& instance, Time deadline) {
   const auto status = instance.server.status(deadline);
   const auto lacks = instance.manifest.why_incomplete();
-  if ((status && status->diverged) || instance.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
+  const bool has_diverged = status && status->replication && says_diverged(*status->replication);
+  if (has_diverged || instance.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
   return instance.server.history(deadline);
 }
 

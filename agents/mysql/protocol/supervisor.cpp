@@ -136,7 +136,7 @@ Supervisor::Answer Supervisor::act(const Confirm& confirm) {
   return Confirmed{.in_sync = now.answers && now.source_on && now.clients == 1, .readers = now.readers};
 }
 
-Result<PeerStatus> Supervisor::ask(const std::string& node) {
+Result<PeerHistory> Supervisor::ask(const std::string& node) {
   instance_.server.locate({node});
   auto peer = instance_.server.ask_peer(node, quickly());
   not_asked_ = peer ? std::nullopt : std::optional(fault_of_connection(peer.error()));
@@ -146,7 +146,7 @@ Result<PeerStatus> Supervisor::ask(const std::string& node) {
 /// Whether the invited replica has the barrier and acknowledges, and no other replica does.
 bool Supervisor::alone_acknowledges(const std::string& node) {
   const auto peer = ask(node);
-  if (!peer || !peer->acknowledges || first_lost(barrier_, peer->logged)) return false;
+  if (!peer || !peer->acknowledges || first_lost(barrier_, peer->written)) return false;
   const auto reports = instance_.manager.reports(soon());
   if (!reports) return false;
   for (const auto& [other, report] : *reports) {

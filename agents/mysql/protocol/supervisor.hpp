@@ -31,7 +31,7 @@ class Supervisor {
   void publish_score(const std::string& why_incomplete, bool gives_way);
 
   /// Asks another node's server, and notes why that has failed.
-  Result<PeerStatus> ask(const std::string& node);
+  Result<PeerHistory> ask(const std::string& node);
   /// Why the last question failed.
   const std::optional<Fault>& not_asked() const { return not_asked_; }
   void forget_question() { not_asked_.reset(); }

@@ -128,8 +128,6 @@ constexpr std::array dialects{
          "'send event|relay log'"},
     Line{Phrase::semi_sync_alone, a, any, "rpl_semi_sync_master_wait_no_slave"},
     Line{Phrase::semi_sync_alone, y, any, "rpl_semi_sync_source_wait_no_replica"},
-    Line{Phrase::waits_for_replica, a, any, "Waiting for semi-sync ACK from slave"},
-    Line{Phrase::waits_for_replica, y, any, "Waiting for semi-sync ACK from replica"},
 
     Line{Phrase::sessions, a, any, "information_schema.PROCESSLIST"},
     Line{Phrase::sessions, y, any,
@@ -153,9 +151,6 @@ constexpr std::array dialects{
     Line{Phrase::lock_waits, y, any,
          "(SELECT REQUESTING_ENGINE_TRANSACTION_ID AS waiter, BLOCKING_ENGINE_TRANSACTION_ID AS blocking_trx_id FROM "
          "performance_schema.data_lock_waits) AS waits ON waiter = own.trx_id"},
-    Line{Phrase::applied, a, any,
-         "CONCAT_WS(',', NULLIF(@@global.gtid_slave_pos, ''), NULLIF(@@global.gtid_binlog_pos, ''))"},
-    Line{Phrase::applied, y, any, "@@global.gtid_executed"},
     Line{Phrase::replicated, a, any, "@@global.gtid_slave_pos"},
     Line{Phrase::replicated, y, any, "@@global.gtid_executed"},
     Line{Phrase::last_commit, a, any, "@@last_gtid"},
@@ -305,6 +300,11 @@ std::string_view Dialect::operator[](Phrase phrase) const {
         (best == nullptr || best->since < line.since))
       best = &line;
   return best == nullptr ? std::string_view{} : best->text;
+}
+
+std::string Dialect::status(std::string_view name) const {
+  return fmt::format("(SELECT VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = '{}')", (*this)[Phrase::global_status],
+                     name);
 }
 
 std::string Dialect::bounded(std::string_view select, Duration limit) const {

@@ -85,11 +85,9 @@ enum class Phrase {
   semi_sync_replica,
   has_asked_to_acknowledge,  // a query that answers ON when the receiver no longer needs the permission
   semi_sync_alone,           // variable: whether a commit waits even if no replica is connected
-  waits_for_replica,         // state of a session whose commit waits
   sessions,                  // a table like MariaDB's PROCESSLIST, with its words for commands and states
   lock_waits,                // a table with blocking_trx_id, and how it is joined to the transaction `own`
   // Expressions.
-  applied,            // all transactions, for parse_history()
   replicated,         // changes with each transaction that the applier commits
   last_commit,        // includes this connection's last transaction
   heartbeats,         // that the receiver has got; NULL: show_connections has them
@@ -134,6 +132,8 @@ class Dialect {
   std::string_view operator[](Phrase phrase) const;
   const Traits& traits() const { return traits_of(product_); }
   bool is_mysql() const { return product_ == Product::mysql; }
+  /// Returns an expression for the value of a global status variable.
+  std::string status(std::string_view name) const;
   /// Returns a SELECT that the server itself ends after `limit`. If the agent only closed the connection, the server
   /// would continue.
   std::string bounded(std::string_view select, Duration limit) const;

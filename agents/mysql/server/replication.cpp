@@ -9,7 +9,6 @@
 #include <filesystem>
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
-#include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -95,30 +94,6 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
   if (!connection) return connection.error();
   const auto dialect = dialect_of(*connection, deadline);
   return dialect ? ask_history(*connection, *dialect, deadline) : dialect.error();
-}
-
-Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline) {
-  // A transaction whose commit completes meanwhile is in one of the sets only if they are read in this order.
-  const auto answer = connection.query(fmt::format("SELECT {} AS waiting, {}, @@global.version AS version, (SELECT "
-                                                   "VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = '{}_status') AS acks",
-                                                   dialect[Phrase::waiting], variable_columns(dialect),
-                                                   dialect[Phrase::global_status], dialect[Phrase::semi_sync_replica]),
-                                       deadline);
-  if (!answer) return answer.error();
-  const auto variables = variables_in(*answer);
-  if (!variables) return variables.error();
-  const auto waiting = history_in(*answer, "waiting");
-  if (!waiting) return waiting.error();
-  const auto version = parse_version(answer->text(0, "version"));
-  if (!version) return Error{Errc::invalid, "the server does not report a valid version"};
-  return PeerHistory{.state = {variables->history(), variables->executed.with(waiting->set)},
-                     .position = variables->position(),
-                     .writable = !variables->read_only,
-                     .logged = {variables->binlog_position, variables->executed},
-                     .version = *version,
-                     .server_id = variables->server_id,
-                     .acknowledges = answer->text(0, "acks") == "ON",
-                     .written = variables->logged()};
 }
 
 Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress& peer, const Coordinates& place,

@@ -24,7 +24,6 @@ struct PrimaryAddress {
 /// Returns where the receiver connects in order to reach the primary. It is called while the receiver is stopped.
 using Route = std::function<Result<PrimaryAddress>(const PrimaryAddress&)>;
 
-Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
 /// Asks the other server over TCP, as replication_user.
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline);
 

@@ -22,9 +22,9 @@ constexpr Duration connecting_pause = 5ms, connecting_timeout = 1s;
 constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
 constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
-/// Returns the query for everything that source_facts() reads. It runs ten times a second, and each mention of
+/// Returns the columns that the helper adds to a sample. They are read ten times a second, and each mention of
 /// GLOBAL_STATUS or PROCESSLIST visits every connection, so each is mentioned once.
-std::string source_query(const Dialect& dialect, unsigned long holder) {
+std::string helper_columns(const Dialect& dialect, unsigned long holder) {
   const std::string_view source = dialect[Phrase::semi_sync_source], replica = dialect[Phrase::semi_sync_replica];
   std::vector<std::string> counters;
   for (const auto& [name, column] : std::initializer_list<std::pair<std::string, std::string_view>>{
@@ -39,8 +39,7 @@ std::string source_query(const Dialect& dialect, unsigned long holder) {
            {fmt::format("{}_yes_tx", source), "acknowledged"}})
     counters.push_back(fmt::format("MAX(IF(VARIABLE_NAME = '{}', VARIABLE_VALUE, NULL)) AS {}", name, column));
   return fmt::format(
-      "SELECT {}, @@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, @@global.{}_enabled AS "
-      "source, "
+      "@@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, @@global.{}_enabled AS source, "
       "@@global.{}_enabled AS may, @@global.sync_relay_log AS flush, @@global.max_connections AS connections_max, "
       "{} AS heartbeats, {} AS origin, {} AS sealed, {} AS purged, counted.*, threads.*, {} "
       "FROM (SELECT {} FROM {}) AS counted, "
@@ -52,9 +51,9 @@ std::string source_query(const Dialect& dialect, unsigned long holder) {
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
       "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
       "FROM {}) AS threads",
-      variable_columns(dialect), source, replica, dialect[Phrase::heartbeats], dialect[Phrase::own_origin],
-      dialect[Phrase::is_sealed], dialect[Phrase::purged], kept_columns(dialect.product()), join(counters, ", "),
-      dialect[Phrase::global_status], holder, dialect[Phrase::sessions]);
+      source, replica, dialect[Phrase::heartbeats], dialect[Phrase::own_origin], dialect[Phrase::is_sealed],
+      dialect[Phrase::purged], kept_columns(dialect.product()), join(counters, ", "), dialect[Phrase::global_status],
+      holder, dialect[Phrase::sessions]);
 }
 
 GtidSet all_of_origin(const std::string& uuid) {
@@ -125,8 +124,10 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   fault_.reset();
   lag_ = {};
   proxy_.reset();
-  auto reported = source_facts(*own, seen, deadline);
-  if (reported && !seen.writable) reported = replica_facts(*own, seen, deadline);
+  const Sample sample =
+      own->sample(deadline, {.columns = helper_columns(own->dialect(), holder_ ? holder_->session_id() : 0)});
+  auto reported = sample.failure ? *sample.failure : source_facts(*own, sample, seen, deadline);
+  if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {
     why_not_ = reported.error().what;
     server_.reset();
@@ -161,19 +162,15 @@ Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,
   return std::min<Duration>(std::chrono::milliseconds(wait_ms.value_or(0)), now - none_waited_at_);
 }
 
-Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
-  const auto answer =
-      server.ask(source_query(server.dialect(), holder_ ? holder_->connection().thread_id() : 0), deadline);
-  if (!answer) return answer.error();
-  const auto text = [&](std::string_view column) { return answer->text(0, column); };
-  const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(text(column)); };
-  const auto variables = variables_in(*answer);
-  if (!variables) return variables.error();
+Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline) {
+  const auto text = [&](std::string_view column) { return sample.text(column); };
+  const auto number = [&](std::string_view column) { return sample.number(column); };
+  const auto& variables = sample.variables;
   seen.writable = !variables->read_only;
   log_ = text("logs");
   log_folder_ = log_.substr(0, log_.rfind('/') == std::string::npos ? 0 : log_.rfind('/'));
   seen.source_on = number("source").value_or(0) != 0;
-  seen.acknowledges = answer->text(0, "acks") == "ON";
+  seen.acknowledges = text("acks") == "ON";
   may_restart_ = may_restart_ || seen.acknowledges;
   seen.flushes = number("flush").value_or(0) == 1;
   seen.will_acknowledge = number("may").value_or(0) != 0;
@@ -183,7 +180,7 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   if (!alone || !lapses) return Error{Errc::invalid, "the server did not report its semi-sync counters"};
   seen.alone = *alone;
   seen.lapses = *lapses;
-  seen.readers = readers_in(answer->text(0, "readers"), settings_.replication.user);
+  seen.readers = readers_in(text("readers"), settings_.replication.user);
   if (number("holds") != 1U) holder_.reset();
   seen.holds_writes = holder_.has_value();
   seen.logged = variables->logged();
@@ -195,7 +192,7 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   const bool log_grew = seen.logged.list != applier_.logged;
   applier_ = {.applier = number("applier").value_or(0),
               .server_id = variables->server_id,
-              .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
+              .end = {.file = text("file"), .position = number("size").value_or(0)},
               .replicated = seen.replicated,
               .logged = seen.logged.list,
               .is_traceable = variables->logs_updates};
@@ -223,7 +220,6 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   seen.blocked = number("blocked").value_or(0) >= static_cast<std::uint64_t>(to_ms(long_block));
   has_clients_ = number("remote").value_or(0) > 0;
   changes_ = changes_in(text, server.dialect().product());
-  heartbeats_ = text("heartbeats");
   check_seal(text, seen);
   if (!seen.writable)
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
@@ -242,14 +238,10 @@ void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& s
   seen.receiving = end.position - std::min(end.position, whole_to_.position);
 }
 
-Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
-  const auto answer = server.ask(std::string(server.dialect()[Phrase::show_connections]), deadline);
-  if (!answer) return answer.error();
-  const auto found = server.replication(*answer);
-  if (!found) return found.error();
+Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline) {
   seen.received = merged(History(seen.replicated), seen.logged);
-  if (!*found) return {};
-  const Replication& status = **found;
+  if (!sample.replication) return {};
+  const Replication& status = *sample.replication;
   const Time now = boot_time();
   seen.received = merged(merged(seen.received, status.all_received()), History(status.replicated));
   // MariaDB's receiver reconnects without its revoked permission to acknowledge. MySQL's fails at the first packet.
@@ -268,8 +260,7 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
     if (!busy) return busy.error();
     seen.applies = !status.all_read || !busy->empty();
   }
-  for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
-    seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
+  if (seen.why_incomplete.empty()) seen.why_incomplete = status.gap;
   if (status.by_gtid && seen.why_incomplete.empty() && lacks_the_first(seen.logged.set, status.primary_uuid))
     seen.why_incomplete = "it has forgotten which transactions it has applied, as after RESET BINARY LOGS AND GTIDS";
   if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; it is removed after the next monitor"};
@@ -277,7 +268,7 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();
   if (seen.why_incomplete.empty()) seen.why_incomplete = *skipped;
-  const std::string progress = status.progress() + " " + heartbeats_;
+  const std::string progress = status.progress() + " " + sample.text("heartbeats");
   has_just_heard_ = std::exchange(progress_, progress) != progress;
   if (has_just_heard_) progressed_ = now;
   // A replica that follows by file and position cannot be in sync before the monitor has converted it.
@@ -487,7 +478,7 @@ Result<History> Sampler::commit_barrier(const Record& record, SessionGuard& guar
 // A gap is looked for only after a restart of the applier, because the primary's own numbers can have gaps, too (SET
 // gtid_seq_no).
 
-Result<std::string> SkipFinder::check(LocalServer& server, const Sample& now, Deadline deadline) {
+Result<std::string> SkipFinder::check(LocalServer& server, const Applier& now, Deadline deadline) {
   // A replica that is taken over has no baseline before its conversion, which may fall between the queries of a sample.
   const bool was_traceable = std::exchange(was_traceable_, now.is_traceable);
   if (!last_ && !(was_traceable && now.is_traceable)) return std::string{};
@@ -510,7 +501,7 @@ Result<std::string> SkipFinder::check(LocalServer& server, const Sample& now, De
   return skipped;
 }
 
-Result<std::string> SkipFinder::find_skip(LocalServer& server, const Sample& now, Deadline deadline) const {
+Result<std::string> SkipFinder::find_skip(LocalServer& server, const Applier& now, Deadline deadline) const {
   const GtidList applied = merged(merged(position_, logged_since_), now.logged);
   for (const Gtid& gtid : now.replicated)
     if (gtid.server == now.server_id && !contains(applied, {gtid}))

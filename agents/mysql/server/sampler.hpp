@@ -26,7 +26,7 @@ namespace systole::mysql {
 
 class SkipFinder {
  public:
-  struct Sample {
+  struct Applier {
     std::uint64_t applier = 0;  // the id of its thread; 0: it is stopped
     std::uint32_t server_id = 0;
     Coordinates end = {};                   // of the binary log
@@ -34,12 +34,12 @@ class SkipFinder {
     bool is_traceable = true;               // it replicates by GTID, and logs what it applies
   };
   /// Returns what was skipped; "" if nothing. Asks the server only for a second after a restart of the applier.
-  Result<std::string> check(LocalServer& server, const Sample& now, Deadline deadline);
+  Result<std::string> check(LocalServer& server, const Applier& now, Deadline deadline);
 
  private:
-  Result<std::string> find_skip(LocalServer& server, const Sample& now, Deadline deadline) const;
+  Result<std::string> find_skip(LocalServer& server, const Applier& now, Deadline deadline) const;
 
-  std::optional<Sample> last_;
+  std::optional<Applier> last_;
   bool was_traceable_ = true;
   Time applier_since_{};
   // The last sample before which nothing was skipped: its applier, its position, and a place in the log before that.
@@ -122,9 +122,9 @@ class Sampler {
   static Result<void> restart_receiver(LocalServer& server, bool acknowledges, Deadline deadline);
   void check_seal(const Cells& text, const SeenServer& seen);
   Duration longest_wait(Time now, std::optional<std::uint64_t> wait_ms, std::optional<std::uint64_t> acknowledged);
-  Result<void> source_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
+  Result<void> source_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline);
   void measure_backlog(Time now, const Replication& status, SeenServer& seen);
-  Result<void> replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
+  Result<void> replica_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline);
 
   const Settings& settings_;
   std::optional<LocalServer> server_;
@@ -139,7 +139,6 @@ class Sampler {
   std::optional<Time> locked_since_;  // when writers began to wait for a lock of all tables
   Time locked_at_{};                  // when one of them was last seen
   std::string progress_;              // of the receiver, by the server's counters
-  std::string heartbeats_;
   Time progressed_{}, none_waited_at_{}, sampled_at_{};
   std::optional<std::uint64_t> acknowledged_;  // commits, by the server's counter
   std::optional<std::uint64_t> own_writes_;    // of a replica
@@ -155,7 +154,7 @@ class Sampler {
   Coordinates whole_to_;             // the receiver's position when they were first seen
   Duration lag_{};
   SkipFinder skips_;
-  SkipFinder::Sample applier_;  // of the last sample
+  SkipFinder::Applier applier_;  // of the last sample
 };
 
 /// Writes a row to the table systole.record, which is created if needed, and then takes a new server_id. This is the

@@ -69,6 +69,22 @@ Error invalid_cell(const sql::Table& answer, std::string_view column) {
           fmt::format("the server reports an invalid position in the column {}: '{}'", column, answer.text(0, column))};
 }
 
+Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
+  auto list = parse_gtids(answer.text(0, column));
+  if (!list || answer.rows.empty()) return invalid_cell(answer, column);
+  return std::move(*list);
+}
+
+std::string variable_columns(const Dialect& dialect) {
+  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
+         (dialect.is_mysql()
+              ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
+                "AS relay, @@global.event_scheduler AS events"
+              : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
+                "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
+                "@@global.event_scheduler AS events");
+}
+
 /// The position does not matter as long as the replica knows no file.
 Result<Coordinates> coordinates_in(const sql::Table& answer, const Dialect& dialect, Phrase file, Phrase position) {
   const std::string name = answer.text(0, dialect[file]);
@@ -83,12 +99,6 @@ bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
 }
 
 }  // namespace
-
-Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
-  auto list = parse_gtids(answer.text(0, column));
-  if (!list || answer.rows.empty()) return invalid_cell(answer, column);
-  return std::move(*list);
-}
 
 Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
   const std::string greeting = connection.server_version();
@@ -169,33 +179,22 @@ Result<void> LocalServer::run(const std::string& statement, Deadline deadline) {
   return {};
 }
 
-std::string variable_columns(const Dialect& dialect) {
-  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
-         (dialect.is_mysql()
-              ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
-                "AS relay, @@global.event_scheduler AS events"
-              : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
-                "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
-                "@@global.event_scheduler AS events");
-}
-
 Result<Variables> variables_in(const sql::Table& answer) {
   const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer.text(0, column)); };
   const auto read_only = number("ro");
   if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
-  const auto lists = gtid_lists_in(answer, {"pos", "state", "slave_pos"});
-  if (!lists) return lists.error();
+  const auto position = gtids_in(answer, "pos"), state = gtids_in(answer, "state"),
+             replicated = gtids_in(answer, "slave_pos");
+  for (const auto* const list : {&position, &state, &replicated})
+    if (!*list) return list->error();
   const auto executed = GtidSet::parse(answer.text(0, "executed"));
-  if (!executed)
-    return Error{Errc::invalid,
-                 fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer.text(0, "executed"))};
-  const auto& [position, state, replicated] = *lists;
+  if (!executed) return invalid_cell(answer, "executed");
   return Variables{.read_only = *read_only != 0,
                    .log_bin = number("log_bin").value_or(0) != 0,
                    .server_id = number("id").value_or(0),
-                   .binlog_position = position,
-                   .binlog_state = state,
-                   .replicated = replicated,
+                   .binlog_position = *position,
+                   .binlog_state = *state,
+                   .replicated = *replicated,
                    .logs_updates = number("updates") != 0U,
                    .events = answer.text(0, "events") == "ON",
                    .relay_log_index = answer.text(0, "relay"),
@@ -207,14 +206,33 @@ Result<Variables> LocalServer::variables(Deadline deadline) {
   return answer ? variables_in(*answer) : answer.error();
 }
 
-Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
-  const auto answer = ask(std::string(dialect_[Phrase::show_replication]), deadline);
-  if (!answer) return answer.error();
-  return replication(*answer);
+Sample LocalServer::sample(Deadline deadline, const SampleScope& scope) {
+  const auto answer =
+      ask("SELECT " + variable_columns(dialect_) + (scope.columns.empty() ? "" : ", ") + scope.columns, deadline);
+  if (!answer) return {.failure = Error(answer.error())};
+  auto own = variables_in(*answer);
+  if (!own) return {.failure = Error{Errc::io, own.error().what}};  // Errc::invalid would mean a refused statement
+  Sample sample{.variables = std::move(*own)};
+  for (std::size_t i = 0; i < answer->columns.size(); ++i)
+    sample.cells.emplace(answer->columns[i], answer->rows[0][i].value_or(""));
+  if (!scope.reads_replication(sample)) return sample;
+  auto status = replication(Phrase::show_connections, deadline);
+  sample.replication_known = status.has_value();
+  if (status)
+    sample.replication = std::move(*status);
+  else
+    sample.failure = status.error();
+  return sample;
 }
 
-Result<std::optional<Replication>> LocalServer::replication(const sql::Table& answer) const {
-  auto found = replication_in(answer, dialect_);
+Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
+  return replication(Phrase::show_replication, deadline);
+}
+
+Result<std::optional<Replication>> LocalServer::replication(Phrase statement, Deadline deadline) {
+  const auto answer = ask(std::string(dialect_[statement]), deadline);
+  if (!answer) return answer.error();
+  auto found = replication_in(*answer, dialect_);
   if (!found || !*found || (*found)->host != proxy_host) return found;
   Replication& status = **found;
   if (const auto route = routes_.at(status.port); route && is_alive(route->process))
@@ -241,6 +259,9 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
   if (!applied_to) return applied_to.error();
   const auto replicated = gtids_in(answer, "Gtid_Slave_Pos");
   if (!replicated) return replicated.error();
+  std::string gap;
+  for (std::size_t each = 0; each < all.rows.size() && gap.empty(); ++each)
+    gap = gap_in([&](std::string_view column) { return all.text(each, column); });
   const double period_s = std::strtod(text("Slave_heartbeat_period").c_str(), nullptr);
   return std::optional(Replication{
       .name = text(name),
@@ -258,7 +279,7 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
       .received_set = *received_set,
       .received_to = *received_to,
       .applied_to = *applied_to,
-      .gap = gap_in(text),
+      .gap = gap,
       .primary_id = number(said(Phrase::primary_id)),
       .delay_s = number(text("SQL_Delay")),
       .all_read = said(Phrase::applier_state).find("has read all relay log") != std::string::npos,
@@ -271,16 +292,36 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
   });
 }
 
-Result<History> history_in(const sql::Table& answer, std::string_view column) {
-  auto history = parse_history(answer.text(0, column));
-  if (!history || answer.rows.empty()) return invalid_cell(answer, column);
-  return std::move(*history);
+std::string acknowledgement_status(const Dialect& dialect) {
+  return dialect.status(fmt::format("{}_status", dialect[Phrase::semi_sync_replica]));
+}
+
+Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline) {
+  // A transaction whose commit completes meanwhile is in one of the sets only if they are read in this order.
+  const auto answer = connection.query(
+      fmt::format("SELECT {} AS waiting, {}, @@global.version AS version, {} AS acks", dialect[Phrase::waiting],
+                  variable_columns(dialect), acknowledgement_status(dialect)),
+      deadline);
+  if (!answer) return answer.error();
+  const auto variables = variables_in(*answer);
+  if (!variables) return variables.error();
+  const auto waiting = GtidSet::parse(answer->text(0, "waiting"));
+  if (!waiting) return invalid_cell(*answer, "waiting");
+  const auto version = parse_version(answer->text(0, "version"));
+  if (!version) return Error{Errc::invalid, "the server does not report a valid version"};
+  return PeerHistory{.state = {variables->history(), variables->executed.with(*waiting)},
+                     .position = variables->position(),
+                     .writable = !variables->read_only,
+                     .logged = {variables->binlog_position, variables->executed},
+                     .version = *version,
+                     .server_id = variables->server_id,
+                     .acknowledges = answer->text(0, "acks") == "ON",
+                     .written = variables->logged()};
 }
 
 Result<History> LocalServer::applied(Deadline deadline) {
-  const auto answer = ask(fmt::format("SELECT {} AS pos", dialect_[Phrase::applied]), deadline);
-  const auto history = answer ? history_in(*answer, "pos") : answer.error();
-  return history ? position_of(*history) : history;
+  const auto own = variables(deadline);
+  return own ? Result<History>(own->position()) : own.error();
 }
 
 Result<std::vector<std::string>> LocalServer::threads(std::string_view condition, Deadline deadline) {
@@ -383,45 +424,18 @@ Result<std::uint32_t> LocalServer::take_fresh_server_id(Deadline deadline) {
   return id;
 }
 
-namespace {
-
-Facts gather_once(const Settings& settings, Deadline bound, std::optional<LocalServer>* keep) {
-  Facts facts{.alive = true};
-  auto server = LocalServer::connect(settings, bound);
-  if (!server) {
-    facts.silence = server.error().what;
-    facts.refused = server.error().code == Errc::permission;
-    facts.full = server.error().code == sql::no_free_connection;
-    return facts;
-  }
-  const auto variables = server->variables(bound);
-  if (!variables) {
-    facts.silence = variables.error().what;
-    return facts;
-  }
-  facts.variables = *variables;
-  if (keep != nullptr && !variables->read_only) keep->emplace(std::move(*server));
-  if (!variables->read_only) return facts;  // the replication status of a primary changes no decision
-  const auto replication = server->replication(bound);
-  facts.replication_known = replication.has_value();
-  if (replication) {
-    facts.replication = *replication;
-  } else {
-    facts.silence = replication.error().what;
-  }
-  if (keep != nullptr) keep->emplace(std::move(*server));
-  return facts;
+bool turns_away(const Sample& sample) {
+  return !sample.variables && sample.failure &&
+         (sample.failure->code == Errc::permission || sample.failure->code == sql::no_free_connection);
 }
 
-}  // namespace
-
-Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<LocalServer>* keep) {
-  if (!process_alive) return {};
+Sample gather(const Settings& settings, Deadline deadline, std::optional<LocalServer>* keep) {
   const Deadline bound = deadline.within(settings.sql_timeout);
   for (int attempts_left = 2;; --attempts_left) {
-    Facts facts = gather_once(settings, bound, keep);
-    const bool settled = facts.silence.empty() || facts.refused || facts.full;
-    if (settled || attempts_left == 0 || !pause_for(20ms, bound.at())) return facts;
+    auto server = LocalServer::connect(settings, bound);
+    Sample sample = server ? server->sample(bound) : Sample{.failure = server.error()};
+    if (keep != nullptr && sample.variables) keep->emplace(std::move(*server));
+    if (!sample.failure || turns_away(sample) || attempts_left == 0 || !pause_for(20ms, bound.at())) return sample;
   }
 }
 

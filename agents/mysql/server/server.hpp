@@ -2,10 +2,10 @@
 // Statements on this node's own server, over its unix socket, each with a deadline. No decisions are made here.
 #pragma once
 
-#include <array>
 #include <functional>
 #include <string>
 #include "agents/mysql/protocol/facts.hpp"
+#include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/dialect.hpp"
@@ -21,6 +21,13 @@ Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline);
 /// `version` serves to deceive applications.
 Result<Version> running_version(sql::Connection& connection, Deadline deadline);
 
+/// What a sample reads beside the Variables. Those need no privilege, so each caller asks only for what its account may
+/// read.
+struct SampleScope {
+  std::string columns = {};  // for Sample::cells; a FROM clause with one row may follow them
+  std::function<bool(const Sample&)> reads_replication = &Sample::is_read_only;  // is asked after the first statement
+};
+
 class LocalServer {
  public:
   /// Logs in as test_user. If the server refuses that account, tries the system user that the server runs as, for which
@@ -31,11 +38,12 @@ class LocalServer {
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }
 
+  /// Runs one statement, and a second one for the replication status.
+  Sample sample(Deadline deadline, const SampleScope& scope = {});
+  // Sequences of changes read the parts of a sample singly, in the order that they need.
   Result<Variables> variables(Deadline deadline);
   /// Returns nullopt if this server has no primary configured.
   Result<std::optional<Replication>> replication(Deadline deadline);
-  /// Like replication_in(), but with the primary's address in place of that of a proxy that runs.
-  Result<std::optional<Replication>> replication(const sql::Table& answer) const;
   /// Returns the position of all that was applied or written here.
   Result<History> applied(Deadline deadline);
   /// Returns the ids of the threads that meet a condition on Phrase::sessions.
@@ -76,6 +84,9 @@ class LocalServer {
  private:
   LocalServer(sql::Connection connection, Dialect dialect, ProxyRoutes routes)
       : connection_(std::move(connection)), dialect_(dialect), routes_(std::move(routes)) {}
+  /// Like replication_in(), but with the primary's address in place of that of a proxy that runs.
+  Result<std::optional<Replication>> replication(Phrase statement, Deadline deadline);
+
   sql::Connection connection_;
   Dialect dialect_;
   ProxyRoutes routes_;
@@ -83,36 +94,22 @@ class LocalServer {
   std::function<void()> meanwhile_;
 };
 
-/// Returns the GTIDs in a cell of the first row. An answer without a row, or with an invalid list, is an error: an
-/// empty list is part of every history, so it would pass every check.
-Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column);
-/// The same for the GTIDs of either product.
-Result<History> history_in(const sql::Table& answer, std::string_view column);
+/// Asks any server for its history. This needs no privilege.
+Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
+/// Returns an expression that is ON while the receiver acknowledges.
+std::string acknowledgement_status(const Dialect& dialect);
 
-/// Returns the lists in several columns, or the first error.
-template <std::size_t N>
-Result<std::array<GtidList, N>> gtid_lists_in(const sql::Table& answer, const char* const (&columns)[N]) {
-  std::array<GtidList, N> lists;
-  for (std::size_t i = 0; i < N; ++i) {
-    auto list = gtids_in(answer, columns[i]);
-    if (!list) return list.error();
-    lists[i] = std::move(*list);
-  }
-  return lists;
-}
-
-/// Returns the columns for variables_in(). A caller that needs more adds its own, so that one statement reads all.
-std::string variable_columns(const Dialect& dialect);
-/// Fails if a value that decisions depend on is invalid.
+/// Fails if a value that decisions depend on is invalid. An empty list of GTIDs in its place would pass every check.
 Result<Variables> variables_in(const sql::Table& answer);
 /// Returns the default connection in an answer to show_replication or show_connections, or else the first one; nullopt
 /// if there is none. Fails if a position is invalid.
 Result<std::optional<Replication>> replication_in(const sql::Table& all, const Dialect& dialect);
 
-/// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
-/// tried again on a new connection, because an administrator or a tool may have killed just the connection.
-Facts gather(const Settings& settings, Deadline deadline, bool process_alive,
-             std::optional<LocalServer>* keep = nullptr);
+/// Connects and takes a sample. A statement that fails is tried again on a new connection, because an administrator or
+/// a tool may have killed just the connection. `keep` gets the connection if the variables were read.
+Sample gather(const Settings& settings, Deadline deadline, std::optional<LocalServer>* keep = nullptr);
+/// Returns whether the server runs, but refuses all accounts or has no free connection.
+bool turns_away(const Sample& sample);
 
 /// Runs checks over the connection, whose session is changed for them.
 std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline);

@@ -82,10 +82,9 @@ Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) 
   const Dialect& dialect = server.dialect();
   const auto threads = server.ask(
       fmt::format("SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
-                  "{} AS replicated, {} AS extra, (SELECT VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = "
-                  "'INNODB_ROW_LOCK_CURRENT_WAITS') AS waits FROM {}",
-                  dialect[Phrase::replicated], dialect[Phrase::extra_connections], dialect[Phrase::global_status],
-                  dialect[Phrase::sessions]),
+                  "{} AS replicated, {} AS extra, {} AS waits FROM {}",
+                  dialect[Phrase::replicated], dialect[Phrase::extra_connections],
+                  dialect.status("INNODB_ROW_LOCK_CURRENT_WAITS"), dialect[Phrase::sessions]),
       deadline);
   if (!threads) return threads.error();
   SeenSessions seen{.read_only = threads->text(0, "ro") == "1",

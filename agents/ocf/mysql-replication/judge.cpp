@@ -26,15 +26,29 @@ std::string seconds(std::int64_t ms) {
   return ms % 1000 == 0 ? fmt::format("{} s", ms / 1000) : fmt::format("{}.{:03} s", ms / 1000, ms % 1000);
 }
 
+/// Returns whether the server runs, but has no free connection or refuses our account or its statements.
+bool is_blind(const Facts& facts) {
+  if (facts.variables || !facts.failure) return false;
+  const Errc code = facts.failure->code;
+  return code == sql::no_free_connection || code == Errc::permission || code == Errc::not_found ||
+         code == Errc::invalid;
+}
+
+/// An empty position proves nothing: the primary may run without GTIDs.
+bool has_received(const Facts& facts, const mysql::History& position) {
+  return !position.empty() &&
+         contains(merged(facts.replication->all_received(), facts.variables->position()), position);
+}
+
 Verdict judge_silence(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
   Verdict verdict{.condition = Condition::down, .code = settings.fault_code, .writable = false};
-  if (facts.contact == Contact::down) {
-    verdict.reason = fmt::format("the server is down: {}", facts.silence);
+  if (!facts.failure || facts.failure->code == Errc::not_connected) {
+    verdict.reason = fmt::format("the server is down: {}", facts.silence());
     return verdict;
   }
-  if (facts.contact == Contact::hung) {
+  if (!is_blind(facts)) {
     verdict.condition = Condition::hung;
-    verdict.reason = fmt::format("the server does not answer: {}", facts.silence);
+    verdict.reason = fmt::format("the server does not answer: {}", facts.silence());
     return verdict;
   }
   // The server may well serve all its readers; only this agent cannot see it.
@@ -44,22 +58,24 @@ Verdict judge_silence(const Facts& facts, Memory& memory, const Settings& settin
   verdict.readers = for_long ? ReaderVerdict::late : ReaderVerdict::as_it_was;
   verdict.writable.reset();
   verdict.score = {.kind = Score::Kind::as_it_was};
-  if (facts.contact == Contact::overloaded) {
+  if (facts.failure->code == sql::no_free_connection) {
     verdict.code = OcfCode::ok;
-    verdict.reason = fmt::format("the server has no free connection for its monitor: {}", facts.silence);
+    verdict.reason = fmt::format("the server has no free connection for its monitor: {}", facts.silence());
   } else {
-    verdict.reason = fmt::format("the server refuses the account of parameter 'user': {}", facts.silence);
+    verdict.reason = fmt::format("the server refuses the account of parameter 'user': {}", facts.silence());
   }
   return verdict;
 }
 
 bool replicates(const Facts& facts) {
-  return facts.channel && (facts.channel->io != IoThread::stopped || facts.channel->sql_running);
+  return facts.replication && (facts.replication->io != IoThread::stopped || facts.replication->sql_running);
 }
 
 Verdict judge_primary(const Facts& facts, const Settings& settings) {
-  Verdict verdict{
-      .condition = Condition::primary, .readers = ReaderVerdict::read, .writable = true, .score = score(score_primary)};
+  Verdict verdict{.condition = Condition::primary,
+                  .readers = ReaderVerdict::read,
+                  .writable = true,
+                  .score = score(score_promoted)};
   if (facts.waits_for_space) {
     verdict.condition = Condition::no_space;
     verdict.code = settings.fault_code;
@@ -106,8 +122,7 @@ std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, 
                   .readers = ReaderVerdict::leave,
                   .writable = false,
                   .score = score(score_never)};
-  const std::string position = traits_of(facts.product).has_gtid_sets ? to_string(facts.variables.executed)
-                                                                      : mysql::to_string(facts.variables.applied());
+  const std::string position = to_string(facts.variables->position());
   if (!data_is_right(Thread::applier, applier)) {
     verdict.reason =
         fmt::format("after {}: {}", position, words_of(Thread::applier, applier, channel.sql_errno, channel.sql_error));
@@ -130,11 +145,11 @@ std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, 
 Verdict judge_age(const Channel& channel, ErrorClass receiver, ErrorClass applier, const Facts& facts, Memory& memory,
                   const Settings& settings) {
   Verdict verdict{.condition = Condition::replicating, .readers = ReaderVerdict::read, .writable = false};
-  verdict.score = score(memory.late ? score_late : score_replica);
+  verdict.score = score(memory.late ? score_lagging : score_replica);
   const std::string age = memory.lag_ms < 0 ? "an unknown time" : seconds(memory.lag_ms);
   if (!channel.sql_running) {
     verdict.condition = Condition::applier_stopped;
-    verdict.score = score(score_late);
+    verdict.score = score(score_lagging);
     if (applier != ErrorClass::none) verdict.code = settings.fault_code;
     verdict.reason = applier == ErrorClass::none
                          ? "the applier has stopped"
@@ -149,14 +164,14 @@ Verdict judge_age(const Channel& channel, ErrorClass receiver, ErrorClass applie
     verdict.condition = Condition::lagging;
     verdict.reason = fmt::format("{} behind the primary, max_slave_lag is {}", age, systole::to_text(settings.max_lag));
   } else if (settings.semi_sync_expected && facts.acknowledges == false) {
-    verdict.score = score(score_late);
+    verdict.score = score(score_lagging);
     verdict.reason =
         "it does not acknowledge received transactions: semi-synchronous replication is off on this server or on the "
         "primary";
   }
   if (memory.lag_ms < 0) {
     verdict.readers = ReaderVerdict::leave;  // the lag may be a day or a year
-    verdict.score = score(score_late);
+    verdict.score = score(score_lagging);
     if (verdict.reason.empty()) verdict.reason = "its lag is unknown";
   } else if (memory.late) {
     verdict.readers = ReaderVerdict::late;
@@ -177,7 +192,7 @@ Verdict judge_age(const Channel& channel, ErrorClass receiver, ErrorClass applie
 /// Counts lost connections: two replicas with the same server_id disconnect each other, and the server reports no
 /// error.
 void note_flips(const Facts& facts, Memory& memory, std::int64_t now_ms) {
-  const Channel& channel = *facts.channel;
+  const Channel& channel = *facts.replication;
   if (channel.io == IoThread::stopped || channel.io_errno != 0) return;
   const std::string now = channel.io == IoThread::running ? "running" : "connecting";
   if (memory.flipped_ms >= 0 && now_ms - memory.flipped_ms > calm_ms) memory.flips = 0;
@@ -189,7 +204,7 @@ void note_flips(const Facts& facts, Memory& memory, std::int64_t now_ms) {
 }
 
 Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
-  const Channel& channel = *facts.channel;
+  const Channel& channel = *facts.replication;
   // The status shows an error until the next one, even if it is over.
   const ErrorClass receiver = channel.io == IoThread::running
                                   ? ErrorClass::none
@@ -208,27 +223,27 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
   if (memory.flips >= flips_reported)
     verdict.reason += fmt::format(
         "{}the receiver keeps losing its connection without an error: another replica may have the server_id {}",
-        verdict.reason.empty() ? "" : "; ", facts.variables.server_id);
+        verdict.reason.empty() ? "" : "; ", facts.variables->server_id);
   return verdict;
 }
 
 Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
-  if (!facts.status_known) {
+  if (!facts.replication_known) {
     // If the disk with the relay log is full, only this statement hangs. The data stays correct, but gets older.
     const bool full = facts.waits_for_space;
     if (memory.fresh_ms >= 0) memory.lag_ms = now_ms - memory.fresh_ms;
     judge_lag(memory.lag_ms < 0 ? std::nullopt : std::optional(memory.lag_ms), memory, settings, now_ms);
     return {.condition = full ? Condition::no_space : Condition::hung,
             .reason = full ? "the disk of the server is full, and the server does not report its replication status"
-                           : fmt::format("cannot read the replication status: {}", facts.silence),
+                           : fmt::format("cannot read the replication status: {}", facts.silence()),
             .code = settings.fault_code,
             .readers = memory.lag_ms < 0 ? ReaderVerdict::leave
                        : memory.late     ? ReaderVerdict::late
                                          : ReaderVerdict::as_it_was,
             .writable = false,
-            .score = score(score_late)};
+            .score = score(score_lagging)};
   }
-  if (facts.channel) return judge_replica(facts, memory, settings, now_ms);
+  if (facts.replication) return judge_replica(facts, memory, settings, now_ms);
   return {.condition = Condition::unconfigured,
           .reason = "the server is read-only and does not replicate",
           .code = settings.fault_code,
@@ -241,27 +256,27 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
   if (settings.type == ClusterType::galera) {
     Verdict verdict{.condition = facts.synced ? Condition::primary : Condition::quarantined,
                     .readers = facts.synced ? ReaderVerdict::read : ReaderVerdict::leave,
-                    .writable = facts.synced && !facts.variables.read_only,
-                    .score = facts.synced ? score(score_primary) : Score{}};
+                    .writable = facts.synced && !facts.variables->read_only,
+                    .score = facts.synced ? score(score_promoted) : Score{}};
     if (facts.synced) return verdict;
     verdict.reason = "its group does not consider this node synced (wsrep_local_state is not 4, or wsrep_ready is off)";
     verdict.code = settings.fault_code;
     return verdict;
   }
-  if (!facts.variables.read_only && !replicates(facts)) {
+  if (!facts.variables->read_only && !replicates(facts)) {
     memory.errant.clear();  // what a primary writes is not errant
     // If two servers are writable, the one that was the primary so far remains it.
     const bool is_new = memory.reported_writable != "1";
-    if (settings.type != ClusterType::replication || !facts.channel || !memory.other_writes || !is_new)
+    if (settings.type != ClusterType::replication || !facts.replication || !memory.other_writes || !is_new)
       return judge_primary(facts, settings);
-    return judge_second_writer(*facts.channel, settings);
+    return judge_second_writer(*facts.replication, settings);
   }
   if (settings.type == ClusterType::read_only)
-    return {.condition = facts.variables.read_only ? Condition::replicating : Condition::primary,
+    return {.condition = facts.variables->read_only ? Condition::replicating : Condition::primary,
             .readers = ReaderVerdict::read,
-            .writable = !facts.variables.read_only,
+            .writable = !facts.variables->read_only,
             .score = {.kind = Score::Kind::as_it_was}};
-  if (facts.variables.read_only) return judge_read_only(facts, memory, settings, now_ms);
+  if (facts.variables->read_only) return judge_read_only(facts, memory, settings, now_ms);
   // The server replicates and is writable: clients that write here would make the databases differ.
   Verdict verdict = judge_replica(facts, memory, settings, now_ms);
   if (verdict.condition == Condition::quarantined || verdict.condition == Condition::outdated) return verdict;
@@ -270,21 +285,16 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
   verdict.reason = fmt::format(
       "it replicates from {} and is not read-only: run SET GLOBAL read_only=ON, or end its replication (STOP REPLICA; "
       "RESET REPLICA ALL) if it should be the primary{}{}",
-      facts.channel->host, verdict.reason.empty() ? "" : "; ", verdict.reason);
+      facts.replication->host, verdict.reason.empty() ? "" : "; ", verdict.reason);
   return verdict;
 }
 
 }  // namespace
 
 std::optional<std::int64_t> lag_of(const Facts& facts, const Memory& memory, bool heartbeat, std::int64_t now_ms) {
-  const Channel& channel = *facts.channel;
+  const Channel& channel = *facts.replication;
   const bool flows = channel.io == IoThread::running && channel.sql_running;
-  const auto holds = [&](const Peer& peer) {
-    if (traits_of(facts.product).has_gtid_sets)
-      return !peer.executed.empty() && facts.variables.executed.contains(peer.executed);
-    return mysql::contains(mysql::merged(channel.received, facts.variables.applied()), peer.position);
-  };
-  const bool has_all = flows && facts.peer && facts.all_applied && holds(*facts.peer);
+  const bool has_all = flows && facts.peer && facts.all_applied && has_received(facts, facts.peer->position);
   if (heartbeat && facts.beat_us) {
     const std::int64_t age = (facts.wall_us + memory.offset_us - *facts.beat_us) / 1000;
     // The row is old although this server has everything that the primary has: the heartbeat is not written.
@@ -297,8 +307,7 @@ std::optional<std::int64_t> lag_of(const Facts& facts, const Memory& memory, boo
 }
 
 Judgement judge(const Facts& facts, Memory memory, const Settings& settings, std::int64_t now_ms) {
-  const bool blind = facts.contact == Contact::overloaded || facts.contact == Contact::refused;
-  if (!blind) memory.blind_since_ms = -1;
+  if (!is_blind(facts)) memory.blind_since_ms = -1;
   if (facts.peer) {
     memory.offset_us = facts.peer->offset_us;
     memory.round_trip_us = facts.peer->round_trip_us;
@@ -306,9 +315,9 @@ Judgement judge(const Facts& facts, Memory memory, const Settings& settings, std
     memory.other_writes = facts.peer->writable;
   }
   // The server has no source now, so what an earlier primary reported no longer applies.
-  if (facts.contact == Contact::answers && facts.status_known && !facts.channel) memory.errant.clear();
-  Verdict verdict = facts.contact == Contact::answers ? judge_answer(facts, memory, settings, now_ms)
-                                                      : judge_silence(facts, memory, settings, now_ms);
+  if (facts.replication_known && !facts.replication) memory.errant.clear();
+  Verdict verdict =
+      facts.variables ? judge_answer(facts, memory, settings, now_ms) : judge_silence(facts, memory, settings, now_ms);
   memory.condition = to_string(verdict.condition);
   memory.reason = verdict.reason;
   if (verdict.condition == Condition::primary) memory.lag_ms = -1;

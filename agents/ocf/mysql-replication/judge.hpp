@@ -11,23 +11,11 @@
 #include <optional>
 #include <string>
 #include "agents/mysql/protocol/facts.hpp"
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/ocf/mysql-replication/errors.hpp"
 #include "agents/ocf/mysql-replication/memory.hpp"
 #include "agents/ocf/mysql-replication/settings.hpp"
 
 namespace systole::mysql_replication {
-
-// What is known about the server and its replication at one moment. The facts are read once per action, and then judged
-// by pure functions. What could not be read is absent, never guessed.
-
-enum class Contact {
-  answers,
-  down,        // no server listens
-  hung,        // a server listens, but does not answer in time
-  overloaded,  // "too many connections": the server runs, and serves its open connections
-  refused,     // the server refuses our account, so nothing else is known
-};
 
 /// The connection without a name, or else the first one.
 using Channel = mysql::Replication;
@@ -35,22 +23,15 @@ using Channel = mysql::Replication;
 /// What the primary reported on a connection of our own.
 struct Peer {
   bool writable = false;
-  mysql::GtidList position = {};  // everything that it has
-  mysql::GtidSet executed = {};   // the same on MySQL
-  std::string errant = {};        // transactions here that the primary never had; "": none
-  std::int64_t offset_us = 0;     // its clock minus ours
+  mysql::History position = {};  // everything that it has
+  std::string errant = {};       // transactions here that the primary never had; "": none
+  std::int64_t offset_us = 0;    // its clock minus ours
   std::int64_t round_trip_us = 0;
 };
 
-struct Facts {
-  Contact contact = Contact::down;
-  std::string silence = {};  // why it does not answer
-  mysql::Variables variables = {};
-  mysql::Product product = {};
-  bool waits_for_space = false;  // a thread of the server waits for disk space
-  bool status_hangs = false;     // an earlier query of the replication status still hangs, so a new one would, too
-  bool status_known = false;     // SHOW ALL SLAVES STATUS was answered
-  std::optional<Channel> channel = {};
+/// A sample with what only this agent reads. It has no variables if the server refuses the account its status.
+struct Facts : mysql::Sample {
+  bool waits_for_space = false;              // a thread of the server waits for disk space
   bool all_applied = false;                  // that it has received
   std::optional<bool> acknowledges = {};     // as a semi-synchronous replica; read only if semi_sync is `expected`
   bool synced = false;                       // according to its Galera group
@@ -82,8 +63,7 @@ struct Score {
   int points = 0;
 };
 
-inline constexpr int score_primary = 1000, score_replica = 100, score_unrelated = 10, score_late = 5,
-                     score_never = -1'000'000;
+using mysql::score_lagging, mysql::score_never, mysql::score_promoted, mysql::score_replica, mysql::score_unrelated;
 
 struct Verdict {
   Condition condition = Condition::down;

@@ -54,7 +54,7 @@ Reply start_single(LocalInstance& local) {
 /// Publishes whether clients may read here, and warns of what the agent cannot fix.
 void after_start(LocalInstance& local, Deadline deadline) {
   std::optional<LocalServer> server;
-  Facts facts = gather(local.settings, deadline, true, &server);
+  Facts facts{gather(local.settings, deadline, &server)};
   facts.why_incomplete = IncompleteMark(local.settings).note("");
   local.cluster.publish_readable(judge(facts, {.max_slave_lag_s = local.settings.max_slave_lag_s}).readable, true);
   if (server) warn_of_dangers(*server, local.settings, local.call, deadline);

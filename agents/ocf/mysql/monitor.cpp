@@ -36,7 +36,7 @@ Limits limits_of(const Call& call, const Settings& settings) {
 /// Finds the primary of a read-only server. The cluster is asked only if the record on this node names another one than
 /// the server was told to follow, or if replication cannot connect: the primary's node may have a new address.
 void find_primary(Facts& facts, LocalInstance& local) {
-  if (!facts.variables || !facts.variables->read_only) return;
+  if (!facts.is_read_only()) return;
   Cluster& cluster = local.cluster;
   facts.primary_port = local.settings.peer_port();
   const bool connects = facts.replication && facts.replication->io == IoThread::connecting;
@@ -45,15 +45,15 @@ void find_primary(Facts& facts, LocalInstance& local) {
     const auto learned = cluster.learn_tls(facts.replication->host);
   if (const auto own = cluster.own_copy();
       !connects && own && own->exists() && own->primary == cluster.memo().primary) {
-    facts.primary = own->primary;
     facts.primary_host = cluster.memo().primary_host;
     return;
   }
   const Instance& instance = local.ports();
-  facts.primary = operations::primary_to_follow(instance, instance.within(tool_timeout, local.call.deadline()));
-  if (facts.primary.empty()) return;
-  facts.primary_host = cluster.address_of(facts.primary);
-  cluster.note_primary(facts.primary, facts.primary_host);
+  const std::string primary =
+      operations::primary_to_follow(instance, instance.within(tool_timeout, local.call.deadline()));
+  if (primary.empty()) return;
+  facts.primary_host = cluster.address_of(primary);
+  cluster.note_primary(primary, facts.primary_host);
 }
 
 /// crmd's guardian can only end a server that is in the cgroup of its resource. One that another cluster manager has
@@ -112,27 +112,20 @@ std::optional<OcfCode> not_joined_yet(Call& call, const Settings& settings, OcfC
   return call.fail(OcfCode::degraded, "{}: run 'systole mysql join {} --yes' here", not_joined, call.meta().resource());
 }
 
-/// A server that refuses the agent's login is alive. Its role is the one that it had at the last successful login.
-OcfCode refused(Call& call, const Settings& settings, const Cluster& cluster, const ServerProcess& process,
-                const std::string& why) {
-  const bool promoted = call.meta().is_promotable() && cluster.was_promoted(process);
-  if (call.is_probe()) return promoted ? OcfCode::promoted : OcfCode::ok;
-  if (const auto reported = not_joined_yet(call, settings, promoted ? OcfCode::promoted : OcfCode::ok))
-    return *reported;
-  return call.fail(promoted ? OcfCode::degraded_promoted : OcfCode::degraded,
-                   "login refused: {}. The server is running, but can neither be monitored nor promoted. {}", why,
-                   how_to_let_in(call));
-}
-
-/// A server whose connections are all in use is alive, and a restart or a failover would not help: the same clients
-/// would take the next server's connections.
-OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, const std::string& why) {
-  const bool promoted = call.meta().is_promotable() && cluster.was_promoted(process);
-  if (call.is_probe()) return promoted ? OcfCode::promoted : OcfCode::ok;
-  return call.fail(promoted ? OcfCode::degraded_promoted : OcfCode::degraded,
-                   "all connections of the server are in use ({}), so it can neither be monitored nor promoted. See "
-                   "who has them, or raise max_connections",
-                   why);
+/// A server that turns the agent away is alive. Its role is the one that it had at the last successful login. If all
+/// its connections are in use, a restart or a failover would not help: the same clients would fill the next server.
+OcfCode without_login(Call& call, const Settings& settings, bool was_promoted, const Error& why) {
+  const OcfCode role = settings.promotable && was_promoted ? OcfCode::promoted : OcfCode::ok;
+  if (call.is_probe()) return role;
+  const OcfCode code = role == OcfCode::promoted ? OcfCode::degraded_promoted : OcfCode::degraded;
+  if (why.code == sql::no_free_connection)
+    return call.fail(code,
+                     "all connections of the server are in use ({}), so it can neither be monitored nor promoted. See "
+                     "who has them, or raise max_connections",
+                     why.what);
+  if (const auto reported = not_joined_yet(call, settings, role)) return *reported;
+  return call.fail(code, "login refused: {}. The server is running, but can neither be monitored nor promoted. {}",
+                   why.what, how_to_let_in(call));
 }
 
 /// Closes a replica that was opened for writers, and reads the facts again. This is the only change of the server's
@@ -140,13 +133,13 @@ OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, c
 /// promoted, and the cluster manager demotes it.
 void handle_opened(LocalInstance& local, const ServerProcess& process, std::optional<LocalServer>& server, Facts& facts,
                    Deadline deadline) {
-  if (!server || !facts.variables || facts.variables->read_only || local.cluster.was_promoted(process)) return;
+  if (!server || !facts.is_writable() || local.cluster.was_promoted(process)) return;
   const auto closed = close_opened_replica(*server, local.settings, deadline.within(local.settings.sql_timeout));
   if (!closed) local.call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
   local.call.log().warning("{}", opened_replica_closed);
   request_repair(local.ports());  // which finds what clients have written
-  facts = gather(local.settings, deadline, true, &server);
+  facts = {gather(local.settings, deadline, &server)};
 }
 
 void end_events(LocalServer& server, Deadline deadline, Log& log) {
@@ -216,8 +209,7 @@ std::optional<OcfCode> routine_result(LocalInstance& local, const ServerProcess&
   const Settings& settings = local.settings;
   if (!settings.promotable || call.is_probe() || call.meta().check_level() >= 10 || settings.awaits_join)
     return std::nullopt;
-  if (!facts.variables || !server.refusal().empty() || (facts.replication && !facts.replication->gap.empty()))
-    return std::nullopt;
+  if (!facts.variables || !server.refusal().empty() || !facts.gap().empty()) return std::nullopt;
 
   const Memo& memo = local.cluster.memo();
   facts.primary_host = memo.primary_host;
@@ -249,8 +241,9 @@ class RoutineMonitor : public MysqlAgent {
   OcfCode monitor(Call& call) override {
     const Settings settings = settings_of(call);
     const auto process = find_server(settings, program_);
+    if (!process) return OcfCode::ok;
     std::optional<LocalServer> server;
-    Facts facts = gather(settings, Deadline(call.deadline()), process.has_value(), &server);
+    Facts facts{gather(settings, Deadline(call.deadline()), &server)};
     LocalInstance local(call, settings, program_);
     if (server && !LongStart(call).monitor()) result = routine_result(local, *process, *server, std::move(facts));
     return OcfCode::ok;
@@ -282,12 +275,11 @@ OcfCode MysqlAgent::monitor(Call& call) {
   if (is_restart_due(call, cluster))
     return call.explain(OcfCode::error, "the server must be restarted for its new parameters");
   std::optional<LocalServer> server;
-  Facts facts = gather(settings, deadline, true, &server);
-  if (facts.refused) return refused(call, settings, cluster, *process, facts.silence);
-  if (facts.full) return full(call, cluster, *process, facts.silence);
+  Facts facts{gather(settings, deadline, &server)};
+  if (turns_away(facts)) return without_login(call, settings, cluster.was_promoted(*process), *facts.failure);
   if (!facts.variables && restarts_with_copy(call, settings)) return call.explain(OcfCode::error, planned_restart);
   if (!call.meta().is_promotable()) {
-    if (!facts.variables) return call.fail(OcfCode::error, "the server does not answer: {}", facts.silence);
+    if (!facts.variables) return call.fail(OcfCode::error, "the server does not answer: {}", facts.silence());
     const bool deep = call.meta().check_level() >= 10;
     return with_refusal(call, settings, *server,
                         deep ? deep_check(*server, settings, call, deadline, OcfCode::ok) : OcfCode::ok);
@@ -298,8 +290,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   const Verdict verdict = monitor_instance(local.ports(), facts, limits_of(call, settings));
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);
-  if (facts.variables && facts.variables->read_only && facts.variables->events)
-    end_events(*server, deadline, call.log());
+  if (facts.is_read_only() && facts.variables->events) end_events(*server, deadline, call.log());
   const bool due = cluster.is_time_to_repeat();
   cluster.publish_readable(verdict.readable, call.is_probe());
   if (server && (due || call.is_probe()))

@@ -101,13 +101,13 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> shut_down(bool kills, Time deadline) override;
   bool acknowledges_at_shutdown() const override { return world_.plan_.is_mysql; }
   Result<void> kill() override;
-  Result<mysql::ServerStatus> status(Time deadline) override;
+  Result<mysql::Sample> status(Time deadline) override;
   mysql::SeenServer sample(Time deadline) override;
   Result<mysql::History> applied(Time deadline) override;
   Result<mysql::History> history(Time deadline) override;
   Result<Record> stored_record(Time deadline) override;
   void locate(const std::vector<std::string>&) override {}
-  Result<mysql::PeerStatus> ask_peer(const std::string& node, Time deadline) override;
+  Result<mysql::PeerHistory> ask_peer(const std::string& node, Time deadline) override;
   Result<mysql::Relation> relation_to(const std::string& node, Time deadline) override;
   Result<mysql::History> follow(const Lock& lock, const std::string& node, const mysql::MayAcknowledge& acknowledges,
                                 Time deadline) override;

@@ -15,17 +15,15 @@ Result<void> Process::start_job(mysql::RepairCause cause) {
 
 mysql::Facts Process::facts(const std::string& primary, Time deadline) {
   auto facts = call(Port::server, "facts", deadline, [&] { return Result<mysql::Facts>(facts_now(primary)); });
-  return facts ? std::move(*facts) : mysql::Facts{.alive = true, .silence = facts.error().what};
+  return facts ? std::move(*facts) : mysql::Facts{{.failure = facts.error()}};
 }
 
 mysql::Facts Process::facts_now(const std::string& primary) const {
   const sim_database::Server& server = database();
   const Receiver& receiver = server.receiver;
-  mysql::Facts facts{.alive = true,
-                     .variables = mysql::Variables{.read_only = server.read_only, .replicated = position_of(server)},
-                     .replication_known = true,
-                     .primary = primary,
-                     .primary_host = primary};
+  mysql::Facts facts{{.variables = mysql::Variables{.read_only = server.read_only, .replicated = position_of(server)},
+                      .replication_known = true}};
+  facts.primary_host = primary;
   if (receiver.source < 0) return facts;
   using enum mysql::IoThread;
   facts.replication = {.host = world_.node(receiver.source).name,

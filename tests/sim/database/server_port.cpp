@@ -101,12 +101,8 @@ Result<void> Process::kill() {
   });
 }
 
-Result<mysql::ServerStatus> Process::status(Time deadline) {
-  return call(Port::server, "status", deadline, [&]() -> Result<mysql::ServerStatus> {
-    const Receiver& receiver = database().receiver;
-    return mysql::ServerStatus{
-        .writable = !database().read_only, .receives = receiver.running, .diverged = receiver.diverged};
-  });
+Result<mysql::Sample> Process::status(Time deadline) {
+  return call(Port::server, "status", deadline, [&] { return Result<mysql::Sample>(facts_now("")); });
 }
 
 mysql::SeenServer Process::sample(Time deadline) {
@@ -177,15 +173,15 @@ Result<int> Process::connect_to(const std::string& node, Time deadline) const {
   }
 }
 
-Result<mysql::PeerStatus> Process::ask_peer(const std::string& node, Time deadline) {
-  return call(Port::host, "ask_peer", deadline, [&]() -> Result<mysql::PeerStatus> {
+Result<mysql::PeerHistory> Process::ask_peer(const std::string& node, Time deadline) {
+  return call(Port::host, "ask_peer", deadline, [&]() -> Result<mysql::PeerHistory> {
     const auto other = connect_to(node, deadline);
     if (!other) return other.error();
     const sim_database::Server& peer = world_.node(*other).server;
-    return mysql::PeerStatus{.applied = applied_by(peer, world_.plan_.is_mysql),
-                             .acknowledges = peer.receiver.acks,
-                             .logged = state_of(peer),
-                             .writable = !peer.read_only};
+    return mysql::PeerHistory{.position = applied_by(peer, world_.plan_.is_mysql),
+                              .writable = !peer.read_only,
+                              .acknowledges = peer.receiver.acks,
+                              .written = state_of(peer)};
   });
 }
 

@@ -149,7 +149,7 @@ INSTANTIATE_TEST_SUITE_P(, ServerContract,
 TEST_P(ServerContract, clients_write_only_between_open_and_close) {
   EXPECT_FALSE(port(primary).is_running().value());
   start(primary);
-  EXPECT_FALSE(port(primary).status(within()).value().writable);
+  EXPECT_FALSE(port(primary).status(within()).value().is_writable());
   EXPECT_EQ(await(servers->begin_insert(primary)), Commit::failed);
   promote(primary);
   EXPECT_TRUE(sample(primary).writable);
@@ -258,8 +258,8 @@ TEST_P(ServerContract, the_barrier_reaches_the_replica_with_its_record) {
   const auto peer = port(primary).ask_peer(Servers::name(replica), within());
   ASSERT_TRUE(succeeds(peer));
   EXPECT_TRUE(peer->acknowledges);
-  EXPECT_EQ(peer->applied, *barrier);
-  EXPECT_FALSE(mysql::first_lost(*barrier, peer->logged));
+  EXPECT_EQ(peer->position, *barrier);
+  EXPECT_FALSE(mysql::first_lost(*barrier, peer->written));
   EXPECT_EQ(port(replica).stored_record(within()).value(), next);
   EXPECT_TRUE(sample(replica).streams);
   EXPECT_EQ(sample(primary).readers.size(), 1U);
@@ -316,7 +316,7 @@ TEST_P(ServerContract, a_drain_overcomes_locks_and_ends_the_acknowledgements) {
   EXPECT_FALSE(servers->shows(replica, key));
   EXPECT_EQ(port(replica).drain(lock, within()).value(), applied(primary));
   EXPECT_TRUE(servers->shows(replica, key));
-  EXPECT_FALSE(port(replica).status(within()).value().receives);
+  EXPECT_FALSE(port(replica).status(within()).value().receives());
   EXPECT_FALSE(servers->shows(replica, insert_and_stall()));
 }
 
@@ -327,7 +327,7 @@ TEST_P(ServerContract, received_transactions_survive_a_crash_of_both_servers) {
   crash(primary);
   crash(replica);
   start(replica);
-  EXPECT_FALSE(port(replica).status(within()).value().receives);
+  EXPECT_FALSE(port(replica).status(within()).value().receives());
   EXPECT_FALSE(servers->shows(replica, key));
   EXPECT_EQ(history(replica), position);
   EXPECT_EQ(port(replica).drain(lock, within()).value(), position);

@@ -11,7 +11,7 @@ namespace systole::mysql {
 namespace {
 
 Facts replica() {
-  Facts facts{.alive = true};
+  Facts facts;
   facts.variables = Variables{};
   facts.replication_known = true;
   facts.replication = Replication{.host = "n1", .port = 3306, .io = IoThread::running, .sql_running = true};
@@ -45,7 +45,7 @@ Facts changed(Facts facts, const std::function<void(Facts&)>& change) {
 /// Which role the server has.
 std::vector<Case> roles() {
   return {
-      {"no process", Facts{}, 7, false, Repair::none},
+      {"nothing is known", Facts{}, 1, false, Repair::none},
       {"a healthy primary", primary(), 8, true, Repair::none},
       {"a healthy replica", replica(), 0, true, Repair::none},
       {"read_only could not be read: a failure, never a primary",
@@ -222,7 +222,7 @@ TEST(Judge, evicts_outdated_replicas_on_request_except_promotion_candidates) {
 }
 
 TEST(Judge, says_why_a_monitor_fails) {
-  Facts mute{.alive = true, .silence = "connecting to /run/sock: no answer in time"};
+  Facts mute{{.failure = Error{Errc::timeout, "connecting to /run/sock: no answer in time"}}};
   EXPECT_NE(judge(mute, {}).reason.find("no answer in time"), std::string::npos);
 }
 

@@ -22,11 +22,12 @@ Settings settings() {
 }
 
 Facts replica() {
-  Facts facts{.contact = Contact::answers, .variables = {.server_id = 2}, .status_known = true, .all_applied = true};
-  facts.variables.replicated = *mysql::parse_gtids("0-1-9");
-  facts.channel = Channel{.host = "n1", .port = 3306, .io = IoThread::running, .sql_running = true};
-  facts.channel->behind_s = 0;
-  facts.channel->received = facts.variables.applied();
+  Facts facts{{.variables = mysql::Variables{.server_id = 2}, .replication_known = true}};
+  facts.all_applied = true;
+  facts.variables->replicated = *mysql::parse_gtids("0-1-9");
+  facts.replication = Channel{.host = "n1", .port = 3306, .io = IoThread::running, .sql_running = true};
+  facts.replication->behind_s = 0;
+  facts.replication->received = facts.variables->applied();
   return facts;
 }
 
@@ -37,20 +38,20 @@ Facts changed(Facts facts, const std::function<void(Facts&)>& change) {
 
 Facts stopped(unsigned io_errno, const char* text, IoThread io = IoThread::stopped) {
   return changed(replica(), [&](Facts& f) {
-    f.channel->io = io;
-    f.channel->io_errno = io_errno;
-    f.channel->io_error = text;
-    f.channel->behind_s.reset();
+    f.replication->io = io;
+    f.replication->io_errno = io_errno;
+    f.replication->io_error = text;
+    f.replication->behind_s.reset();
   });
 }
 
 Facts broken(unsigned sql_errno, IoThread io = IoThread::running) {
   return changed(replica(), [&](Facts& f) {
-    f.channel->io = io;
-    f.channel->sql_running = false;
-    f.channel->sql_errno = sql_errno;
-    f.channel->sql_error = "words";
-    f.channel->behind_s.reset();
+    f.replication->io = io;
+    f.replication->sql_running = false;
+    f.replication->sql_errno = sql_errno;
+    f.replication->sql_error = "words";
+    f.replication->behind_s.reset();
   });
 }
 
@@ -93,22 +94,22 @@ TEST(Judge, recognizes_the_servers_role) {
          {"a primary",
           changed(replica(),
                   [](Facts& f) {
-                    f.variables.read_only = false;
-                    f.channel.reset();
+                    f.variables->read_only = false;
+                    f.replication.reset();
                   }),
           primary, OcfCode::ok, ReaderVerdict::read, 1000},
          {"a primary whose former replication was left in place",
-          changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables.read_only = false; }), primary, OcfCode::ok,
+          changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables->read_only = false; }), primary, OcfCode::ok,
           ReaderVerdict::read, 1000},
-         {"a replica that is writable", changed(replica(), [](Facts& f) { f.variables.read_only = false; }),
+         {"a replica that is writable", changed(replica(), [](Facts& f) { f.variables->read_only = false; }),
           writable_replica, OcfCode::degraded, ReaderVerdict::read, 100},
-         {"read-only, and follows no primary", changed(replica(), [](Facts& f) { f.channel.reset(); }), unconfigured,
-          OcfCode::degraded, ReaderVerdict::leave, 10},
+         {"read-only, and follows no primary", changed(replica(), [](Facts& f) { f.replication.reset(); }),
+          unconfigured, OcfCode::degraded, ReaderVerdict::leave, 10},
          {"a primary whose disk is full",
           changed(replica(),
                   [](Facts& f) {
-                    f.variables.read_only = false;
-                    f.channel.reset();
+                    f.variables->read_only = false;
+                    f.replication.reset();
                     f.waits_for_space = true;
                   }),
           no_space, OcfCode::degraded, ReaderVerdict::read, 1000}},
@@ -116,7 +117,7 @@ TEST(Judge, recognizes_the_servers_role) {
 }
 
 TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
-  const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables.read_only = false; });
+  const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables->read_only = false; });
   Memory memory;
   memory.other_writes = true;
   EXPECT_EQ(judge(facts, memory, settings(), judged_at).verdict.condition, Condition::writable_replica);
@@ -129,11 +130,11 @@ TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
 }
 
 TEST(Judge, calls_only_a_server_writable_that_said_so) {
-  for (const Contact contact : {Contact::down, Contact::hung, Contact::overloaded, Contact::refused}) {
-    const Facts facts{.contact = contact, .silence = "words", .variables = {.read_only = false}};
+  for (const Errc code : {Errc::not_connected, Errc::timeout, sql::no_free_connection, Errc::permission}) {
+    const Facts facts{{.failure = Error{code, "words"}}};
     EXPECT_NE(judge(facts, {}, settings(), judged_at).verdict.writable, std::optional(true));
   }
-  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.variables.read_only = false; }), {}, settings(), judged_at)
+  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.variables->read_only = false; }), {}, settings(), judged_at)
                 .verdict.writable,
             std::optional(false));
 }
@@ -195,7 +196,7 @@ TEST(Judge, measures_lag_by_the_heartbeat_in_the_primarys_clock) {
   EXPECT_EQ(lag_of(facts, memory, true, judged_at), 0);
   facts.beat_us = 40'000'000;
   EXPECT_EQ(lag_of(facts, memory, true, judged_at), 63'000);
-  facts.peer = Peer{.writable = true, .position = facts.variables.applied(), .errant = {}};
+  facts.peer = Peer{.writable = true, .position = facts.variables->applied(), .errant = {}};
   EXPECT_EQ(lag_of(facts, memory, true, judged_at),
             0);  // the primary writes no heartbeat, but has nothing newer either
   facts.peer->position = *mysql::parse_gtids("0-1-10");
@@ -204,7 +205,7 @@ TEST(Judge, measures_lag_by_the_heartbeat_in_the_primarys_clock) {
 
 TEST(Judge, without_a_heartbeat_uses_server_lag_then_elapsed_time) {
   Facts facts = replica();
-  facts.channel->behind_s = 7;
+  facts.replication->behind_s = 7;
   EXPECT_EQ(lag_of(facts, {}, false, judged_at), 7000);
   EXPECT_EQ(lag_of(stopped(2003, ""), fresh(), false, judged_at), 5000);
   EXPECT_EQ(lag_of(stopped(2003, ""), {}, false, judged_at), std::nullopt);
@@ -216,7 +217,7 @@ TEST(Judge, changes_at_most_once_per_dwell_when_lag_oscillates) {
   std::vector<std::int64_t> changes;
   for (std::int64_t at = 0; at < 300'000; at += 200) {
     Facts facts = replica();
-    facts.channel->behind_s = at / 1000 % 4 == 0 ? 12 : 2;
+    facts.replication->behind_s = at / 1000 % 4 == 0 ? 12 : 2;
     const bool before = memory.late;
     memory = judge(facts, memory, settings(), at).memory;
     if (memory.late != before) changes.push_back(at);
@@ -229,7 +230,7 @@ TEST(Judge, has_two_bounds_of_lag) {
   Memory memory;
   const auto late_at = [&](std::int64_t behind, std::int64_t at) {
     Facts facts = replica();
-    facts.channel->behind_s = behind;
+    facts.replication->behind_s = behind;
     const Judgement judged = judge(facts, memory, settings(), at);
     memory = judged.memory;
     return judged.verdict.condition == Condition::lagging;
@@ -243,8 +244,8 @@ TEST(Judge, has_two_bounds_of_lag) {
 
 TEST(Judge, of_a_delayed_replica_counts_from_its_delay_on) {
   Facts facts = replica();
-  facts.channel->delay_s = 3600;
-  facts.channel->behind_s = 3605;
+  facts.replication->delay_s = 3600;
+  facts.replication->behind_s = 3605;
   Settings with = settings();
   EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::leave);
   EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_never);
@@ -252,12 +253,12 @@ TEST(Judge, of_a_delayed_replica_counts_from_its_delay_on) {
   with.read_delayed = with.promote_delayed = true;
   EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::read);
   EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_replica);
-  facts.channel->behind_s = 3611;
+  facts.replication->behind_s = 3611;
   EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::late);
 }
 
 TEST(Judge, keeps_its_verdict_briefly_when_the_login_is_refused) {
-  const Facts facts{.contact = Contact::refused, .silence = "words"};
+  const Facts facts{{.failure = Error{Errc::permission, "words"}}};
   const Judgement first = judge(facts, fresh(), settings(), judged_at);
   EXPECT_EQ(first.verdict.readers, ReaderVerdict::as_it_was);
   EXPECT_EQ(first.verdict.score.kind, Score::Kind::as_it_was);
@@ -269,9 +270,9 @@ TEST(Judge, keeps_its_verdict_briefly_when_the_login_is_refused) {
 
 TEST(Judge, without_a_status_uses_the_age_of_the_last_one) {
   Facts facts = replica();
-  facts.status_known = false;
-  facts.channel.reset();
-  facts.silence = "words";
+  facts.replication_known = false;
+  facts.replication.reset();
+  facts.failure = Error{Errc::timeout, "words"};
   facts.waits_for_space = true;
   const Verdict verdict = judge(facts, fresh(), settings(), judged_at).verdict;
   EXPECT_EQ(verdict.condition, Condition::no_space);
@@ -291,7 +292,7 @@ TEST(Judge, knows_the_types_of_clusters) {
   const Verdict synced = judge(changed(replica(),
                                        [](Facts& f) {
                                          f.synced = true;
-                                         f.variables.read_only = false;
+                                         f.variables->read_only = false;
                                        }),
                                {}, with, judged_at)
                              .verdict;
@@ -330,7 +331,7 @@ TEST(Judge, penalizes_missing_acknowledgements_only_where_semi_sync_is_expected)
   EXPECT_EQ(judge(facts, {}, settings(), judged_at).verdict.score.points, score_replica);
   Settings with = settings();
   with.semi_sync_expected = true;
-  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_late);
+  EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.score.points, score_lagging);
   EXPECT_EQ(judge(facts, {}, with, judged_at).verdict.readers, ReaderVerdict::read);
 }
 

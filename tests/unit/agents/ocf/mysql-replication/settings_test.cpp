@@ -102,6 +102,7 @@ TEST(Status, is_that_of_the_connection_without_a_name) {
   EXPECT_EQ(channel->host, "n1");
   EXPECT_EQ(channel->io, mysql::IoThread::connecting);
   EXPECT_TRUE(channel->by_gtid);
+  EXPECT_NE(channel->gap.find("'other'"), std::string::npos);
   table.rows.pop_back();
   EXPECT_EQ((*mysql::replication_in(table, dialect))->name, "other");
   table.rows.clear();
@@ -131,14 +132,15 @@ TEST(Status, with_an_invalid_position_is_an_error) {
 }
 
 TEST(Gtids, are_empty_only_if_the_server_says_so) {
-  sql::Table table{.columns = {"pos", "state", "cut"}, .rows = {{"", "0-1-5,0-2-9", "0-1-5,0-"}}};
-  const auto lists = mysql::gtid_lists_in(table, {"pos", "state"});
-  ASSERT_TRUE(lists);
-  EXPECT_TRUE(lists->front().empty());
-  EXPECT_EQ(mysql::to_string(lists->back()), "0-1-5,0-2-9");
-  EXPECT_FALSE(mysql::gtid_lists_in(table, {"pos", "cut"}));
+  sql::Table table{.columns = {"ro", "pos", "state"}, .rows = {{"1", "", "0-1-5,0-2-9"}}};
+  const auto variables = mysql::variables_in(table);
+  ASSERT_TRUE(variables);
+  EXPECT_TRUE(variables->binlog_position.empty());
+  EXPECT_EQ(mysql::to_string(variables->binlog_state), "0-1-5,0-2-9");
+  table.rows[0][2] = "0-1-5,0-";
+  EXPECT_FALSE(mysql::variables_in(table));
   table.rows.clear();
-  EXPECT_FALSE(mysql::gtids_in(table, "pos"));
+  EXPECT_FALSE(mysql::variables_in(table));
 }
 
 }  // namespace
