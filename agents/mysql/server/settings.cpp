@@ -127,13 +127,6 @@ std::vector<Param> replication_params() {
                 "between them. Default: extra-port of the server's own configuration; 0: none.",
        .least = 0,
        .greatest = 65535},
-      {.name = "replication_require_ssl",
-       .type = ParamType::boolean,
-       .fallback = "false",
-       .brief = "Replication connections must be encrypted"},
-      {.name = "replication_master_ssl_ca", .brief = "File of the authority that signed the primary's certificate"},
-      {.name = "replication_master_ssl_cert", .brief = "File of the replica's certificate"},
-      {.name = "replication_master_ssl_key", .brief = "File of the replica's private key"},
       {.name = "max_slave_lag",
        .type = ParamType::integer,
        .fallback = "3600",
@@ -294,10 +287,8 @@ About make_about() {
           "the loss of a replica, new commits exist on one machine only until a replica is back.",
       .params = server_params(),
       .actions = actions()};
-  for (Param& param : control_params()) about.params.push_back(std::move(param));
-  for (Param& param : replication_params()) about.params.push_back(std::move(param));
-  for (Param& param : durability_params()) about.params.push_back(std::move(param));
-  for (Param& param : return_params()) about.params.push_back(std::move(param));
+  for (auto* const more : {control_params, replication_params, tls_params, durability_params, return_params})
+    for (Param& param : more()) about.params.push_back(std::move(param));
   // These say which server is meant, or must change on all nodes at the same moment.
   for (Param& param : about.params)
     param.reloadable = !has({"binary", "config", "datadir", "user", "group", "pid", "socket", "replication_port",
@@ -321,10 +312,16 @@ std::string default_binary() {
   return "/usr/sbin/mariadbd";
 }
 
+constexpr AccountParams test_account{"test_user", "test_passwd"};
 constexpr std::size_t user_bytes_max = 128;
 
 bool has_control_character(std::string_view text) {
   return std::ranges::any_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
+}
+
+void check_text(std::string_view parameter, std::string_view text, std::vector<std::string>& faults) {
+  if (has_control_character(text))
+    faults.push_back(fmt::format("parameter '{}' contains a line break or another control character", parameter));
 }
 
 bool is_word_character(char c) {
@@ -332,25 +329,8 @@ bool is_word_character(char c) {
          static_cast<unsigned char>(c) >= 0x80;
 }
 
-/// Accepts "db.table" or "table", plain or in backquotes, because the name becomes a part of a statement.
-bool is_table_name(std::string_view text) {
-  const auto part = [](std::string_view name) {
-    const bool quoted = name.size() > 2 && name.front() == '`' && name.back() == '`';
-    if (quoted) return std::ranges::count(name, '`') == 2 && !has_control_character(name);
-    return !name.empty() && std::ranges::all_of(name, is_word_character);
-  };
-  const std::size_t dot = text.find('.');
-  if (text.size() > 300) return false;
-  return dot == std::string_view::npos ? part(text) : part(text.substr(0, dot)) && part(text.substr(dot + 1));
-}
-
-bool is_attribute_name(std::string_view text) {
-  return !text.empty() && text.size() <= 255 && text.front() != '-' &&
-         std::ranges::all_of(text, [](char c) { return is_word_character(c) || c == '-' || c == '.' || c == ':'; });
-}
-
-void take_accounts(const agents::Values& values, Settings& settings) {
-  settings.control = {.user = values.text("test_user"), .password = values.text("test_passwd")};
+void take_accounts(const agents::Values& values, const AccountParams& control, Settings& settings) {
+  settings.control = {.user = values.text(control.user), .password = values.text(control.password)};
   settings.replication = {.user = values.text("replication_user"), .password = values.text("replication_passwd")};
   if (!values.given("credentials")) return;
   const auto found = load_credentials(values.text("credentials"));
@@ -369,6 +349,82 @@ void take_accounts(const agents::Values& values, Settings& settings) {
 
 }  // namespace
 
+std::vector<Param> tls_params() {
+  std::vector<Param> all{
+      {.name = "replication_require_ssl",
+       .type = ParamType::boolean,
+       .fallback = "false",
+       .brief = "Replication connections must be encrypted"},
+      {.name = "replication_master_ssl_ca", .brief = "File of the authority that signed the primary's certificate"},
+      {.name = "replication_master_ssl_cert", .brief = "File of the replica's certificate"},
+      {.name = "replication_master_ssl_key", .brief = "File of the replica's private key"},
+  };
+  for (Param& param : all) param.reloadable = true;
+  return all;
+}
+
+Settings connection_from(const agents::Values& values, const AccountParams& control) {
+  Settings settings;
+  settings.state_folder = agents::paths_from(process_environment()).state;
+  settings.socket = values.text("socket");
+  take_accounts(values, control, settings);
+  settings.tls = {.required = values.flag("replication_require_ssl"),
+                  .ca = values.text("replication_master_ssl_ca"),
+                  .cert = values.text("replication_master_ssl_cert"),
+                  .key = values.text("replication_master_ssl_key")};
+  settings.sql_timeout = std::max<Duration>(values.time("sql_timeout"), 100ms);
+  return settings;
+}
+
+std::vector<std::string> connection_faults(const Settings& settings, const AccountParams& control) {
+  std::vector<std::string> all;
+  check_path("socket", settings.socket, all);
+  if (settings.socket.size() >= sizeof(sockaddr_un::sun_path))
+    all.push_back(fmt::format("parameter 'socket' has {} bytes, and the path of a socket can have at most {}",
+                              settings.socket.size(), sizeof(sockaddr_un::sun_path) - 1));
+  for (const auto& [name, user] :
+       {std::pair{control.user, settings.control.user}, {"replication_user", settings.replication.user}}) {
+    check_text(name, user, all);
+    if (user.size() > user_bytes_max)
+      all.push_back(fmt::format("parameter '{}' has {} bytes, and the name of a database user can have at most {}",
+                                name, user.size(), user_bytes_max));
+  }
+  check_text("replication_master_ssl_ca", settings.tls.ca, all);
+  check_text("replication_master_ssl_cert", settings.tls.cert, all);
+  check_text("replication_master_ssl_key", settings.tls.key, all);
+  return all;
+}
+
+OcfCode code_of_credentials(const Settings& settings) {
+  if (!settings.credentials_fault) return OcfCode::ok;
+  const Errc code = settings.credentials_fault->code;
+  if (code == Errc::permission) return ::geteuid() == 0 ? OcfCode::permission : OcfCode::ok;
+  return code == Errc::not_found ? OcfCode::not_installed : OcfCode::bad_arguments;
+}
+
+void check_path(std::string_view parameter, std::string_view path, std::vector<std::string>& faults) {
+  if (!path.starts_with('/') || has_control_character(path) || path.size() >= PATH_MAX)
+    faults.push_back(
+        fmt::format("parameter '{}' must be an absolute path of at most {} bytes", parameter, PATH_MAX - 1));
+}
+
+void check_name(std::string_view parameter, std::string_view name, std::vector<std::string>& faults) {
+  const auto is_allowed = [](char c) { return is_word_character(c) || c == '-' || c == '.' || c == ':'; };
+  if (name.empty() || name.size() > 255 || name.front() == '-' || !std::ranges::all_of(name, is_allowed))
+    faults.push_back(fmt::format("parameter '{}' must be a name: letters, digits and - _ . :", parameter));
+}
+
+bool is_table_name(std::string_view text) {
+  const auto part = [](std::string_view name) {
+    const bool quoted = name.size() > 2 && name.front() == '`' && name.back() == '`';
+    if (quoted) return std::ranges::count(name, '`') == 2 && !has_control_character(name);
+    return !name.empty() && std::ranges::all_of(name, is_word_character);
+  };
+  const std::size_t dot = text.find('.');
+  if (text.size() > 300) return false;
+  return dot == std::string_view::npos ? part(text) : part(text.substr(0, dot)) && part(text.substr(dot + 1));
+}
+
 const About& about_mysql() {
   static const About about = make_about();
   return about;
@@ -383,8 +439,7 @@ sql::Tls Settings::tls_towards(const std::string& host) const {
 }
 
 Settings settings_from(const agents::Values& values) {
-  Settings settings;
-  settings.state_folder = agents::paths_from(process_environment()).state;
+  Settings settings = connection_from(values, test_account);
   settings.binary = values.given("binary") ? found_binary(values.text("binary")) : default_binary();
   if (is_safe_wrapper(settings.binary)) {
     settings.binary_was_wrapper = true;
@@ -395,28 +450,21 @@ Settings settings_from(const agents::Values& values) {
     settings.product = Product::mysql;
   settings.config = values.text("config");
   if (!values.given("config") && ::access(settings.config.c_str(), F_OK) != 0) settings.config = "/etc/mysql/my.cnf";
-  const std::array<std::pair<std::string_view, std::string*>, 8> texts{
+  const std::array<std::pair<std::string_view, std::string*>, 7> texts{
       {{"datadir", &settings.datadir},
        {"user", &settings.user},
        {"group", &settings.group},
        {"log", &settings.log},
        {"pid", &settings.pid},
-       {"socket", &settings.socket},
        {"test_table", &settings.test_table},
        {"reader_attribute", &settings.reader_attribute}}};
   for (const auto& [name, target] : texts) *target = values.text(name);
   // The server adds this extension to a name without one.
   if (settings.log.find('.', settings.log.rfind('/') + 1) == std::string::npos) settings.log += ".err";
   settings.additional = words(values.text("additional_parameters"));
-  take_accounts(values, settings);
   settings.replication_port = static_cast<unsigned>(values.number("replication_port"));
   settings.extra_port = static_cast<unsigned>(values.number("extra_port"));
-  settings.tls = {.required = values.flag("replication_require_ssl"),
-                  .ca = values.text("replication_master_ssl_ca"),
-                  .cert = values.text("replication_master_ssl_cert"),
-                  .key = values.text("replication_master_ssl_key")};
   settings.max_slave_lag_s = static_cast<long>(values.number("max_slave_lag"));
-  settings.sql_timeout = values.time("sql_timeout");
   settings.durability = parse_durability(values.text("durability"));
   if (const std::string& flush = values.text("sync_relay_log"); flush != "auto")
     settings.sync_relay_log = flush == "on";
@@ -446,7 +494,7 @@ Settings settings_of(const agents::Call& call) {
 
 void refresh_accounts(Settings& settings, const agents::Values& values) {
   Settings now;
-  take_accounts(values, now);
+  take_accounts(values, test_account, now);
   if (now.credentials_fault) return;
   settings.control = std::move(now.control);
   settings.replication = std::move(now.replication);
@@ -456,34 +504,18 @@ void refresh_accounts(Settings& settings, const agents::Values& values) {
 }
 
 std::vector<std::string> value_faults(const Settings& settings, const agents::Values& values) {
-  std::vector<std::string> all;
-  const std::array<std::pair<std::string_view, const std::string*>, 5> paths{{{"config", &settings.config},
-                                                                              {"datadir", &settings.datadir},
-                                                                              {"log", &settings.log},
-                                                                              {"pid", &settings.pid},
-                                                                              {"socket", &settings.socket}}};
-  for (const auto& [name, path] : paths)
-    if (!path->starts_with('/') || has_control_character(*path) || path->size() >= PATH_MAX)
-      all.push_back(fmt::format("parameter '{}' must be an absolute path of at most {} bytes", name, PATH_MAX - 1));
-  if (settings.socket.size() >= sizeof(sockaddr_un::sun_path))
-    all.push_back(fmt::format("parameter 'socket' has {} bytes, and the path of a socket can have at most {}",
-                              settings.socket.size(), sizeof(sockaddr_un::sun_path) - 1));
-  for (const std::string_view name :
-       {"binary", "user", "group", "test_user", "replication_user", "credentials", "additional_parameters",
-        "replication_master_ssl_ca", "replication_master_ssl_cert", "replication_master_ssl_key"})
-    if (has_control_character(values.text(name)))
-      all.push_back(fmt::format("parameter '{}' contains a line break or another control character", name));
-  for (const auto& [name, account] :
-       {std::pair{"test_user", &settings.control}, std::pair{"replication_user", &settings.replication}})
-    if (account->user.size() > user_bytes_max)
-      all.push_back(fmt::format("parameter '{}' has {} bytes, and the name of a database user can have at most {}",
-                                name, account->user.size(), user_bytes_max));
+  std::vector<std::string> all = connection_faults(settings, test_account);
+  check_path("config", settings.config, all);
+  check_path("datadir", settings.datadir, all);
+  check_path("log", settings.log, all);
+  check_path("pid", settings.pid, all);
+  for (const std::string_view name : {"binary", "user", "group", "credentials", "additional_parameters"})
+    check_text(name, values.text(name), all);
   if (settings.extra_port == settings.replication_port)
     all.emplace_back("parameter 'extra_port' must differ from replication_port");
   if (!is_table_name(settings.test_table))
     all.emplace_back("parameter 'test_table' must name a table, as in mysql.user");
-  if (!is_attribute_name(settings.reader_attribute))
-    all.emplace_back("parameter 'reader_attribute' must be a name: letters, digits and - _ . :");
+  check_name("reader_attribute", settings.reader_attribute, all);
   return all;
 }
 

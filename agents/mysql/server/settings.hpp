@@ -78,4 +78,21 @@ void refresh_accounts(Settings& settings, const agents::Values& values);
 /// Returns one sentence for each value that is wrong on any machine, beyond the table's own checks.
 std::vector<std::string> value_faults(const Settings& settings, const agents::Values& values);
 
+// The agent mysql-replication shares the following. It has other names only for the local account.
+
+struct AccountParams {
+  std::string_view user, password;
+};
+std::vector<agents::Param> tls_params();
+/// Returns only the settings that connections need.
+Settings connection_from(const agents::Values& values, const AccountParams& control);
+std::vector<std::string> connection_faults(const Settings& settings, const AccountParams& control);
+/// Returns the exit code for credentials_fault. A user who must not read the file can still validate everything else.
+OcfCode code_of_credentials(const Settings& settings);
+// Each adds a sentence to `faults` if the value is not an absolute path, or not a name of an attribute or a resource.
+void check_path(std::string_view parameter, std::string_view path, std::vector<std::string>& faults);
+void check_name(std::string_view parameter, std::string_view name, std::vector<std::string>& faults);
+/// Accepts "db.table" or "table", plain or in backquotes, because the name becomes a part of a statement.
+bool is_table_name(std::string_view text);
+
 }  // namespace systole::mysql

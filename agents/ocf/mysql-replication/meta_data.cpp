@@ -181,16 +181,6 @@ std::vector<Param> primary_params() {
        .about = "User with which the agent asks the primary once a minute how far the clocks differ and whether this "
                 "replica has transactions that the primary never had. It needs no privileges."},
       {.name = "replication_passwd", .reloadable = true, .brief = "Password of replication_user"},
-      {.name = "replication_require_ssl",
-       .type = ParamType::boolean,
-       .fallback = "false",
-       .reloadable = true,
-       .brief = "The connection to the primary must be encrypted"},
-      {.name = "replication_master_ssl_ca",
-       .reloadable = true,
-       .brief = "File of the authority that signed the primary's certificate"},
-      {.name = "replication_master_ssl_cert", .reloadable = true, .brief = "File of the replica's certificate"},
-      {.name = "replication_master_ssl_key", .reloadable = true, .brief = "File of the replica's private key"},
   };
 }
 
@@ -215,7 +205,7 @@ About make_about() {
                   {.name = "monitor", .timeout = "20s", .interval = "2s", .depth = "0"},
                   {.name = "validate-all", .timeout = "5s"},
                   {.name = "meta-data", .timeout = "5s"}}};
-  for (auto* const more : {attribute_params, lag_params, primary_params})
+  for (auto* const more : {attribute_params, lag_params, primary_params, mysql::tls_params})
     for (Param& param : more()) about.params.push_back(std::move(param));
   return about;
 }

@@ -69,13 +69,9 @@ OcfCode ReplicationAgent::validate(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto faults = value_faults(settings); !faults.empty())
     return call.explain(OcfCode::not_configured, join(faults, "; "));
-  if (call.action() == "monitor" || call.action() == "status" || !settings.server.credentials_fault) return OcfCode::ok;
-  const Error& fault = *settings.server.credentials_fault;
-  if (::geteuid() != 0 && fault.code == Errc::permission) return OcfCode::ok;  // any user may check the rest
-  const OcfCode code = fault.code == Errc::not_found    ? OcfCode::not_installed
-                       : fault.code == Errc::permission ? OcfCode::permission
-                                                        : OcfCode::bad_arguments;
-  return call.explain(code, fault.what);
+  const OcfCode code = code_of_credentials(settings.server);
+  if (call.action() == "monitor" || call.action() == "status" || code == OcfCode::ok) return OcfCode::ok;
+  return call.explain(code, settings.server.credentials_fault->what);
 }
 
 OcfCode ReplicationAgent::start(Call& call) {

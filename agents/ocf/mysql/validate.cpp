@@ -28,19 +28,6 @@ struct ValidationFault {
   std::string what = {};
 };
 
-OcfCode code_of(Errc code) {
-  if (code == Errc::not_found) return OcfCode::not_installed;
-  return code == Errc::permission ? OcfCode::permission : OcfCode::bad_arguments;
-}
-
-/// Checks the credentials file. A user who cannot read it can still check everything else.
-ValidationFault fault_of_credentials(const Settings& settings) {
-  if (!settings.credentials_fault) return {};
-  const bool not_for_us = ::geteuid() != 0 && settings.credentials_fault->code == Errc::permission;
-  if (not_for_us) return {};
-  return {code_of(settings.credentials_fault->code), settings.credentials_fault->what};
-}
-
 /// Checks the datadir, unless the start action will create it.
 ValidationFault fault_of_datadir(const Settings& settings, bool may_be_made) {
   if (may_be_made && settings.enable_creation) return {};
@@ -66,7 +53,7 @@ ValidationFault first_fault(const Settings& settings, bool may_be_made) {
   if (::getgrnam(settings.group.c_str()) == nullptr)
     return {OcfCode::not_installed, fmt::format("group '{}' does not exist (parameter group)", settings.group)};
   if (ValidationFault fault = fault_of_datadir(settings, may_be_made); fault.code != OcfCode::ok) return fault;
-  return fault_of_credentials(settings);
+  return {code_of_credentials(settings), settings.credentials_fault.value_or(Error{}).what};
 }
 
 /// A monitor looks for the process even if something is not installed. That matters only while the server runs, because

@@ -142,8 +142,8 @@
 <content type="string"/>
 </parameter>
 <parameter name="replication_require_ssl" unique="0" required="0" reloadable="1">
-<longdesc lang="en">The connection to the primary must be encrypted</longdesc>
-<shortdesc lang="en">The connection to the primary must be encrypted</shortdesc>
+<longdesc lang="en">Replication connections must be encrypted</longdesc>
+<shortdesc lang="en">Replication connections must be encrypted</shortdesc>
 <content type="boolean" default="false"/>
 </parameter>
 <parameter name="replication_master_ssl_ca" unique="0" required="0" reloadable="1">

@@ -105,26 +105,6 @@
 <shortdesc lang="en">A second TCP port, for replicas only</shortdesc>
 <content type="integer" default="0"/>
 </parameter>
-<parameter name="replication_require_ssl" unique="0" required="0" reloadable="1">
-<longdesc lang="en">Replication connections must be encrypted</longdesc>
-<shortdesc lang="en">Replication connections must be encrypted</shortdesc>
-<content type="boolean" default="false"/>
-</parameter>
-<parameter name="replication_master_ssl_ca" unique="0" required="0" reloadable="1">
-<longdesc lang="en">File of the authority that signed the primary's certificate</longdesc>
-<shortdesc lang="en">File of the authority that signed the primary's certificate</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="replication_master_ssl_cert" unique="0" required="0" reloadable="1">
-<longdesc lang="en">File of the replica's certificate</longdesc>
-<shortdesc lang="en">File of the replica's certificate</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="replication_master_ssl_key" unique="0" required="0" reloadable="1">
-<longdesc lang="en">File of the replica's private key</longdesc>
-<shortdesc lang="en">File of the replica's private key</shortdesc>
-<content type="string"/>
-</parameter>
 <parameter name="max_slave_lag" unique="0" required="0" reloadable="1">
 <longdesc lang="en">A replica that is further behind than this many seconds loses its reader attribute.</longdesc>
 <shortdesc lang="en">Seconds a replica may be behind</shortdesc>
@@ -144,6 +124,26 @@
 <longdesc lang="en">1 on the primary and on replicas that follow it closely, otherwise 0; for location rules of the addresses of readers.</longdesc>
 <shortdesc lang="en">Node attribute that says whether clients may read on this node</shortdesc>
 <content type="string" default="readable"/>
+</parameter>
+<parameter name="replication_require_ssl" unique="0" required="0" reloadable="1">
+<longdesc lang="en">Replication connections must be encrypted</longdesc>
+<shortdesc lang="en">Replication connections must be encrypted</shortdesc>
+<content type="boolean" default="false"/>
+</parameter>
+<parameter name="replication_master_ssl_ca" unique="0" required="0" reloadable="1">
+<longdesc lang="en">File of the authority that signed the primary's certificate</longdesc>
+<shortdesc lang="en">File of the authority that signed the primary's certificate</shortdesc>
+<content type="string"/>
+</parameter>
+<parameter name="replication_master_ssl_cert" unique="0" required="0" reloadable="1">
+<longdesc lang="en">File of the replica's certificate</longdesc>
+<shortdesc lang="en">File of the replica's certificate</shortdesc>
+<content type="string"/>
+</parameter>
+<parameter name="replication_master_ssl_key" unique="0" required="0" reloadable="1">
+<longdesc lang="en">File of the replica's private key</longdesc>
+<shortdesc lang="en">File of the replica's private key</shortdesc>
+<content type="string"/>
 </parameter>
 <parameter name="durability" unique="0" required="0" reloadable="1">
 <longdesc lang="en">lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until it is proven that the replica is out of service. crash-safe: the same for each single crash or power failure, but a silent node counts as out of service, so that a failure of all links can lose writes. auto: lossless if a majority of three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker fences lost nodes (stonith-enabled), otherwise crash-safe.</longdesc>
