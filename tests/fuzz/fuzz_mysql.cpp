@@ -32,7 +32,7 @@ const std::vector<std::string>& samples() {
       "mariadbd would have been started with the following arguments:\n--socket=/run/s --init-connect=SET NAMES utf8 "
       "--loose_innodb=OFF --skip-log-bin --log_bin=0 --server-id=0 --port=3307\n",
       "`db`.`table`\n/var/lib/mysql\n/run/x.sock\nreadable",
-      "readable=1\nlate=0\nchanged=123\nmarked=-1\nerrant=9-2-1\nnext_try=7\ntries=1\nreason=x\nfresh=1000\n",
+      R"({"readers":{"value":1,"changed_ms":123},"late":false,"errant":"9-2-1","reason":"x","fresh_ms":1000})",
       "Got fatal error 1236 from master: 'not in the master's binlog ... have been purged'",
       "score=100\nreadable=1\npublished=10.0.0.1\nsent=77\nprimary_host=n1\nprimary_port=3306\n",
   };

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Nodes with MariaDB servers that no resource manages, and a test case for them. There is no crmd: the tests call the
 agent as a cluster would call it."""
+import json
 import os
 import pathlib
 import shutil
@@ -179,7 +180,7 @@ class Unmanaged(Machines):
 
     def memory(self, node):
         path = pathlib.Path(self.servers[node].home, "state")
-        return dict(line.split("=", 1) for line in path.read_text().splitlines() if "=" in line)
+        return json.loads(path.read_text() or "{}")
 
     def log(self, node):
         path = pathlib.Path(self.servers[node].home, "agent.log")

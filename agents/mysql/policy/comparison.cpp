@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <nlohmann/json.hpp>
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -22,21 +23,6 @@ constexpr unsigned apart_max = 60, changed_max = 5;
 // The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
 // but for a large one the disk may have to be read completely.
 constexpr std::int64_t rest_min_s = 30, rest_max_s = 86'400, rest_per_round = 99;
-
-std::string hex(std::string_view text) {
-  std::string all;
-  for (const char c : text) all += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  return all;
-}
-
-std::string from_hex(std::string_view text) {
-  std::string all;
-  for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
-    const auto digit = [](char c) { return c >= 'a' ? c - 'a' + 10 : c - '0'; };
-    all += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
-  }
-  return all;
-}
 
 enum class Kind { number, plain, text, bytes, other };
 
@@ -106,38 +92,26 @@ std::optional<std::string> literal_of(const Column& column, const std::string& c
 
 }  // namespace
 
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ComparedTable, schema, table)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ComparisonState, finished, rest_until, work_ms, after, rows, left_out,
+                                                obstacle, epoch, confirmed)
+
 std::string to_text(const ComparisonState& state) {
-  std::string text =
-      fmt::format("begun={}\nfinished={}\nrest_until={}\nwork_ms={}\nrows={}\nobstacle={}\n", state.begun,
-                  state.finished, state.rest_until, state.work_ms, state.rows, hex(state.obstacle));
-  text += fmt::format("epoch={}\nconfirmed={}\n", state.epoch, state.confirmed ? 1 : 0);
-  if (state.table) text += fmt::format("table={} {}\n", hex(state.table->schema), hex(state.table->table));
-  for (const std::string& literal : state.after) text += fmt::format("after={}\n", hex(literal));
-  for (const std::string& each : state.left_out) text += fmt::format("left_out={}\n", hex(each));
-  return text;
+  nlohmann::json all = state;
+  if (state.table) all["table"] = *state.table;
+  return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 ComparisonState parse_comparison(std::string_view text) {
-  ComparisonState state;
-  const auto number = [](std::string_view word) { return parse_int<std::int64_t>(word).value_or(0); };
-  for (const std::string& line : split(text, '\n')) {
-    const std::size_t equals = line.find('=');
-    if (equals == std::string::npos) continue;
-    const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
-    if (key == "begun") state.begun = number(value);
-    if (key == "finished") state.finished = number(value);
-    if (key == "rest_until") state.rest_until = number(value);
-    if (key == "work_ms") state.work_ms = number(value);
-    if (key == "rows") state.rows = std::clamp(parse_int<unsigned>(value).value_or(0), rows_min, rows_max);
-    if (key == "obstacle") state.obstacle = from_hex(value);
-    if (key == "epoch") state.epoch = parse_int<std::uint64_t>(value).value_or(0);
-    if (key == "confirmed") state.confirmed = value == "1";
-    if (key == "after") state.after.push_back(from_hex(value));
-    if (key == "left_out") state.left_out.push_back(from_hex(value));
-    if (const auto names = words(value); key == "table" && names.size() == 2)
-      state.table = ComparedTable{from_hex(names[0]), from_hex(names[1])};
+  try {
+    const auto all = nlohmann::json::parse(text);
+    auto state = all.get<ComparisonState>();
+    if (all.contains("table")) state.table = all["table"].get<ComparedTable>();
+    state.rows = std::clamp(state.rows, rows_min, rows_max);
+    return state;
+  } catch (const nlohmann::json::exception&) {
+    return {};
   }
-  return state;
 }
 
 std::string age_words(std::int64_t seconds) {
@@ -186,7 +160,6 @@ void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, 
       return suspect(fmt::format("the primary has no table {}", each.name.words()));
   suspicion_.clear();
   if (!state_.table) {
-    state_.begun = now;
     state_.work_ms = 0;
     state_.left_out.clear();
   }

@@ -75,8 +75,7 @@ std::string sum_question(const TableShape& shape, const std::vector<std::string>
 
 /// The state that is kept in the datadir. A new copy of the database starts without it.
 struct ComparisonState {
-  std::int64_t begun = 0;                   // start of this round, in seconds since 1970; 0: never
-  std::int64_t finished = 0;                // end of the last round without a difference
+  std::int64_t finished = 0;                // end of the last round without a difference, in seconds since 1970
   std::int64_t rest_until = 0;              // start of the next round
   std::int64_t work_ms = 0;                 // how long the servers have worked for this round
   std::optional<ComparedTable> table = {};  // the current table; all tables before it are done
@@ -91,7 +90,7 @@ struct ComparisonState {
   bool operator==(const ComparisonState&) const = default;
 };
 std::string to_text(const ComparisonState& state);
-/// Ignores what it does not understand. Then more is compared than necessary.
+/// Returns an empty state if the text is not valid. Then more is compared than necessary.
 ComparisonState parse_comparison(std::string_view text);
 /// For display, such as "compared completely 3 h ago: equal".
 std::string comparison_words(const ComparisonState& state, std::int64_t now);

@@ -1,95 +1,43 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/mysql-replication/memory.hpp"
 
-#include <fmt/format.h>
-
-#include <algorithm>
-#include <utility>
-#include <vector>
-
-#include "common/base/text.hpp"
+#include <cmath>
+#include <nlohmann/json.hpp>
 
 namespace systole::mysql_replication {
 
-namespace {
-
-constexpr std::size_t text_bytes_max = 2000;
-constexpr std::int64_t number_max = 1'000'000'000'000'000;  // 30 years in µs, 30,000 years in ms; sums cannot overflow
-constexpr int value_max = 1000;                             // of reader_failcount
-
-/// Replaces line breaks, which would begin another entry.
-std::string one_line(std::string text) {
-  std::ranges::replace_if(
-      text, [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
-  text.resize(std::min(text.size(), text_bytes_max));
-  return text;
-}
-
-std::vector<std::pair<std::string_view, std::int64_t*>> moments(Memory& memory) {
-  return {{"changed", &memory.readers.changed_ms},
-          {"marked", &memory.readers.marked_ms},
-          {"asked", &memory.readers.asked_ms},
-          {"late_changed", &memory.late_changed_ms},
-          {"fresh", &memory.fresh_ms},
-          {"blind_since", &memory.blind_since_ms},
-          {"flipped", &memory.flipped_ms},
-          {"asked_peer", &memory.asked_peer_ms},
-          {"told", &memory.reported_ms}};
-}
-
-std::vector<std::pair<std::string_view, std::int64_t*>> numbers(Memory& memory) {
-  return {{"mark", &memory.readers.mark_lag_ms},
-          {"offset_us", &memory.offset_us},
-          {"round_trip_us", &memory.round_trip_us},
-          {"flips", &memory.flips},
-          {"lag", &memory.lag_ms}};
-}
-
-std::vector<std::pair<std::string_view, std::string*>> texts(Memory& memory) {
-  return {{"errant", &memory.errant},
-          {"receiver", &memory.receiver},
-          {"told_readable", &memory.reported_readable},
-          {"told_writable", &memory.reported_writable},
-          {"told_score", &memory.reported_score},
-          {"condition", &memory.condition},
-          {"reason", &memory.reason}};
-}
-
-void take(Memory& memory, std::string_view key, std::string_view value, std::int64_t now_ms) {
-  for (const auto& [name, text] : texts(memory))
-    if (key == name) *text = one_line(std::string(value));
-  const auto number = parse_int<std::int64_t>(value);
-  if (!number || *number > number_max || *number < -number_max) return;
-  for (const auto& [name, moment] : moments(memory))
-    if (key == name && *number >= 0 && *number <= now_ms) *moment = *number;
-  for (const auto& [name, target] : numbers(memory))
-    if (key == name) *target = *number;
-  if (key == "late") memory.late = *number == 1;
-  if (key == "other_writes") memory.other_writes = *number == 1;
-  if (key == "readable" && *number >= 0 && *number <= value_max) memory.readers.value = static_cast<int>(*number);
-}
-
-}  // namespace
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ReaderState, value, changed_ms, marked_ms, mark_lag_ms, asked_ms)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Memory, readers, late, late_changed_ms, fresh_ms, blind_since_ms,
+                                                receiver, flips, flipped_ms, asked_peer_ms, offset_us, round_trip_us,
+                                                errant, other_writes, reported_readable, reported_writable,
+                                                reported_score, reported_ms, condition, reason, lag_ms)
 
 std::string to_text(const Memory& memory) {
-  Memory copy = memory;
-  std::string text = fmt::format("readable={}\nlate={}\nother_writes={}\n", copy.readers.value, copy.late ? 1 : 0,
-                                 copy.other_writes ? 1 : 0);
-  for (const auto& [name, value] : texts(copy)) text += fmt::format("{}={}\n", name, one_line(*value));
-  for (const auto& [name, value] : moments(copy)) text += fmt::format("{}={}\n", name, *value);
-  for (const auto& [name, value] : numbers(copy)) text += fmt::format("{}={}\n", name, *value);
-  return text;
+  constexpr std::size_t text_bytes_max = 2000;
+  nlohmann::json all = memory;
+  all["errant"] = memory.errant.substr(0, text_bytes_max);
+  all["reason"] = memory.reason.substr(0, text_bytes_max);
+  return all.dump(1, ' ', false, nlohmann::json::error_handler_t::ignore) + "\n";
 }
 
 Memory parse_memory(std::string_view text, std::int64_t now_ms) {
+  static constexpr double number_max = 1e15;  // 30 years in µs, 30,000 years in ms; sums cannot overflow
+  constexpr int value_max = 1000;             // of reader_failcount
+  const auto is_kept = [](int, nlohmann::json::parse_event_t, const nlohmann::json& value) {
+    return !value.is_number() || (value.is_number_integer() && std::abs(value.get<double>()) <= number_max);
+  };
   Memory memory;
-  for (const std::string& line : split(text, '\n')) {
-    const std::size_t equals = line.find('=');
-    if (equals == std::string::npos) continue;
-    take(memory, std::string_view(line).substr(0, equals), std::string_view(line).substr(equals + 1), now_ms);
+  try {
+    nlohmann::json::parse(text, is_kept).get_to(memory);
+  } catch (const nlohmann::json::exception&) {
+    return {};
   }
-  memory.flips = std::clamp<std::int64_t>(memory.flips, 0, 1000);
-  memory.round_trip_us = std::max<std::int64_t>(memory.round_trip_us, -1);
+  ReaderState& readers = memory.readers;
+  for (std::int64_t* const moment :
+       {&readers.changed_ms, &readers.marked_ms, &readers.asked_ms, &memory.late_changed_ms, &memory.fresh_ms,
+        &memory.blind_since_ms, &memory.flipped_ms, &memory.asked_peer_ms, &memory.reported_ms})
+    if (*moment < 0 || *moment > now_ms) *moment = -1;
+  if (readers.value < 0 || readers.value > value_max) readers.value = -1;
   return memory;
 }
 

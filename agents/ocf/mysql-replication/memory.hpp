@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What one monitor passes on to the next, in the state file on /run. The file may be old, truncated, or written by
-// another program, so entries that are invalid or in the future are ignored.
+// another program, so invalid JSON counts as empty, and times in the future are ignored.
 #pragma once
 
 #include <cstdint>

@@ -41,8 +41,8 @@ class Watching(Case):
 
     def test_a_damaged_state_file_is_harmless(self):
         self.healthy()
-        for text in (b"", b"\0\xff=\n==", b"readable=99999999999999999999\nchanged=-5\ntries=1e9\n" * 1000,
-                     b"late=1\nfresh=x"):
+        for text in (b"", b"\0\xff=\n==", b'{"readers":{"value":99999999999999999999,"changed_ms":-5}}',
+                     b'{"late":true,"fresh_ms":"x"}', b"[" * 1000):
             pathlib.Path(self.replica.home, "state").write_bytes(text)
             self.expect("replicating", 0, "1", "100")
 

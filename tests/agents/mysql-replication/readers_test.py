@@ -21,7 +21,7 @@ class Heartbeat(Case):
 
     def lag(self, **params):
         self.assertIn(self.monitor(**{**BEAT, **params}).code, (0, 190))
-        return int(self.nodes.memory("n2")["lag"])
+        return int(self.nodes.memory("n2")["lag_ms"])
 
     def test_lag_grows_in_milliseconds_while_the_applier_is_stopped(self):
         self.start_beats()

@@ -89,7 +89,7 @@ class Living(PairTest, Scenarios):
 
     def compare_now(self):
         """Ends the pause between two comparisons, which is longer on a busy machine."""
-        self.pair.at("n1", "sh", "-c", f"""sed -i "s/rest_until=[0-9]*/rest_until=0/" /{DATADIR}/systole_manifest
+        self.pair.at("n1", "sh", "-c", rf"""sed -Ei 's/(rest_until..:)[0-9]*/\10/' /{DATADIR}/systole_manifest
             kill -9 $(cut -d ' ' -f 1 /run/resource-agents/systole-mysql-db.comparison.pid)""")
 
     def test_the_comparison_finds_an_unlogged_row_change(self):

@@ -26,22 +26,27 @@ TEST(Memory, is_the_same_after_its_way_through_a_file) {
 
 TEST(Memory, is_empty_for_invalid_text) {
   for (const char* const text :
-       {"", "\n\n", "readable", "=1", "readable=x\nlate=2\nchanged=", "\xff\xfe=1", "readable=1000000", "readable=-7"})
+       {"", "\n\n", "[]", "{", R"({"late":2})", "\xff\xfe=1", R"({"readers":{"value":1000000}})",
+        R"({"readers":{"value":-7}})", R"({"offset_us":1e300})", R"({"offset_us":9223372036854775807})"})
     EXPECT_EQ(to_text(parse_memory(text, remembered_at)), to_text(Memory{})) << text;
 }
 
 TEST(Memory, discards_timestamps_from_another_boot) {
-  const Memory memory =
-      parse_memory("changed=2000000\nfresh=99999999999999999\ntold=1000001\nmarked=-5\n", remembered_at);
+  const Memory memory = parse_memory(to_text({.readers = {.changed_ms = 2'000'000, .marked_ms = -5},
+                                              .late = true,
+                                              .fresh_ms = INT64_MAX,
+                                              .reported_ms = 1'000'001}),
+                                     remembered_at);
+  EXPECT_TRUE(memory.late);
   EXPECT_EQ(memory.readers.changed_ms, -1);
   EXPECT_EQ(memory.fresh_ms, -1);
   EXPECT_EQ(memory.reported_ms, -1);
   EXPECT_EQ(memory.readers.marked_ms, -1);
 }
 
-TEST(Memory, writes_one_line_per_value_whatever_a_server_says) {
+TEST(Memory, stays_valid_and_short_whatever_a_server_says) {
   Memory memory;
-  memory.reason = "a\nreadable=7\r\n" + std::string(9000, 'x');
+  memory.reason = "a\",\n\"readers\":{\"value\":7}\r\n" + std::string(9000, 'x');
   const Memory back = parse_memory(to_text(memory), remembered_at);
   EXPECT_EQ(back.readers.value, -1);
   EXPECT_EQ(back.reason.size(), 2000U);
