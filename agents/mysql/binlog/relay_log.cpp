@@ -35,13 +35,11 @@ class Scanner {
     });
     if (!end && end.error().code == Errc::invalid && list) return read_encrypted(file, list);
     if (!end) return end.error();
-    torn_tail_ = *end == 0 || *end != file.bytes.size();
     return {};
   }
 
   RelayScan finish() && {
     scan_.received = position_of(scan_.received);
-    scan_.torn = torn_tail_ || open_.has_value();
     return std::move(scan_);
   }
 
@@ -60,7 +58,6 @@ class Scanner {
         if (!take(event, {file.path, event.offset}))
           return Error{Errc::invalid, fmt::format("'{}' in '{}' is not a valid GTID", event.info, file.path)};
     }
-    torn_tail_ = offsets.back() != file.bytes.size();
     return {};
   }
 
@@ -125,7 +122,6 @@ class Scanner {
   std::optional<Gtid> open_;  // the transaction that has begun but not ended
   LogPlace opened_at_;
   bool standalone_ = false;
-  bool torn_tail_ = false;
 };
 
 }  // namespace

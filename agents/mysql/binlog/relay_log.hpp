@@ -23,7 +23,6 @@ struct RelayScan {
   std::optional<LogPlace> resume = {};  // place of the first complete transaction that is not applied
   std::optional<Gtid> first = {};       // that transaction
   std::uint64_t unapplied = 0;          // number of complete transactions from there on
-  bool torn = false;                    // the last file ends in the middle of an event or a transaction
   std::optional<RelayGap> gap = {};     // applying from `resume` on would leave out transactions
 };
 

@@ -183,10 +183,8 @@ Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadli
     // Nothing new must arrive after the primary was asked, because it would count as errant.
     if (const auto gone = server->stop_receiver(deadline); !gone) return gone.error();
     if (const auto stopped = server->run("STOP SLAVE", deadline); !stopped) return stopped.error();
-    const auto peer = ask_peer(settings_, primary, deadline.within(3s));
+    const auto peer = ask_primary(settings_, primary, deadline);
     if (!peer) return peer.error();
-    if (!peer->writable)
-      return Error{Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", primary.host)};
     const auto rolled_back = roll_back_errant(*server, primary, *peer, deadline);
     if (!rolled_back) return rolled_back;
     if (!rolled_back->needs_copy.empty()) {

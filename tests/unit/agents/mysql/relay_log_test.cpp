@@ -23,7 +23,6 @@ TEST(RelayLog, reports_received_transactions_and_the_first_unapplied_one) {
   EXPECT_EQ(to_string(found.received), "0-7-4");
   EXPECT_EQ(found.resume, (LogPlace{"/d/relay.000001", third}));
   EXPECT_EQ(found.unapplied, 2U);
-  EXPECT_FALSE(found.torn);
 }
 
 TEST(RelayLog, that_is_applied_wholly_has_no_place_to_resume) {
@@ -40,7 +39,6 @@ TEST(RelayLog, does_not_count_a_transaction_whose_end_did_not_arrive) {
   const RelayScan found = scan({log.file("r")}, "0-7-1");
   EXPECT_EQ(to_string(found.received), "0-7-1");
   EXPECT_FALSE(found.resume);
-  EXPECT_TRUE(found.torn);
 }
 
 TEST(RelayLog, that_ends_within_an_event_is_read_up_to_there) {
@@ -49,7 +47,6 @@ TEST(RelayLog, that_ends_within_an_event_is_read_up_to_there) {
     log.transaction(7, 1).transaction(7, 2).cut(cut);
     const RelayScan found = scan({log.file("r")}, "");
     EXPECT_EQ(to_string(found.received), "0-7-1") << cut;
-    EXPECT_TRUE(found.torn) << cut;
   }
 }
 
