@@ -23,6 +23,7 @@ mysql_agent_test(mysql_slow_test)
 mysql_agent_test(mysql_cures_test)
 target_link_libraries(mysql_cures_test PRIVATE mysql_commands)
 
+target_link_libraries(on_mysql_test PRIVATE web_answers)
 add_dependencies(on_mysql_test ocf_mysql-replication)
 # The short run has one failover with a rejoin.
 set_tests_properties(on_mysql_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*rejoins_without_a_copy" SKIP_REGULAR_EXPRESSION "MySQL is not installed")

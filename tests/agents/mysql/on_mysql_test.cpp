@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The agents on real MySQL servers: what works in another way there than on MariaDB.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -9,9 +10,12 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
+#include "common/wire/codec.hpp"
+#include "services/web/database_sampler.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/places/places.hpp"
@@ -329,6 +333,22 @@ TEST_F(OnMysql, the_comparison_finds_a_row_that_no_log_shows) {
   const Settings settings = settings_of(call);
   ASSERT_TRUE(DatadirMark(settings, "compared").remove());
   EXPECT_TRUE(monitored_until("n2", [&] { return rig().log("n2").find("d.notes") != std::string::npos; }));
+}
+
+TEST_F(OnMysql, the_health_checks_see_both_roles) {
+  for (const auto& [node, role] : {std::pair{"n1", "primary"}, {"n2", "replica"}}) {
+    const std::string configuration = fmt::format(
+        "<configuration><crm_config/><nodes/><resources><primitive id='db' class='ocf' provider='systole' type='mysql'>"
+        "<instance_attributes id='a'><nvpair id='s' name='socket' value='{}/run/socket'/></instance_attributes>"
+        "</primitive></resources><constraints/></configuration>",
+        rig().folder(node));
+    const std::string cache = rig().folder(node) + "/parameters";
+    ASSERT_TRUE(write_file(cache, wire::encode(std::vector<std::string>{configuration, node})));
+    const Fd file(::open(cache.c_str(), O_RDWR | O_CLOEXEC));
+    endpoint::ParameterKeeper keeper("db", file.get(), [](const std::string&) {});
+    const endpoint::Seen seen = endpoint::NodeSampler(keeper, wait_timeout).sample();
+    EXPECT_EQ(role_of(seen), role) << seen.detail;
+  }
 }
 
 TEST_F(OnMysql, the_watcher_quarantines_a_broken_replica) {
