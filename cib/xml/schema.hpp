@@ -20,7 +20,7 @@ namespace systole::cib::xml {
 enum class Strictness {
   lenient,
   full,
-  change,  // like full, and also what earlier versions did not check
+  change,  // like full, and also the parts that do not keep a CIB from being read
 };
 /// Returns lenient or full, according to cib/@validate-with. Errc::schema: not the name of a schema.
 Result<Strictness> strictness_of(const xmlNode* cib);

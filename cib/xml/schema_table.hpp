@@ -307,7 +307,7 @@ constexpr std::array relations_in_changes = {
     Relation{"acl_permission", "reference", excludes, "object-type attribute"},
 };
 
-/// Names of earlier versions, which have no effect any more.
+/// Names of earlier versions of Pacemaker, which have no effect any more.
 struct OutdatedNames {
   std::string_view parents, set, names;
 };
@@ -328,8 +328,8 @@ constexpr std::array outdated_names = {
 /// The id of these elements is a reference, or a name outside the XML ids.
 constexpr std::string_view tags_without_xml_id = "node resource_ref obj_ref acl_target role";
 
-/// The content of these elements is checked only in changes: a stored CIB that an earlier version accepted must remain
-/// readable.
+/// The content of these elements is checked only in changes: a CIB that Pacemaker has accepted, perhaps with a newer
+/// schema, must remain readable.
 constexpr std::string_view checked_in_changes =
     "date_expression rsc_expression op_expression lifetime resource_set rsc_ticket template bundle fencing-topology "
     "acls tags alerts";
