@@ -18,6 +18,7 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
@@ -27,17 +28,20 @@ namespace {
 
 /// Returns the name that the relay log has had so far. MariaDB notes it in a file, which may be lost; the
 /// index has it, too.
-std::string relay_log_of(const Settings& settings) {
+Result<std::string> relay_log_of(const Settings& settings) {
   namespace fs = std::filesystem;
-  const Owner owner(settings);
-  if (const auto info = owner.read_file(settings.datadir + "/relay-log.info")) return relay_log_name(*info);
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  const auto info = read_file(settings.datadir + "/relay-log.info");
+  if (info) return relay_log_name(*info);
   std::optional<fs::directory_entry> newest;
-  std::error_code none;
-  if (const auto rights = owner.rights(); rights)
-    for (fs::directory_iterator it(settings.datadir, none), end; it != end; it.increment(none))
-      if (it->path().string().ends_with("-relay-bin.index") &&
-          (!newest || it->last_write_time(none) > newest->last_write_time(none)))
-        newest = *it;
+  std::error_code failed, gone;
+  for (fs::directory_iterator it(settings.datadir, failed), end; !failed && it != end; it.increment(failed))
+    if (it->path().string().ends_with("-relay-bin.index") &&
+        (!newest || it->last_write_time(gone) > newest->last_write_time(gone)))
+      newest = *it;
+  if (failed) return errno_error(fmt::format("listing '{}'", settings.datadir), failed.value());
+  if (!newest && info.error().code != Errc::not_found) return info.error();
   return newest ? newest->path().stem().string() : relay_log_name({});
 }
 
@@ -115,13 +119,13 @@ Result<void> adopt_copy(const Lock&, LocalServer& server, const Settings& settin
 }
 
 /// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
-std::string log_filter(LocalServer& server, Deadline deadline) {
+Result<std::string> log_filter(LocalServer& server, Deadline deadline) {
   const auto status = server.ask(std::string(server.dialect()[Phrase::show_log]), deadline);
-  if (!status || status->rows.empty()) return {};
+  if (!status) return status.error();
   for (const auto& [column, option] :
        {std::pair{"Binlog_Do_DB", "binlog-do-db"}, std::pair{"Binlog_Ignore_DB", "binlog-ignore-db"}})
     if (const std::string value = status->text(0, column); !value.empty()) return fmt::format("{}={}", option, value);
-  return {};
+  return std::string{};
 }
 
 /// Waits for a clean end. While the disk is full, the server waits for room, and it looks for that only once a minute.
@@ -220,6 +224,8 @@ Result<std::string> SqlServer::check_last_exit() {
 
 Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline) {
   const std::vector<std::string>& configured = program_.options;
+  const auto relay_log = sets_option(configured, "relay-log") ? std::string{} : relay_log_of(settings_);
+  if (!relay_log) return Error{Errc::corrupt, "the name of the relay log is unknown: " + relay_log.error().what};
   ServerOptions options{
       .binary = settings_.binary,
       .config = settings_.config,
@@ -233,7 +239,7 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
       .role = launch.cuts_tail ? Role::replica : Role::primary,
       .log_bin_configured = !settings_.promotable || sets_option(configured, "log-bin"),
       .replicates = settings_.promotable,
-      .relay_log = sets_option(configured, "relay-log") ? std::string{} : relay_log_of(settings_),
+      .relay_log = *relay_log,
       .acknowledges = launch.acknowledges,
       .extra_port = settings_.extra_port,
       .extra_connections_configured = sets_option(configured, "extra-max-connections"),
@@ -267,11 +273,13 @@ Reply SqlServer::make_ready(const Lock& lock, Time until) {
   if (!variables) return failure(variables.error().what);
   if (!variables->log_bin)
     return {OcfCode::bad_arguments, "the server writes no binary log: remove skip-log-bin from its configuration"};
-  if (const std::string filter = log_filter(server, deadline.within(2s)); !filter.empty())
+  const auto filter = log_filter(server, deadline.within(2s));
+  if (!filter) return failure(filter.error().what);
+  if (!filter->empty())
     return {OcfCode::bad_arguments,
             fmt::format("the server's binary log is filtered ({}), so replicas would lack writes: remove the option "
                         "and restart the server",
-                        filter)};
+                        *filter)};
   if (const auto loaded = server.ask(
           fmt::format("SELECT @@global.{}_enabled, @@global.{}_enabled", server.dialect()[Phrase::semi_sync_source],
                       server.dialect()[Phrase::semi_sync_replica]),

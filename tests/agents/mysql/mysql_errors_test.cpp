@@ -14,6 +14,7 @@
 #include <filesystem>
 
 #include <cstdlib>
+#include "agents/mysql/instance/sql_server.hpp"
 #include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/rejoin.hpp"
@@ -165,6 +166,20 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   own_clients.clear();
   ::kill(helper->pid, SIGCONT);
   expect_rejoined_without_a_copy(rig);
+}
+
+TEST(MysqlErrors, a_damaged_stored_record_is_not_a_missing_one) {
+  Rig rig({"n1"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  const Environment env = rig.environment("n1", "start");
+  agents::Call call(about_mysql(), env, "start", boot_time());
+  const Settings settings = settings_of(call);
+  Cluster cluster(call, settings);
+  SqlServer server(call, settings, cluster, {});
+  EXPECT_FALSE(server.stored_record(boot_time() + wait_timeout).value().exists());
+  ASSERT_NO_FATAL_FAILURE(run_each(
+      rig, "n1", {"CREATE DATABASE systole", "CREATE TABLE systole.record SELECT 1 AS id, 'damaged' AS record"}));
+  EXPECT_EQ(server.stored_record(boot_time() + wait_timeout).error().code, Errc::corrupt);
 }
 
 TEST(EachCall, of_the_system_may_fail_in_a_monitor) {
