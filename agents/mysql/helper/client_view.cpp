@@ -113,10 +113,13 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
 /// The server at the address must prove its identity as it does for replication.
 void ClientView::begin_visit(const Visit& visit, const std::string& node, const std::string& address) {
   const Settings& settings = here_.settings;
-  const auto [known, is_new] = hosts_.try_emplace(node);
-  std::string& host = known->second;
-  if (is_new) host = here_.cluster.address_of(node);
-  if ((is_new || !settings.peers.knows(host)) && !here_.cluster.learn_tls(host)) return;
+  std::string& host = hosts_[node];
+  if (host.empty()) {
+    const auto server = here_.cluster.server_of(node);
+    if (!server) return;
+    host = server->host;
+  }
+  if (!settings.peers.knows(host) && !here_.cluster.learn_tls(host)) return;
   sql::Endpoint endpoint = settings.peer(host, is_control_ ? settings.peer_port() : settings.replication_port);
   if (!address.empty()) endpoint.host = address;
   endpoint.tls.is_pinned = !address.empty() && !settings.tls.is_used() && endpoint.tls.verifies_host;

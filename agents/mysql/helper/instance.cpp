@@ -114,10 +114,6 @@ Request LocalInstance::request() {
   return request;
 }
 
-PrimaryAddress LocalInstance::address_of(const std::string& node) {
-  return {.host = cluster.address_of(node), .port = settings.peer_port()};
-}
-
 Time LocalInstance::time() const {
   return boot_time();
 }

@@ -47,8 +47,6 @@ class LocalInstance : private Host {
   const Instance& ports();
   /// Returns the deadline of the call, and what the manager has said in it about the other nodes.
   Request request();
-  /// Returns where the node's server is reached as a primary.
-  PrimaryAddress address_of(const std::string& node);
 
   agents::Call& call;
   const Settings& settings;

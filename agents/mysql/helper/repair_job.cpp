@@ -31,22 +31,18 @@ Result<void> LocalRepairPort::start_job(RepairCause cause) {
 
 Facts LocalRepairPort::facts(const std::string& primary, Time deadline) {
   refresh_accounts(settings_, instance_.call.params());  // a new password may be the reason for this repair
-  const PrimaryAddress address = primary.empty() ? PrimaryAddress{} : instance_.address_of(primary);
-  return {gather(settings_, Deadline(deadline)), {}, address.host, address.port};
-}
-
-PrimaryAddress LocalRepairPort::reach(const std::string& node) {
-  PrimaryAddress primary = instance_.address_of(node);
-  instance_.cluster.learn_missing_tls({primary.host});
-  return primary;
+  const auto host = primary.empty() ? std::string{} : instance_.cluster.address_of(primary);
+  if (!host) return {{.failure = host.error()}};
+  return {gather(settings_, Deadline(deadline)), {}, *host, settings_.peer_port()};
 }
 
 Result<std::string> LocalRepairPort::roll_back(const Lock&, const std::string& primary, const Progress& progress) {
   refresh_accounts(settings_, instance_.call.params());
-  const auto outcome =
-      flavor_of(settings_.product)
-          .rejoin(settings_, reach(primary), {.place = instance_.cluster.receipts(), .notify = progress},
-                  Deadline::in(step_timeout), instance_.call.log());
+  const auto address = instance_.cluster.server_of(primary);
+  if (!address) return address.error();
+  const auto outcome = flavor_of(settings_.product)
+                           .rejoin(settings_, *address, {.place = instance_.cluster.receipts(), .notify = progress},
+                                   Deadline::in(step_timeout), instance_.call.log());
   return outcome ? Result<std::string>(outcome->needs_copy) : outcome.error();
 }
 
@@ -68,9 +64,12 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
   agents::Call& call = instance_.call;
   refresh_accounts(settings_, call.params());
   const std::string self = instance_.cluster.self();
-  const PrimaryAddress primary = reach(donor);
+  const auto primary = instance_.cluster.server_of(donor);
+  if (!primary) return primary.error();
+  const auto address = instance_.cluster.address_of(self);
+  if (!address) return address.error();
   if (std::string why =
-          why_versions_forbid_copy(call, settings_, self, donor, settings_.peer(primary.host, primary.port));
+          why_versions_forbid_copy(call, settings_, self, donor, settings_.peer(primary->host, primary->port));
       !why.empty())
     return Error{Errc::refused, std::move(why)};
   const agents::Attributes attributes(call.environment());
@@ -80,8 +79,8 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
   };
   const CopySource source{.donor = donor,
                           .timeout = donor_timeout,
-                          .primary = primary,
-                          .address = instance_.cluster.address_of(self),
+                          .primary = *primary,
+                          .address = *address,
                           .port = settings_.copy_port,
                           .notify = progress,
                           .begins = begins,

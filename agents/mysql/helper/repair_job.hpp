@@ -26,8 +26,6 @@ class LocalRepairPort final : public RepairPort {
   Result<void> adopt_copy(const Lock& lock, bool disposable) override;
 
  private:
-  PrimaryAddress reach(const std::string& node);
-
   LocalInstance& instance_;
   Settings& settings_;
   std::optional<Reseed> reseed_;  // of the last fetch_copy()

@@ -70,7 +70,8 @@ bool NodeReaders::is_node(const std::string& host, std::vector<std::string> node
   std::erase(nodes, cluster_.self());
   const auto addresses = sql::resolve(host, Deadline::in(resolver_timeout));
   return addresses && std::ranges::any_of(nodes, [&](const std::string& node) {
-           const auto known = sql::resolve(cluster_.address_of(node), Deadline::in(resolver_timeout));
+           const auto address = cluster_.address_of(node);
+           const auto known = sql::resolve(address ? *address : node, Deadline::in(resolver_timeout));
            return known && std::ranges::find_first_of(*known, *addresses) != known->end();
          });
 }
@@ -200,9 +201,9 @@ void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
 
 std::optional<std::string> LocalRequestPort::poll_check(const std::string& target) {
   if (!worker_.is_busy()) {
-    const std::string host = instance_.cluster.address_of(target);
-    instance_.cluster.learn_missing_tls({host});
-    worker_.run([&] { return objection_to_switchover(instance_.settings, host, Deadline::in(30s)); });
+    const auto server = instance_.cluster.server_of(target);
+    if (!server) return server.error().what;
+    worker_.run([&] { return objection_to_switchover(instance_.settings, server->host, Deadline::in(30s)); });
   }
   const auto answer = worker_.answer();
   if (!answer) return std::nullopt;
@@ -256,7 +257,9 @@ Result<void> LocalPasswordPort::log_in(const std::string& node, const PasswordRo
   if (!password) return password.error();
   Settings changed = settings_;
   changed.replication.password = *password;
-  const auto peer = ask_peer(changed, {instance_.cluster.address_of(node), changed.peer_port()}, Deadline(deadline));
+  const auto host = instance_.cluster.address_of(node);
+  if (!host) return host.error();
+  const auto peer = ask_peer(changed, {*host, changed.peer_port()}, Deadline(deadline));
   return peer ? Result<void>() : peer.error();
 }
 
@@ -268,10 +271,11 @@ Result<AccountState> LocalPasswordPort::account(Time deadline) {
 Result<void> LocalPasswordPort::set_account(const AccountState& state, Time deadline) {
   const auto password = password_of(state.round);
   if (!password) return password.error();
-  const std::string address = instance_.cluster.own_address();
-  const auto network = network_of(addresses_with_networks(), address);
+  const auto address = instance_.cluster.own_address();
+  if (!address) return address.error();
+  const auto network = network_of(addresses_with_networks(), *address);
   const AccountChange change{state, *password, network ? account_pattern(*network) : "",
-                             settings_.tls_towards(address).encrypts()};
+                             settings_.tls_towards(*address).encrypts()};
   auto server = LocalServer::connect(settings_, Deadline(deadline));
   return server ? change_account(*server, settings_, change, Deadline(deadline)) : server.error();
 }

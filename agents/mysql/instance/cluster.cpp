@@ -121,11 +121,12 @@ void Cluster::publish_readable(bool may_read, bool insist) {
 
 void Cluster::publish_primary() {
   if (!memo_.published.empty()) return;
-  const std::string address = address_of(self());
+  const auto address = address_of(self());
+  if (!address) return call_.log().warning("{}", address.error().what);
   const std::string name = primary_property(resource_);
-  if (const auto sent = attributes_.set_property(name, address, std::string(replication_properties), tool_deadline());
+  if (const auto sent = attributes_.set_property(name, *address, std::string(replication_properties), tool_deadline());
       sent) {
-    remember([&](Memo& memo) { memo.published = address; });
+    remember([&](Memo& memo) { memo.published = *address; });
   } else {
     call_.log().warning("{} could not be set: {}", name, sent.error().what);
   }
@@ -145,14 +146,6 @@ Result<void> Cluster::learn_tls(const std::string& host) {
   if (settings_.tls.is_used() || settings_.peers.knows(host)) return {};
   return Error{Errc::not_connected, fmt::format("the server at {} has not published its certificate yet{}", host,
                                                 learned ? "" : ": " + learned.error().what)};
-}
-
-void Cluster::learn_missing_tls(const std::set<std::string>& hosts) {
-  for (const std::string& host : hosts) {
-    if (settings_.tls.is_used() || settings_.peers.knows(host)) continue;
-    if (const auto known = learn_tls(host); !known) call_.log().info("{}", known.error().what);
-    return;  // the others are known now, too, or have announced nothing
-  }
 }
 
 const std::string& Cluster::self() {
@@ -176,18 +169,22 @@ std::vector<std::string> Cluster::live_others() {
   return nodes;
 }
 
-std::string Cluster::address_of(const std::string& node) {
+Result<std::string> Cluster::address_of(const std::string& node) {
   const auto address = attributes_.permanent(resource_ + "_mysql_master_IP", node, tool_deadline());
-  if (address) addresses_[node] = *address;
-  if (!address && address.error().code == Errc::not_found) addresses_[node].clear();
-  const auto known = addresses_.find(node);
-  return known != addresses_.end() && !known->second.empty() ? known->second : node;
+  if (address || address.error().code == Errc::not_found)
+    addresses_[node] = address && !address->empty() ? *address : node;
+  if (addresses_.contains(node)) return addresses_[node];
+  return Error{Errc::not_connected, fmt::format("the address of {} is unknown: {}", node, address.error().what)};
 }
 
-std::string Cluster::own_address() {
-  const auto known = addresses_.find(self());
-  if (known == addresses_.end()) return address_of(self());
-  return known->second.empty() ? self() : known->second;
+Result<PrimaryAddress> Cluster::server_of(const std::string& node) {
+  const auto host = address_of(node);
+  if (const auto known = host ? learn_tls(*host) : host.error(); !known) return known.error();
+  return PrimaryAddress{.host = *host, .port = settings_.peer_port()};
+}
+
+Result<std::string> Cluster::own_address() {
+  return addresses_.contains(self()) ? addresses_[self()] : address_of(self());
 }
 
 bool Cluster::has_lost_address() {
@@ -195,17 +192,22 @@ bool Cluster::has_lost_address() {
   // attribute.
   if (const auto known = addresses_.find(self()); known != addresses_.end() && !is_foreign_address(known->second))
     return false;
-  return is_foreign_address(address_of(self()));
+  const auto address = address_of(self());
+  return address && is_foreign_address(*address);
 }
 
 void Cluster::renew_address(const std::vector<std::string>& others) {
-  const std::string name = resource_ + "_mysql_master_IP", before = address_of(self());
+  const std::string name = resource_ + "_mysql_master_IP";
+  const auto before = address_of(self());
+  if (!before) return;
   for (const std::string& node : others) {
-    const std::string now = node == self() ? std::string{} : address_towards(address_of(node));
-    if (now.empty() || now == before) continue;
+    if (node == self()) continue;
+    const auto other = address_of(node);
+    const std::string now = other ? address_towards(*other) : std::string{};
+    if (now.empty() || now == *before) continue;
     const auto set = attributes_.set_permanent(name, now, self(), tool_deadline());
     if (!set) return call_.log().warning("{} could not be set: {}", name, set.error().what);
-    call_.log().notice("this machine no longer has the address {}: from now on, its database is reached at {}", before,
+    call_.log().notice("this machine no longer has the address {}: from now on, its database is reached at {}", *before,
                        now);
     addresses_[self()] = now;
     return;

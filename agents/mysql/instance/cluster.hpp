@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 #include "agents/kit/agent.hpp"
@@ -16,6 +15,7 @@
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/protocol/record.hpp"
 #include "agents/mysql/server/receipt_folder.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/store/state_file.hpp"
 
@@ -56,8 +56,6 @@ class Cluster {
   /// Reads how the other servers prove theirs. Fails if the server at `host` has never announced it: then every
   /// connection to it fails, too.
   Result<void> learn_tls(const std::string& host);
-  /// Does so only if something is still unknown about one of these servers.
-  void learn_missing_tls(const std::set<std::string>& hosts);
 
   const std::string& self();
   /// Whether the values were last sent so long ago that they should be sent again.
@@ -70,10 +68,12 @@ class Cluster {
   std::vector<std::string> live_others();
 
   /// The node's permanent attribute <resource>_mysql_master_IP, or its name if that is not set. While the cluster does
-  /// not answer, this returns the last known value.
-  std::string address_of(const std::string& node);
+  /// not answer, this returns the last known value, and fails if there is none.
+  Result<std::string> address_of(const std::string& node);
+  /// Returns where other servers reach the node's server, after learn_tls().
+  Result<PrimaryAddress> server_of(const std::string& node);
   /// Like address_of(self()), but asks the cluster only once.
-  std::string own_address();
+  Result<std::string> own_address();
   /// Whether this node's <resource>_mysql_master_IP is an address that this machine does not have.
   bool has_lost_address();
   /// Replaces it by the address that this machine uses to reach one of `others`.
@@ -94,7 +94,7 @@ class Cluster {
   agents::Attributes attributes_;
   std::string resource_, self_;
   Memo memo_;
-  std::map<std::string, std::string> addresses_;  // by node, as last reported by the cluster; "": not set
+  std::map<std::string, std::string> addresses_;  // by node, as last reported by the cluster
 };
 
 }  // namespace systole::mysql

@@ -247,11 +247,7 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
       .sync_relay_log = launch.flushes,
       .product = settings_.product,
       .certificate = settings_.promotable ? certificate_for(call_, settings_, configured, cluster_) : std::string{}};
-  const auto primary = [&]() -> Result<PrimaryAddress> {
-    const PrimaryAddress address{.host = cluster_.address_of(launch.primary), .port = settings_.peer_port()};
-    const auto known = cluster_.learn_tls(address.host);
-    return known ? Result<PrimaryAddress>(address) : known.error();
-  };
+  const auto primary = [&] { return cluster_.server_of(launch.primary); };
   const Preparation what{settings_, options, configured, primary, cluster_.receipts()};
   if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;
   return run_server(settings_, options, call_, Deadline(deadline));

@@ -21,10 +21,9 @@ namespace {
 
 constexpr std::string_view key_begin = "-----BEGIN PRIVATE KEY-----\n";
 
-/// Returns the hosts at which the other nodes reach the server: its address, its node's name for nodes that cannot
-/// ask for the address, and their own proxies.
-std::vector<std::string> hosts_of(Cluster& cluster) {
-  std::vector<std::string> hosts{cluster.own_address()};
+/// Returns the hosts at which the other nodes reach the server: its address, its node's name, and their own proxies.
+std::vector<std::string> hosts_of(const std::string& address, Cluster& cluster) {
+  std::vector<std::string> hosts{address};
   if (cluster.self() != hosts.front() && is_host(cluster.self())) hosts.push_back(cluster.self());
   hosts.emplace_back(proxy_host);
   return hosts;
@@ -90,14 +89,18 @@ Result<TlsOffer> offer_of(const Settings& settings, LocalServer& server, const s
 Result<std::string> provide_certificate(const Settings& settings, const std::vector<std::string>& configured,
                                         Cluster& cluster) {
   if (configures_tls(configured)) return std::string{};
-  const auto text = kept_certificate(settings, hosts_of(cluster));
+  // A server without a certificate would need a restart, but announce_tls() replaces one that lacks the address.
+  const auto address = cluster.own_address();
+  const auto text = kept_certificate(settings, hosts_of(address ? *address : cluster.self(), cluster));
   if (!text) return text.error();
   if (const auto given = give_to_server(settings, *text); !given) return given.error();
   return settings.peers.server_file();
 }
 
 Result<void> announce_tls(const Settings& settings, LocalServer& server, Cluster& cluster, Deadline deadline) {
-  const auto offer = offer_of(settings, server, hosts_of(cluster), deadline);
+  const auto address = cluster.own_address();
+  if (!address) return address.error();
+  const auto offer = offer_of(settings, server, hosts_of(*address, cluster), deadline);
   return offer ? cluster.publish_tls(*offer) : offer.error();
 }
 

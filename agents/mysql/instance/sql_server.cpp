@@ -63,10 +63,10 @@ Result<Record> SqlServer::stored_record(Time deadline) {
 
 void SqlServer::locate(const std::vector<std::string>& nodes) {
   for (const std::string& node : nodes) {
-    const std::string host = cluster_.address_of(node);
-    const bool is_known = settings_.peers.knows(host) && !std::exchange(was_refused_, false);
-    const auto known = is_known ? Result<void>() : cluster_.learn_tls(host);
-    hosts_.insert_or_assign(node, known ? Result<std::string>(host) : known.error());
+    const auto host = cluster_.address_of(node);
+    const bool is_known = host && settings_.peers.knows(*host) && !std::exchange(was_refused_, false);
+    const auto known = is_known || !host ? Result<void>() : cluster_.learn_tls(*host);
+    hosts_.insert_or_assign(node, known ? host : known.error());
   }
 }
 
@@ -89,14 +89,14 @@ Result<Relation> SqlServer::relation_to(const std::string& node, Time deadline) 
 
 Result<History> SqlServer::follow(const Lock&, const std::string& node, const MayAcknowledge& acknowledges,
                                   Time deadline) {
-  const PrimaryAddress primary{.host = cluster_.address_of(node), .port = settings_.peer_port()};
-  if (const auto known = cluster_.learn_tls(primary.host); !known) return known.error();
-  cluster_.note_primary(node, primary.host);
+  const auto primary = cluster_.server_of(node);
+  if (!primary) return primary.error();
+  cluster_.note_primary(node, primary->host);
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
     const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
-    return mysql::follow(server, settings_, {primary, route, cluster_.receipts()}, acknowledges, end, call_.log());
+    return mysql::follow(server, settings_, {*primary, route, cluster_.receipts()}, acknowledges, end, call_.log());
   });
 }
 

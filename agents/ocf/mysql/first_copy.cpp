@@ -29,15 +29,15 @@ namespace {
 constexpr Duration donor_timeout = 30s, start_timeout = 10min, stop_timeout = 30min, peer_timeout = 1min;
 
 /// Returns the primary's node according to the record, and the address of its server.
-Result<std::pair<std::string, PrimaryAddress>> find_primary(Call& call, const Settings& settings, Cluster& cluster) {
+Result<std::pair<std::string, PrimaryAddress>> find_primary(Call& call, Cluster& cluster) {
   const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
   const auto record = shared.record(boot_time() + tool_timeout);
   if (!record) return record.error();
   if (record->primary.empty() || record->primary == cluster.self())
     return Error{Errc::refused, "the cluster's record names no other node as the primary"};
-  PrimaryAddress primary{.host = cluster.address_of(record->primary), .port = settings.peer_port()};
-  if (const auto known = cluster.learn_tls(primary.host); !known) return known.error();
-  return std::pair(record->primary, std::move(primary));
+  const auto primary = cluster.server_of(record->primary);
+  if (!primary) return primary.error();
+  return std::pair(record->primary, *primary);
 }
 
 /// Tests the copy: a server must start with it and with this node's configuration, and the agent must be able to log in
@@ -80,15 +80,17 @@ Result<void> check_replication_port(const Settings& settings, const std::string&
 
 Result<void> take_first_copy(Call& call, const Settings& settings, const std::string& series) {
   Cluster cluster(call, settings);
-  const auto found = find_primary(call, settings, cluster);
+  const auto found = find_primary(call, cluster);
   if (!found) return found.error();
   const auto& [node, primary] = *found;
   if (auto open = check_replication_port(settings, node, primary); !open) return open;
   const agents::Attributes attributes(call.environment());
+  const auto address = cluster.own_address();
+  if (!address) return address.error();
   const CopySource source{.donor = node,
                           .timeout = donor_timeout,
                           .primary = primary,
-                          .address = cluster.address_of(cluster.self()),
+                          .address = *address,
                           // As for later copies, so that a closed port is found now and not after a failure.
                           .port = settings.copy_port,
                           .notify =

@@ -52,7 +52,9 @@ void find_primary(Facts& facts, LocalInstance& local) {
   const std::string primary =
       operations::primary_to_follow(instance, instance.within(tool_timeout, local.call.deadline()));
   if (primary.empty()) return;
-  facts.primary_host = cluster.address_of(primary);
+  const auto host = cluster.address_of(primary);
+  if (!host) return local.call.log().warning("{}", host.error().what);
+  facts.primary_host = *host;
   cluster.note_primary(primary, facts.primary_host);
 }
 

@@ -182,6 +182,23 @@ TEST(MysqlErrors, a_damaged_stored_record_is_not_a_missing_one) {
   EXPECT_EQ(server.stored_record(boot_time() + wait_timeout).error().code, Errc::corrupt);
 }
 
+TEST(MysqlErrors, an_unknown_address_is_not_the_nodes_name) {
+  Rig rig({"n1"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
+  const std::string tool = rig.folder("n1") + "/crm_attribute";
+  const std::string script = fmt::format(
+      "#!/bin/sh\ncase $* in *_master_IP*) exit 102; esac\nexec {}/tests/agents/mysql/tools/crm_attribute \"$@\"\n",
+      tests::source_folder());
+  ASSERT_TRUE(write_file(tool, script, false, 0755));
+  rig.prefer_programs_in(rig.folder("n1"));
+  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  EXPECT_EQ(rig.attribute("cluster", "db_REPL_INFO"), "");
+  std::filesystem::remove(tool);
+  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  EXPECT_EQ(rig.attribute("cluster", "db_REPL_INFO"), rig.address("n1"));
+}
+
 TEST(EachCall, of_the_system_may_fail_in_a_monitor) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
