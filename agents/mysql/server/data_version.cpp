@@ -9,6 +9,7 @@
 
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/server_config.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
 
@@ -71,10 +72,7 @@ Result<void> note_checked_version(const Settings& settings, const Version& versi
 }
 
 Result<Version> installed_version(const Settings& settings, Deadline deadline) {
-  const auto ran = run_program({settings.binary, "--no-defaults", "--version"}, process_environment(), deadline.at());
-  if (!ran) return ran.error();
-  if (ran->code != 0) return Error{Errc::io, fmt::format("'{} --version' exited with {}", settings.binary, ran->code)};
-  const auto dialect = Dialect::of_program(ran->out);
+  const auto dialect = ask_program(settings, process_environment(), deadline);
   if (!dialect) return dialect.error();
   return dialect->version();
 }

@@ -73,6 +73,7 @@ Result<Dialect> dialect_of_program(const Settings& settings, const Environment& 
 Result<Dialect> ask_program(const Settings& settings, const Environment& env, Deadline deadline) {
   const auto ran = run_program({settings.binary, "--no-defaults", "--version"}, env, deadline.at());
   if (!ran) return ran.error();
+  if (ran->code != 0) return Error{Errc::io, fmt::format("'{} --version' exited with {}", settings.binary, ran->code)};
   return Dialect::of_program(ran->out);
 }
 
