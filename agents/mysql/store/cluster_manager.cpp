@@ -104,9 +104,11 @@ Outcome ClusterManager::create(const Record& wanted, Time deadline) const {
     const auto present = record(deadline);
     if (present && present->exists()) return Outcome::refused;
     if (!present && present.error().code != Errc::invalid) return Outcome::unknown;  // a damaged one is replaced
-    ran = run_program({"cibadmin", "--modify", "--allow-create", "--scope", "crm_config", "--xml-text", whole}, env_,
+    const std::string if_absent = present ? fmt::format("[not(nvpair[@name='{}'][@value!=''])]", resource_) : "";
+    ran = run_program({"cibadmin", "--modify", "--xpath", path_of_set() + if_absent, "--xml-text", whole}, env_,
                       deadline);
     if (ran && ran->code == 0) return Outcome::done;
+    if (ran && ran->code == no_such) return Outcome::refused;
   }
   log_.warning("the first primary record could not be written: {}", ran ? trim(ran->err) : ran.error().what);
   return Outcome::unknown;

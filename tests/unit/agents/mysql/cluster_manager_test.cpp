@@ -60,7 +60,9 @@ TEST_F(InTheCluster, the_first_record_joins_that_of_another_database) {
   fake("cibadmin", "case $1 in --create) exit 108;; esac");
   fake("crm_attribute", "exit 105");
   EXPECT_EQ(shared().replace_record(Record{}, first, soon()), Outcome::done);
-  EXPECT_NE(calls().find("cibadmin --modify --allow-create --scope crm_config"), std::string::npos) << calls();
+  EXPECT_NE(calls().find("[@id='systole-records'][not(nvpair[@name='db']"), std::string::npos) << calls();
+  fake("cibadmin", "case $1 in --create) exit 108;; *) exit 105;; esac");
+  EXPECT_EQ(shared().replace_record(Record{}, first, soon()), Outcome::refused) << "another node was faster";
 }
 
 TEST_F(InTheCluster, only_members_that_know_no_newer_record_count_as_seen) {
