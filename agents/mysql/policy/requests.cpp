@@ -223,7 +223,7 @@ class RequestSteps {
 
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
-    if (!facts_.objection->empty()) return fail(*facts_.objection + " (--yes skips this check)");
+    if (!facts_.objection->empty()) return fail(*facts_.objection + (is_upgrade() ? "" : " (--yes skips this check)"));
     request_.skips_checks = true;
     const auto target = switch_target(database_, "", request_.node);
     return enter(target ? Stage::switching : Stage::waiting, request_.node);
@@ -380,6 +380,7 @@ Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node) {
 
 AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
   AdminRequest next = RequestSteps(std::move(request), facts).next();
+  std::ranges::replace(next.why, '\'', '`');  // an attribute cannot contain quotes
   next.why = words_for_report(next.why);
   return next;
 }

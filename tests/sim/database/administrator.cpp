@@ -129,8 +129,9 @@ void World::repeat_failed_restart() {
   const int n = primary();
   const auto is_old = [&](const Node& each) { return each.server.alive && each.server.parameters != parameters_; };
   const auto has_failed = [](const auto& each) { return each.second.stage == mysql::AdminRequest::Stage::failed; };
-  if (n >= 0 && std::ranges::any_of(nodes_, is_old) && std::ranges::any_of(requests(n), has_failed))
-    file_request(n, mysql::AdminRequest::Kind::restart);
+  if (n < 0 || std::ranges::none_of(nodes_, is_old) || std::ranges::none_of(requests(n), has_failed)) return;
+  const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart};
+  if (may_begin(request, facts_of(overview_on(n)))) submit(n, request);
 }
 
 void World::set_standby(int n, bool on) {

@@ -192,7 +192,7 @@ Result<void> Process::store_admin_request(const std::string& node, const std::op
 
 std::optional<std::string> Process::poll_check(const std::string&) {
   if (world_.dice_.chance(1, 2)) return std::nullopt;
-  return world_.storming_ && world_.dice_.chance(1, 8) ? "a transaction is too long" : "";
+  return world_.storming_ && !world_.is_aiming_ && world_.dice_.chance(1, 8) ? "a transaction is too long" : "";
 }
 
 Result<void> Process::start_upgrade(const std::string& by) {
