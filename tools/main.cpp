@@ -26,6 +26,7 @@
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
+#include "tools/cluster/change_settings.hpp"
 #include "tools/cluster/config_command.hpp"
 #include "tools/cluster/fence.hpp"
 #include "tools/cluster/founding.hpp"

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
@@ -13,6 +14,11 @@ namespace systole::config {
 
 inline std::string change_lock_in(const std::string& run_directory) {
   return run_directory + "/change.lock";
+}
+
+/// Returns the file in which a node keeps the change that was requested there, until all members have it or none.
+inline std::string request_file_of(std::string_view cluster_conf) {
+  return std::string(cluster_conf) + ".request";
 }
 
 /// Creates the file for root alone, and its folder. Errc::timeout: another process has the lock.

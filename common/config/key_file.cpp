@@ -264,6 +264,16 @@ Result<std::string> with_first_key_only(std::string_view content, std::string_vi
   return put_together(lines->all);
 }
 
+std::string with_keys(std::string_view content, const std::vector<Key>& keys) {
+  const auto present = parse_keys(content, "");
+  if (present && *present == keys) return std::string(content);
+  std::vector<std::string> lines;
+  if (present) lines = split(trim(as_text(content, present->front())), '\n');
+  std::erase_if(lines, is_key);
+  for (const Key& key : keys) lines.push_back(to_hex(key));
+  return put_together(lines);
+}
+
 std::string derived_secret(std::string_view key, std::string_view purpose) {
   // The hash function needs a key of this length.
   Digest sized = hash(key, nullptr);

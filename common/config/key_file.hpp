@@ -53,6 +53,9 @@ Result<std::string> with_last_key_first(std::string_view content, std::string_vi
 /// Removes all keys but the first. Errc::refused: there is only one.
 Result<std::string> with_first_key_only(std::string_view content, std::string_view file);
 
+/// Returns the text with exactly these keys. It is unchanged if it has them already.
+std::string with_keys(std::string_view content, const std::vector<Key>& keys);
+
 // Secrets that every node derives from the cluster's key, so that none must be transferred. They are keyed hashes, and
 // reveal nothing about the key or each other.
 

@@ -165,21 +165,25 @@ struct Fence {
 /// Changes cluster.conf and the key file of one member, which then reloads them or re-executes itself (ADR 65). Only
 /// root on a node may ask. Repeating it does no harm. Exit code 0: all is in force there; needs_force: not yet.
 struct EditSettings {
-  enum class KeyStep : std::uint8_t { none, accept, use, keep_only };
   std::string member = {};  // "": this one
   bool dry_run = false;
-  bool asks_for_turn = false;  // refuse if a command on that member is changing the settings
+  /// Only asks. Refused: a command on that member is changing the settings; needs_force: it has a request.
+  bool asks_for_turn = false;
+  /// Only asks whether the member would help to bear a fault now: it hears all others, votes, and is not about to end.
+  bool asks_if_ready = false;
   std::vector<std::pair<std::string, std::string>> words = {};  // of config::shared_words; "" removes one
   std::string added = {};                                       // a new member, with the next three fields
   std::vector<std::string> addresses = {};
   bool is_witness = false;
   std::uint32_t added_id = 0;  // a member that would choose another one has another list of nodes
   std::string removed = {};    // if this is `member` itself, its daemon sets the file aside and ends
-  KeyStep key_step = KeyStep::none;
-  std::string key = {};  // the text of a key file
+  std::string keys = {};       // the text of a key file, whose keys replace the member's
+  /// Only stores these bytes as this node's request; "" removes it. They may contain keys, and never leave the node.
+  std::optional<std::string> request = {};
   template <class Archive>
   void fields(Archive& a) {
-    a(member)(dry_run)(asks_for_turn)(words)(added)(addresses)(is_witness)(added_id)(removed)(key_step)(key);
+    a(member)(dry_run)(asks_for_turn)(asks_if_ready)(words)(added)(addresses)(is_witness)(added_id)(removed);
+    a(keys)(request);
   }
 };
 

@@ -56,6 +56,35 @@ void add_voter_problems(Now now, const Config& config, const membership::Members
       systole::join(blank, " and "), systole::join(absent, " and ")));
 }
 
+/// Explains what the nodes have published about their cluster.conf.
+void add_settings_problems(const Config& config, const Known& known, wire::ipc::ClusterInfo& info) {
+  for (const auto& [node, values] : known.attributes.memory())
+    if (const auto mode = values.find(mode_attribute); mode != values.end() && mode->second.text != info.mode)
+      info.problems.push_back(fmt::format(
+          "{0} uses mode {1}, but {2} uses mode {3}: after a network partition, both may run the same resources. Copy "
+          "cluster.conf to all nodes, then restart systole on each node that still uses the old one",
+          node.value, mode->second.text, info.self, info.mode));
+  const std::string own_deadtime = to_text(config.membership.deadtime + config.membership.takeover_delay);
+  for (const auto& [node, values] : known.attributes.memory())
+    if (const auto time = values.find(deadtime_attribute); time != values.end() && time->second.text != own_deadtime)
+      info.problems.push_back(fmt::format(
+          "{} takes over after {}, but {} after {}, so both may run the same resources for a while. Unless a change is "
+          "in progress, run: systole config set deadtime=MILLISECONDS --yes",
+          node.value, time->second.text, info.self, own_deadtime));
+  for (const auto& [node, values] : known.attributes.memory())
+    if (values.contains(ping_attribute))
+      info.problems.push_back(
+          fmt::format("{0} cannot reach any ping_target: it would {1} now, and clients may be "
+                      "cut off, too. Check the router, and ping_target in cluster.conf",
+                      node.value, config.membership.fences ? "lose a fencing race" : "not take over"));
+  for (const auto& [node, values] : known.attributes.memory())
+    if (values.contains(settings_request_attribute))
+      info.problems.push_back(fmt::format(
+          "{0} is changing the settings or the key of all members, and continues whenever all are online. If it does "
+          "not finish, the log of crmd on {0} says why",
+          node.value));
+}
+
 }  // namespace
 
 std::string mode_name(const membership::Config& config) {
@@ -88,25 +117,7 @@ wire::ipc::ClusterInfo describe_cluster(Now now, const NodeFacts& facts) {
   if (!config.has_cgroups)
     info.problems.push_back(fmt::format(
         "crmd cannot create cgroups on {}, so servers keep running there if it hangs. Its log says why", info.self));
-  for (const auto& [node, values] : known.attributes.memory())
-    if (const auto mode = values.find(mode_attribute); mode != values.end() && mode->second.text != info.mode)
-      info.problems.push_back(fmt::format(
-          "{0} uses mode {1}, but {2} uses mode {3}: after a network partition, both may run the same resources. Copy "
-          "cluster.conf to all nodes, then restart systole on each node that still uses the old one",
-          node.value, mode->second.text, info.self, info.mode));
-  const std::string own_deadtime = to_text(config.membership.deadtime + config.membership.takeover_delay);
-  for (const auto& [node, values] : known.attributes.memory())
-    if (const auto time = values.find(deadtime_attribute); time != values.end() && time->second.text != own_deadtime)
-      info.problems.push_back(fmt::format(
-          "{} takes over after {}, but {} after {}, so both may run the same resources for a while. Unless a change is "
-          "in progress, run: systole config set deadtime=MILLISECONDS --yes",
-          node.value, time->second.text, info.self, own_deadtime));
-  for (const auto& [node, values] : known.attributes.memory())
-    if (values.contains(ping_attribute))
-      info.problems.push_back(
-          fmt::format("{0} cannot reach any ping_target: it would {1} now, and clients may be "
-                      "cut off, too. Check the router, and ping_target in cluster.conf",
-                      node.value, config.membership.fences ? "lose a fencing race" : "not take over"));
+  add_settings_problems(config, known, info);
   if (const membership::Member* const lead = config.find(members.leader())) info.leader = lead->name;
   const auto joined = [&](const std::string& name) {
     const auto state = known.status.nodes.find(NodeName{name});

@@ -103,7 +103,7 @@ struct Core::Impl {
   void forwarded(Now now, NodeId from, const Forward& forward);
   void confirm_lost(Now now, const ClientRequest& request, const std::string& name);
   void edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit);
-  void settings_wanted(NodeId from, const SettingsWanted& wanted);
+  void settings_wanted(Now now, NodeId from, const SettingsWanted& wanted);
   void settings_answered(NodeId from, const SettingsAnswered& answer);
   void set_attribute(std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void get_attribute(std::uint64_t client, const wire::ipc::QueryAttribute& wanted);
@@ -400,7 +400,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    if (promise.term == members.term()) run(now, reexec, Reexec::Agreed{from, promise.number});
                  },
                  [&](const Forward& forward) { forwarded(now, from, forward); },
-                 [&](const SettingsWanted& wanted) { settings_wanted(from, wanted); },
+                 [&](const SettingsWanted& wanted) { settings_wanted(now, from, wanted); },
                  [&](const SettingsAnswered& answer) { settings_answered(from, answer); },
                  [&](const ForwardReply& answer) { run(now, forwarder, answer); },
                  [&](const ChronicleExtent& theirs) {
@@ -686,7 +686,7 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
 void Core::Impl::edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit) {
   if (request.user != "root") return reply(request.client, exit_code::permission, "only root may change the settings");
   const auto& nodes = config.membership.nodes;
-  const std::string name = edit.member.empty() ? self_name().value : edit.member;
+  const std::string name = edit.member.empty() || edit.request ? self_name().value : edit.member;
   const auto member = std::ranges::find(nodes, name, &membership::Member::name);
   if (member == nodes.end())
     return reply(request.client, exit_code::no_host, fmt::format("there is no node '{}'", name));
@@ -695,8 +695,12 @@ void Core::Impl::edit_settings(const ClientRequest& request, const wire::ipc::Ed
   send(member->id, SettingsWanted{request.client, edit});
 }
 
-void Core::Impl::settings_wanted(NodeId from, const SettingsWanted& wanted) {
-  if (!is_witness(from)) out.push_back(ApplySettings{from, wanted.client, wanted.edit});
+void Core::Impl::settings_wanted(Now now, NodeId from, const SettingsWanted& wanted) {
+  if (is_witness(from)) return;
+  if (!wanted.edit.asks_if_ready) return out.push_back(ApplySettings{from, wanted.client, wanted.edit});
+  const bool is_connected = members.leader() && members.up().size() == config.membership.nodes.size();
+  const bool is_ready = is_connected && members.can_vote(now.at) && !reexec.is_pending() && !leaving && !lapsed;
+  send(from, SettingsAnswered{wanted.client, is_ready ? exit_code::ok : exit_code::needs_force, ""});
 }
 
 void Core::Impl::settings_answered(NodeId from, const SettingsAnswered& answer) {

@@ -17,7 +17,7 @@ constexpr auto restart_interval = std::chrono::seconds(10);
 
 Companion::Companion(boost::asio::io_context& context, std::string name, Log& log, Input input)
     : name_(std::move(name)),
-      program_(find_beside(name_, {".", "../../lib/systole"})),
+      program_(find_beside(name_, {".", "../../lib/systole", "../../sbin"})),
       log_(log),
       input_(std::move(input)),
       timer_(context),

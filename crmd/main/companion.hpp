@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Runs a program beside crmd while the configuration wants it: systole-alerts and systole-web. Mail servers, browsers
-// and other people's programs are its concern; crmd never waits for it.
+// Runs a program beside crmd while it is wanted: systole-alerts, systole-web and `systole config resume`. Mail servers,
+// browsers and other people's programs are its concern; crmd never waits for it.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -21,7 +21,7 @@ class Companion {
   /// Returns the program's stdin, for its arguments. After an error, the program gets the reason as a further argument.
   using Input = std::function<Result<int>(const std::vector<std::string>& arguments)>;
 
-  /// `name` is the program's, which is in lib/systole.
+  /// `name` is the program's, which is in lib/systole or sbin.
   Companion(boost::asio::io_context& context, std::string name, Log& log, Input input = {});
   ~Companion();
   Companion(const Companion&) = delete;

@@ -110,6 +110,7 @@ Daemon::Daemon(const Options& options, Setting setting, Memory memory, Log& log)
       chronicle_keeper_(context_, options_.state_directory, log_, [this] { return core_->chronicle().entries(); }),
       alerts_(context_, "systole-alerts", log_),
       web_(context_, "systole-web", log_, [this](const auto& arguments) { return web_port_.open(arguments.front()); }),
+      resumer_(context_, "systole", log_),
       answers_(context_),
       worker_(context_) {}
 
@@ -258,6 +259,7 @@ int Daemon::run() {
   config.attributes[controller::mode_attribute] = {controller::mode_name(config.membership), true};
   config.attributes[controller::deadtime_attribute] = {
       to_text(config.membership.deadtime + config.membership.takeover_delay), true};
+  config.attributes.erase(controller::settings_request_attribute);
   config.chronicle = chronicle_keeper_.saved();
   config.was_off = chronicle_keeper_.was_off();
   chronicle_keeper_.begin();
@@ -270,6 +272,7 @@ int Daemon::run() {
                                              setting_.first_document, rules_with(setting_.keys), Dice(random_number()),
                                              io::present());
   follow_companions(core_->replica().head().document);
+  if (may_have_request(options_.config)) follow_request(true);
   wait_for_signal();
   check_for_lost_configurations();
   put(membership::Tick{});
@@ -538,6 +541,7 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     chronicle_keeper_.finish();
     alerts_.end();
     web_.end();
+    resumer_.end();
     std::vector<int> sockets = links_->sockets();
     sockets.push_back(tools_->listener());
     if (web_port_.socket()) sockets.push_back(web_port_.socket().get());
@@ -545,6 +549,7 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     log_.error("re-exec failed, so crmd keeps running as it is: {}", problem.what);
     starting_again_ = false;
     follow_companions(core_->replica().head().document);
+    if (may_have_request(options_.config)) follow_request(true);
     put(membership::Tick{});
   });
 }

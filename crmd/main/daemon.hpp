@@ -99,6 +99,8 @@ class Daemon {
   void refuse_reload(const Answer& answer, const Failure& why);
   void propose(const Answer& answer, const Setting& read);
   void put_into_force(const SettingsFiles& before, const Setting& wanted, const Answer& answer);
+  void store_request(const std::string& bytes, const Answer& answer);
+  void follow_request(bool exists);
   void take_over(const Setting& wanted);
 
   Options options_;
@@ -137,6 +139,7 @@ class Daemon {
   ChronicleKeeper chronicle_keeper_;
   WebPort web_port_;
   Companion alerts_, web_;
+  Companion resumer_;  // finishes this node's request to change the settings
   // Last, so that their threads end before the members that they use are destroyed. Answers must not delay what is
   // stored.
   io::Worker answers_, worker_;

@@ -11,6 +11,7 @@
 #include "common/base/result.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/reload.hpp"
+#include "crmd/controller/cluster_info.hpp"
 #include "crmd/main/daemon.hpp"
 
 namespace systole {
@@ -75,15 +76,18 @@ void Daemon::perform(const controller::ApplySettings& effect) {
   const Answer answer = [this, asker = effect.asker, client = effect.client](const ipc::Reply& reply) {
     put(controller::SettingsApplied{asker, client, reply});
   };
+  if (effect.edit.request) return store_request(*effect.edit.request, answer);
   worker_.run([this, answer, edit = effect.edit, running = setting_]() -> io::Worker::AtHome {
     const auto says = [&](int code, std::string text) -> io::Worker::AtHome {
       return [answer, code, text] { answer({code, text, {}, {}}); };
     };
     const auto failed = [&](const Error& error) { return says(exit_code::configuration, error.what); };
-    if (const auto busy =
-            edit.asks_for_turn ? config::is_locked(config::change_lock_in(options_.run_directory)) : false;
-        !busy || *busy)
-      return says(exit_code::exists, busy ? "another command is changing the settings there" : busy.error().what);
+    if (edit.asks_for_turn) {
+      const auto busy = config::is_locked(config::change_lock_in(options_.run_directory));
+      if (!busy) return failed(busy.error());
+      if (*busy) return says(exit_code::exists, "another command is changing the settings there");
+      return says(may_have_request(options_.config) ? exit_code::needs_force : exit_code::ok, "");
+    }
     if (edit.removed == running.conf.nodes[running.self].name) {
       if (edit.dry_run) return says(exit_code::needs_force, "");
       if (const auto done = set_settings_aside(options_.config); !done) return failed(done.error());
@@ -104,6 +108,31 @@ void Daemon::perform(const controller::ApplySettings& effect) {
     const auto restored = before->write();
     return failed(restored ? fit.error() : restored.error());
   });
+}
+
+void Daemon::store_request(const std::string& bytes, const Answer& answer) {
+  worker_.run([this, bytes, answer]() -> io::Worker::AtHome {
+    // If the command has died meanwhile, another node may have got the turn.
+    const auto locked = config::is_locked(config::change_lock_in(options_.run_directory));
+    const auto stored = locked && *locked ? write_request(options_.config, bytes)
+                                          : Error{Errc::refused, "the command does not hold the lock"};
+    return [this, answer, stored, exists = may_have_request(options_.config)] {
+      follow_request(exists);
+      answer(stored ? ipc::Reply{} : ipc::Reply{exit_code::io, stored.error().what});
+    };
+  });
+}
+
+/// The companion waits for the command's lock, so it takes over when the command ends, for whatever reason.
+void Daemon::follow_request(bool exists) {
+  ipc::SetAttribute published{controller::settings_request_attribute, "", {}, {}, true};
+  if (exists) {
+    published.value = "true";
+    resumer_.want(std::vector<std::string>{"config", "resume"});
+  } else {
+    resumer_.end();
+  }
+  put(controller::ClientRequest{0, published, "root"});
 }
 
 /// Files that a reload refuses are restored: the next start would take them without its checks.

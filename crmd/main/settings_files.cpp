@@ -2,10 +2,11 @@
 #include "crmd/main/settings_files.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 
+#include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/config/reload.hpp"
 #include "common/config/timing.hpp"
@@ -28,18 +29,10 @@ Result<std::string> edited_conf(const SettingsFiles& files, const wire::ipc::Edi
 }
 
 Result<std::string> edited_keys(const SettingsFiles& files, const wire::ipc::EditSettings& edit) {
-  using enum wire::ipc::EditSettings::KeyStep;
-  if (edit.key_step == none) return files.keys;
-  const auto keys = config::parse_keys(files.keys, files.keys_path), sent = config::parse_keys(edit.key, "the new key");
-  if (!keys || !sent) return keys ? sent.error() : keys.error();
-  const config::Key& key = sent->front();
-  if (edit.key_step == accept)
-    return std::ranges::count(*keys, key) > 0 ? files.keys : config::with_added_key(files.keys, key, files.keys_path);
-  if (keys->front() == key)
-    return edit.key_step == use || keys->size() == 1 ? files.keys
-                                                     : config::with_first_key_only(files.keys, files.keys_path);
-  if (edit.key_step == use && keys->back() == key) return config::with_last_key_first(files.keys, files.keys_path);
-  return Error{Errc::refused, "another change of the key is in progress"};
+  if (edit.keys.empty()) return files.keys;
+  const auto keys = config::parse_keys(edit.keys, "the new keys");
+  if (!keys) return keys.error();
+  return config::with_keys(files.keys, *keys);
 }
 
 }  // namespace
@@ -78,7 +71,19 @@ Result<void> SettingsFiles::write() const {
   return files.put();
 }
 
+bool may_have_request(const std::string& conf_path) {
+  return ::access(config::request_file_of(conf_path).c_str(), F_OK) == 0 || errno != ENOENT;
+}
+
+Result<void> write_request(const std::string& conf_path, const std::string& bytes) {
+  const std::string path = config::request_file_of(conf_path);
+  if (!bytes.empty()) return write_file(path, bytes, true, 0600);
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error("cannot remove " + path);
+  return flush_folder(folder_of(path));
+}
+
 Result<void> set_settings_aside(const std::string& conf_path) {
+  if (const auto removed = write_request(conf_path, ""); !removed) return removed;
   if (std::rename(conf_path.c_str(), (conf_path + ".removed").c_str()) != 0 && errno != ENOENT)
     return errno_error(fmt::format("cannot rename {}", conf_path));
   return flush_folder(folder_of(conf_path));

@@ -22,6 +22,11 @@ struct SettingsFiles {
   bool operator==(const SettingsFiles&) const = default;
 };
 
+/// Returns false only if this node is known to have no request to change the settings.
+bool may_have_request(const std::string& conf_path);
+/// Stores that request, which only the tools understand. "" removes it.
+Result<void> write_request(const std::string& conf_path, const std::string& bytes);
+
 /// Renames cluster.conf, so that crmd does not start again.
 Result<void> set_settings_aside(const std::string& conf_path);
 

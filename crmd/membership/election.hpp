@@ -79,6 +79,8 @@ class Election {
   bool followed_in_term() const;
   /// Returns true if the store was damaged and no leader's document has come since.
   bool store_damaged() const { return store_damaged_; }
+  /// A new daemon does not vote until what its predecessor may have promised is over.
+  bool can_vote(Time now) const { return nodes_ == 1 || (!holds_back() && now >= started_ + lost_after_); }
   /// Returns this node and the peers that have answered it, if their stores are blank or damaged.
   std::set<NodeId> blank_nodes() const { return blank_; }
   /// Returns the leader of the previous term if all voters had waited until its lease was over, otherwise none.

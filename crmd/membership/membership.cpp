@@ -590,6 +590,10 @@ bool Membership::leads() const {
   return leader() == impl_->config.self;
 }
 
+bool Membership::can_vote(Time now) const {
+  return impl_->election.can_vote(now);
+}
+
 bool Membership::store_damaged() const {
   return impl_->election.store_damaged();
 }

@@ -198,6 +198,7 @@ class Membership {
   Term term() const;
   NodeId leader() const;  // none: no leader is known
   bool leads() const;
+  bool can_vote(Time now) const;   // see Election
   bool store_damaged() const;      // the store was damaged, and no leader has sent a document since
   bool quorate() const;            // enough nodes for decisions: a majority, or with two nodes any leader
   Time lease_until() const;        // until when this node may run its resources

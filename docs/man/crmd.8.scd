@@ -87,6 +87,9 @@ this node. Two unprivileged child processes, which *ps* shows as _crmd-confined_
 _/etc/systole/cluster.conf_, _/etc/systole/authkey_
 	The cluster configuration and the key. Both are the same on every node, except that a witness has its own key.
 
+_/etc/systole/cluster.conf.request_
+	A change of these files that was begun on this node, and that *crmd* completes if the command is interrupted. It may contain keys.
+
 _/var/lib/systole/cib.xml_
 	This node's copy of the CIB. Do not edit it. Use *cibadmin*(8) instead.
 

@@ -669,7 +669,7 @@ Prints one value, or exits with status 105 if it is not set.
 ## systole config set NAME=VALUE...
 
 Shows what would change, and what the resources would do. An empty value removes a setting. For a word of _cluster.conf_, all members must
-be online.
+be online, and the cluster finishes the change if the command is interrupted.
 
 *--yes*
 	Make the change.
@@ -760,7 +760,8 @@ Creates the cluster's key in _FILE_, by default _/etc/systole/authkey_. It never
 *--rotate*, or the next three options one after the other, as described in *systole-authkey*(5).
 
 *--rotate*
-	Replace the key on all members of the running cluster. All of them must be online.
+	Replace the key on all members of the running cluster. All of them must be online. If the command is interrupted, the cluster finishes
+	the change.
 
 *--add*
 	Add a new key, which the nodes accept but do not use yet.

@@ -22,7 +22,7 @@
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
-#include "tools/cluster/members.hpp"
+#include "tools/cluster/change_settings.hpp"
 
 namespace systole::tools {
 namespace {
@@ -360,7 +360,7 @@ class ConfigCommand {
     if (const auto kept = record.empty() ? Result<void>() : write_file(last_change_file, printed(record), true, 0600);
         !kept)
       return kept;
-    if (const auto done = shared.empty() ? false : Members(daemon_, console_).set_words(shared, false); !done)
+    if (const auto done = shared.empty() ? false : set_words(daemon_, console_, shared, false); !done)
       return done.error();
     if (document == now_.document) return {};
     const auto patch = cib::diff(now_.document, document, false);
@@ -399,7 +399,7 @@ class ConfigCommand {
     }
     tell_(lines);
     if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
-    const auto concerns_members = shared.empty() ? false : Members(daemon_, console_).set_words(shared, true);
+    const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
     if (const auto seen = *document == now_.document ? Result<void>() : preview(*document); !seen) return seen.error();
@@ -432,12 +432,14 @@ void describe_config(CLI::App& app, ConfigOptions& options) {
   config->add_subcommand("diff", "compare the settings with a file (exit 1: they differ)")
       ->add_option("file", options.file, "in the format of 'show' (default: the settings before the last change)");
   auto* const undo = config->add_subcommand("undo", "take back the last change that was made from this node");
+  config->add_subcommand("resume")->group("");
   for (auto* const verb : {set, edit, undo})
     verb->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
   for (auto* const verb : {show, set}) verb->add_flag("--json", options.json, "print JSON");
 }
 
 int config_command(SocketLink& daemon, const Console& console, const std::string& verb, const ConfigOptions& options) {
+  if (verb == "resume") return resume_request(daemon, console);
   auto now = Settings::read(daemon);
   if (!now) return fail(console, now.error());
   return ConfigCommand(daemon, console, options, std::move(*now)).run(verb);

@@ -9,6 +9,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/net/address.hpp"
 #include "common/os/files.hpp"
@@ -160,7 +161,8 @@ Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {
   const auto check_for = [&](const std::string& path) {
     if (std::filesystem::exists(std::filesystem::symlink_status(path, code))) left.push_back(path);
   };
-  for (const std::string& file : {paths.config, paths.folder() + "/authkey", paths.first_cib(), state + "/term"})
+  for (const std::string& file : {paths.config, paths.folder() + "/authkey", paths.first_cib(),
+                                  config::request_file_of(paths.config), state + "/term"})
     check_for(file);
   // Without cib.xml, crmd would take an earlier one.
   for (const auto& entry : std::filesystem::directory_iterator(state, code))

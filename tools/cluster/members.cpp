@@ -7,15 +7,9 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/client/manager.hpp"
 #include "common/config/change_lock.hpp"
-#include "common/config/key_file.hpp"
-#include "common/config/timing.hpp"
 #include "common/os/clock.hpp"
-#include "common/os/files.hpp"
 #include "services/control/commands.hpp"
-#include "tools/cluster/founding.hpp"
-#include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
 namespace {
@@ -38,35 +32,6 @@ std::vector<ipc::NodeInfo> in_turn(const ipc::ClusterInfo& cluster, const std::s
   std::erase_if(all, [&](const ipc::NodeInfo& node) { return node.name == except; });
   std::stable_partition(all.begin(), all.end(), [&](const ipc::NodeInfo& node) { return node.name != cluster.self; });
   return all;
-}
-
-/// Times that are safe beside the new ones, and beside whatever is safe beside this node's present ones.
-struct Bridge {
-  config::Words words;
-  Duration lost_after{};  // the longer of the old and the new time after which a silent member is lost
-};
-
-Result<Bridge> bridging_times(const std::string& own, const config::Words& words) {
-  const std::string path(config::default_cluster_conf);
-  const auto text = config::with_words(own, words, path);
-  if (!text) return text.error();
-  const auto before = config::parse_cluster_conf(own, path), after = config::parse_cluster_conf(*text, path);
-  if (!before || !after) return before ? after.error() : before.error();
-  const auto old_timing = config::timing_of(*before, true), new_timing = config::timing_of(*after, true);
-  if (!old_timing || !new_timing) return old_timing ? new_timing.error() : old_timing.error();
-  const auto ms = [](Duration time) {
-    return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count());
-  };
-  // Without real-time priority, a lease must be shorter.
-  const auto shortest_lease = [](const config::ClusterConf& conf, const config::Timing& otherwise) {
-    const auto timing = config::timing_of(conf, false);
-    return timing ? timing->lease : otherwise.lease;
-  };
-  const Duration lease = std::min(shortest_lease(*before, *old_timing), shortest_lease(*after, *new_timing));
-  return Bridge{{{"deadtime", ms(std::max(old_timing->lost_after, new_timing->lost_after))},
-                 {"keepalive", ms(std::min(before->keepalive, after->keepalive))},
-                 {"lease", ms(lease)}},
-                std::max(old_timing->lost_after + before->keepalive, new_timing->lost_after + after->keepalive)};
 }
 
 /// Says why the member must not be removed now; "" if it may.
@@ -138,7 +103,7 @@ Result<void> Members::put_into_force(const ipc::EditSettings& edit) {
   Result<bool> done = is_in_force(edit);
   // A member refuses another list of members while it stores a change, and while a lease that it removes may last.
   const auto is_refused = [&] { return !done && done.error().code == Errc::refused; };
-  const Deadline last_try = Deadline::in(edit.added.empty() && edit.removed.empty() ? Duration{} : gathering_timeout);
+  const Deadline last_try = Deadline::in(gathering_timeout);
   while (is_refused() && pause_for(1s, last_try.at())) done = is_in_force(edit);
   // No answer may mean that a daemon is being replaced.
   for (const Deadline deadline = Deadline::in(member_timeout); !(done && *done); done = is_in_force(question)) {
@@ -150,25 +115,30 @@ Result<void> Members::put_into_force(const ipc::EditSettings& edit) {
   return {};
 }
 
-Result<void> Members::take_turn(const ipc::ClusterInfo& all, const std::string& except) {
-  if (std::ranges::any_of(all.nodes, [&](const ipc::NodeInfo& node) { return node.name == all.self && node.witness; }))
+Result<ipc::ClusterInfo> Members::take_turn(const std::string& except) {
+  const auto all = await_all(gathering_timeout, except);
+  if (!all || turn_) return all;
+  if (std::ranges::any_of(all->nodes, [&](const auto& node) { return node.name == all->self && node.witness; }))
     return Error{Errc::permission, "this machine is a witness: run this command on a node"};
-  if (turn_) return {};
   auto lock =
       config::lock_file(config::change_lock_in(SocketLink::default_run_directory()), Deadline::in(gathering_timeout));
   if (!lock) return lock.error();
-  for (const ipc::NodeInfo& member : in_turn(all, except))
-    if (member.name != all.self && !member.witness)
-      if (const auto free = inquire({.member = member.name, .asks_for_turn = true}); !free) return free.error();
+  for (const ipc::NodeInfo& member : in_turn(*all, except)) {
+    if (member.name == all->self || member.witness) continue;
+    const auto has_no_request = inquire({.member = member.name, .asks_for_turn = true});
+    if (!has_no_request) return has_no_request.error();
+    // A request may be waiting for the very member that is being removed or replaced.
+    if (!*has_no_request && except.empty())
+      return Error{Errc::refused, member.name + ": the change of another command is still in progress there"};
+  }
   turn_ = std::move(*lock);
-  return {};
+  return all;
 }
 
 Result<bool> Members::is_needed(const ipc::EditSettings& edit) {
   const std::string& except = edit.added.empty() ? edit.removed : edit.added;
-  const auto all = await_all(gathering_timeout, except);
+  const auto all = take_turn(except);
   if (!all) return all.error();
-  if (const auto mine = take_turn(*all, except); !mine) return mine.error();
   bool needed = false;
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
     ipc::EditSettings question = edit;
@@ -180,82 +150,36 @@ Result<bool> Members::is_needed(const ipc::EditSettings& edit) {
   return needed;
 }
 
-Result<bool> Members::apply_each(const Edits& edit_for, const std::string& except, const Console& console) {
+Result<bool> Members::apply(ipc::EditSettings edit) {
+  if (const auto needed = is_needed(edit); !needed || !*needed) return needed;
+  const std::string except = edit.added.empty() ? edit.removed : edit.added;
   const auto all = await_all(gathering_timeout, except);
   if (!all) return all.error();
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
-    ipc::EditSettings edit = edit_for(member);
     edit.member = member.name;
     const auto whole = await_all(gathering_timeout, except);
     if (const auto done = whole ? put_into_force(edit) : whole.error(); !done)
       return Error{done.error().code, done.error().what + ". Fix that, then run this command again"};
-    console.err(fmt::format("  - {} has the change\n", member.name));
-    pause_for(pause_, never);
+    console_.err(fmt::format("  - {} has the change\n", member.name));
   }
   return true;
 }
 
-Result<bool> Members::apply(const ipc::EditSettings& edit) {
-  if (const auto needed = is_needed(edit); !needed || !*needed) return needed;
-  return apply_each([&](const ipc::NodeInfo&) { return edit; }, edit.added.empty() ? edit.removed : edit.added,
-                    console_);
-}
-
-Result<bool> Members::set_words(config::Words words, bool dry_run) {
-  if (const auto ready = is_needed({}); !ready) return ready;
-  const std::string path(config::default_cluster_conf);
-  const auto own = read_file(path);
-  const auto present = own ? config::words_in(*own, path) : own.error();
-  if (!present) return present.error();
-  const auto find = [](const config::Words& in, std::string_view name) {
-    return std::ranges::find(in, name, &config::Words::value_type::first);
-  };
-  const auto is_set = [&](std::string_view name) { return find(words, name) != words.end(); };
-  // All members get the same three times. A new deadtime lets them compute the other two.
-  const bool has_times = is_set("deadtime") || is_set("keepalive") || is_set("lease"), computes = is_set("deadtime");
-  for (const char* const name : {"deadtime", "keepalive", "lease"})
-    if (const auto kept = find(*present, name); has_times && !is_set(name))
-      words.emplace_back(name, computes || kept == present->end() ? "" : kept->second);
-  const auto bridge = bridging_times(*own, words);
-  if (!bridge) return bridge.error();
-  if (const auto needed = is_needed({.words = words}); dry_run || !needed || !*needed) return needed;
-  pause_ = bridge->lost_after;
-  if (const auto bridged = has_times ? apply({.words = bridge->words}) : false; !bridged) return bridged;
-  if (const auto done = apply({.words = words}); !done) return done;
-  if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
-  await_probes();
-  return true;
-}
-
-Result<void> Members::switch_to(const config::Key& key, const Console& console) {
-  using enum ipc::EditSettings::KeyStep;
-  for (const auto step : {accept, use, keep_only}) {
-    // A witness can pass on the configuration only with a proof by a key that the nodes still have.
-    if (step == keep_only) {
-      if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
-      const auto reply = daemon_.ask(ipc::ChangeCib{{.kind = cib::ChangeKind::bump, .client = "systole"}});
-      if (!reply || reply->exit_code != exit_code::ok) return reply ? refusal(*reply) : reply.error();
-    }
-    const auto edit_for = [&](const ipc::NodeInfo& member) {
-      return ipc::EditSettings{.key_step = step,
-                               .key = member.witness ? config::witness_key_text({key}) : config::first_key_text(key)};
-    };
-    console.err(step == accept ? "Accepting a new key:\n" : step == use ? "Using it:\n" : "Removing the old one:\n");
-    if (const auto done = apply_each(edit_for, "", console); !done) return done.error();
+Result<std::vector<MemberSample>> Members::sample(const SettingsStage& stage) {
+  const auto all = await_all(gathering_timeout);
+  if (!all) return all.error();
+  std::vector<MemberSample> samples;
+  for (const ipc::NodeInfo& member : in_turn(*all, "")) {
+    const auto has_stage = inquire(stage.edit_for(member));
+    if (!has_stage && has_stage.error().code != Errc::refused) return has_stage.error();
+    samples.push_back({member, has_stage && *has_stage});
   }
-  return {};
-}
-
-Result<void> Members::rotate_key() {
-  if (const auto ready = is_needed({}); !ready) return ready.error();
-  const auto own = read_own_cluster({});
-  const auto keys = own ? config::parse_keys(own->keys, own->conf.key_file) : own.error();
-  if (!keys) return keys.error();
-  // An interrupted rotation has left other keys, which some members may use. All of them accept this one.
-  const Console silent{[](std::string_view) {}, [](std::string_view) {}};
-  if (const auto alike = switch_to(keys->front(), silent); !alike) return alike;
-  const auto key = config::random_key();
-  return key ? switch_to(*key, console_) : key.error();
+  // These answers come last and need no disk, so they show that all members were alive a moment ago.
+  for (MemberSample& each : samples) {
+    const auto is_ready = is_in_force({.member = each.member.name, .asks_if_ready = true});
+    each.is_ready = is_ready && *is_ready && each.member.stores;
+  }
+  return samples;
 }
 
 Result<bool> Members::remove(const std::string& name) {
@@ -317,24 +241,6 @@ int remove_member(SocketLink& daemon, const Console& console, const std::string&
                                      "--rotate'.\nOn {0}, run: systemctl disable --now systole systole-witness\n",
                                      name)
                        : fmt::format("{} is not a member.\n", name));
-  return exit_code::ok;
-}
-
-int rotate_key(SocketLink& daemon, const Console& console) {
-  put_own_tools_into_path();
-  const std::vector<std::string> databases = databases_with_derived_password();
-  if (const auto done = Members(daemon, console).rotate_key(); !done) return fail(console, done.error());
-  console.out("All members use a new key.\n");
-  // A new server derives the password from the new key.
-  for (const std::string& resource : databases)
-    if (const int code = renew_password(resource); code != exit_code::ok) {
-      console.err(
-          fmt::format("No server can join '{0}' until 'systole mysql password {0} --yes' has succeeded.\n", resource));
-      return code;
-    }
-  if (databases.empty())
-    console.out(
-        "If a database's replication password was derived from the old one, run 'systole mysql password --yes'.\n");
   return exit_code::ok;
 }
 

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Changes cluster.conf and the key on all members of a running cluster, one member after the other, while the resources
-// keep running (ADR 65). Each function can be called again after an interruption, and continues.
+// Sends edits to the members of a running cluster, and adds or removes a member, while the resources keep running
+// (ADR 65). Each function can be called again after an interruption, and continues.
 #pragma once
 
-#include <functional>
 #include <string>
+#include <vector>
 
 #include "common/base/handles.hpp"
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
-#include "common/config/key_file.hpp"
-#include "common/config/write_cluster_conf.hpp"
 #include "common/wire/ipc.hpp"
+#include "tools/cluster/settings_request.hpp"
 
 namespace systole::tools {
 
@@ -25,23 +24,20 @@ class Members {
   /// After a change: waits until a new leader has probed the resources. Warns if that takes too long.
   void await_probes() const;
 
-  /// Returns whether a member lacks the edit. Fails if one is offline or could not apply it, or if another
-  /// command is making a change. No other can begin while this object exists.
+  /// Fails if a member is offline, or if another command is making a change. No other can begin while this object
+  /// exists. `except` is the member that will be added or removed.
+  Result<wire::ipc::ClusterInfo> take_turn(const std::string& except = {});
+  /// Takes the turn, and returns whether a member lacks the edit. Fails if one could not apply it.
   Result<bool> is_needed(const wire::ipc::EditSettings& edit);
-  /// Returns whether anything has changed. The member that the edit adds or removes is left out.
-  Result<bool> apply(const wire::ipc::EditSettings& edit);
-
-  /// New times take two rounds, so that no lease is ever too long for a member.
-  Result<bool> set_words(config::Words words, bool dry_run);
-  Result<void> rotate_key();
+  /// Adds or removes a member in the lists of all others. Returns whether anything has changed.
+  Result<bool> apply(wire::ipc::EditSettings edit);
   Result<bool> remove(const std::string& name);
 
- private:
-  using Edits = std::function<wire::ipc::EditSettings(const wire::ipc::NodeInfo& member)>;
-  Result<bool> apply_each(const Edits& edit_for, const std::string& except, const Console& console);
-  Result<void> take_turn(const wire::ipc::ClusterInfo& all, const std::string& except);
-  Result<void> switch_to(const config::Key& key, const Console& console);
+  Result<std::vector<MemberSample>> sample(const SettingsStage& stage);
+  /// Sends the edit once. Errc::refused: the member has refused it.
   Result<bool> is_in_force(wire::ipc::EditSettings edit);
+
+ private:
   /// The same as a dry run, which is repeated while a daemon is being replaced, as after an interrupted command.
   Result<bool> inquire(wire::ipc::EditSettings question);
   Result<void> put_into_force(const wire::ipc::EditSettings& edit);
@@ -49,14 +45,9 @@ class Members {
   SocketLink& daemon_;
   Console console_;
   Fd turn_;  // see change_lock.hpp
-  /// After each member, until the cluster can bear a fault again: a new daemon does not vote for a deadtime, and a
-  /// member that has died meanwhile still seems to be online.
-  Duration pause_{};
 };
 
 /// `systole node remove`.
 int remove_member(SocketLink& daemon, const Console& console, const std::string& name, bool yes);
-/// `systole keygen --rotate`.
-int rotate_key(SocketLink& daemon, const Console& console);
 
 }  // namespace systole::tools

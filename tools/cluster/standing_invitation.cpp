@@ -152,6 +152,8 @@ class Reception {
     wire::ipc::EditSettings edit{
         .added = request.name, .addresses = request.addresses, .is_witness = application.is_witness};
     if (const auto allowed = check(application, edit); !allowed) return allowed.error();
+    // The guest gets a copy of this node's files, so they must not change before the others know it.
+    if (const auto turn = members_.take_turn(edit.added); !turn) return turn.error();
     const auto own =
         read_own_cluster({.paths = {}, .node = {}, .address = {}, .again = {}, .witness = edit.is_witness});
     if (!own) return own.error();

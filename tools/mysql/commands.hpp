@@ -103,6 +103,6 @@ int renew_password(const std::string& resource);
 /// Changes the replication password on all nodes.
 int mysql_password(const MysqlView& view, const MysqlOptions& options);
 /// Returns the databases whose replication password on this node is derived from the cluster's key.
-std::vector<std::string> databases_with_derived_password();
+Result<std::vector<std::string>> databases_with_derived_password();
 
 }  // namespace systole::tools

@@ -55,10 +55,11 @@ int renew_password(const std::string& resource) {
   return view ? mysql_password(*view, options) : refuse("password", {view.error().what});
 }
 
-std::vector<std::string> databases_with_derived_password() {
+Result<std::vector<std::string>> databases_with_derived_password() {
   std::vector<std::string> derived;
   const auto all = recorded_databases();
-  for (const std::string& resource : all ? *all : std::vector<std::string>{}) {
+  if (!all) return all;
+  for (const std::string& resource : *all) {
     const auto file = mysql::load_credentials(SetupNames{resource}.credentials_file());
     const auto round = file ? mysql::parse_password_round(file->replication.round.value_or("")) : std::nullopt;
     if (!round || !round->file.empty()) continue;

@@ -18,6 +18,8 @@ add_test(NAME one_command COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_com
 set_tests_properties(one_command PROPERTIES COST 200 LABELS cluster TIMEOUT 1800)
 add_test(NAME one_command_modes COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Modes)
 set_tests_properties(one_command_modes PROPERTIES COST 150 LABELS all TIMEOUT 1800)
+add_test(NAME one_command_interrupted COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Interrupted)
+set_tests_properties(one_command_interrupted PROPERTIES COST 200 LABELS full TIMEOUT 1800)
 add_test(NAME one_command_killed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Killed)
 set_tests_properties(one_command_killed PROPERTIES COST 400 LABELS all TIMEOUT 3600)
 add_test(NAME mysql_leave COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product})

@@ -23,6 +23,9 @@ BUILD = build_folder()
 PATIENCE = 180  # s
 LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
 INVITATION = "etc/systole/invitation"
+REQUEST = CONF + ".request"
+CREDENTIALS = "etc/systole/mysql-db.cnf"
+MEMBERS = ("n1", "n2", "n3")
 INIT = ("init", "--database", f"{VIP}/24", "--deadtime", "5000")  # the nodes must not lose each other on a busy machine
 AGENTS = "/usr/lib/ocf/resource.d/heartbeat"
 MOODY = """#!/bin/sh
@@ -47,6 +50,45 @@ class BareMachines(Fenced, Debian, Cluster):
                           .replace("PATH=", "PATH=/opt/systole/bin:")
                           .replace("  setsid ", f'  sed -i "{LOG_TO_FILE}" "$conf"\n  setsid '))
         script.chmod(0o755)
+
+
+class Stepped:
+    """A command that stops after each line of its output, so that a test can act at an exact point."""
+    trace = "var/log/stepped"
+
+    def __init__(self, pair, node, *words):
+        self.pair, self.node, self.stops = pair, node, 0
+        pair.rig.disk(node, self.trace).write_text("")
+        self.child = pair.background("stepped", node, "strace", "-o", f"/{self.trace}", "-s", "300", "-e", "write",
+                                     "-e", "inject=write:signal=STOP", "systole", *words)
+
+    def output(self):
+        return self.pair.file(self.node, self.trace)
+
+    def signal(self, name):
+        self.pair.at(self.node, "sh", "-c", f"kill -{name} $(pgrep -P $(pidof strace))")
+
+    def step(self):
+        """Returns False if the command has ended."""
+        if self.stops:
+            self.signal("CONT")
+        self.stops += 1
+        wait_until(lambda: self.output().count("stopped by") == self.stops or self.child.poll() is not None, PATIENCE,
+                   "the command's next line", 0.05, self.output)
+        if self.child.poll() is not None:
+            del self.pair.children["stepped"]
+        return self.child.returncode is None
+
+    def run_to(self, pattern):
+        while self.step():
+            if re.search(pattern, self.output(), re.DOTALL):
+                return
+        raise AssertionError(f"the command has ended without '{pattern}':\n{self.output()}")
+
+    def finish(self):
+        while self.step():
+            pass
+        return self.child.returncode
 
 
 class Case(Scenarios):
@@ -147,10 +189,10 @@ class Story(Case):
         said = self.systole("n2", "config", "set", "deadtime=7000", code=107)
         self.assertIn("+deadtime=7000", said)
         self.assertEqual(self.systole("n2", "config", "get", "deadtime"), "5000\n")
-        self.pair.background("change", "n2", "systole", "config", "set", "deadtime=7000", "--yes")
-        wait_until(lambda: "deadtime: 7000" in self.pair.file("n1", CONF), PATIENCE, "the change to begin", 0.05)
+        change = Stepped(self.pair, "n2", "config", "set", "deadtime=7000", "--yes")
+        change.run_to("changing the settings of n3")
         self.assertIn("another command", self.systole("n1", "config", "set", "deadtime=6000", "--yes", code=1))
-        self.assertEqual(self.pair.children.pop("change").wait(PATIENCE), 0)
+        self.assertEqual(change.finish(), 0)
         self.assertEqual(self.result("n1", "config", "set", "deadtime=7000", "--yes"), "unchanged")
         for node in ("n1", "n2", "n3"):
             self.assertIn("deadtime: 7000", self.pair.file(node, CONF))
@@ -315,6 +357,93 @@ class Modes(Case):
         self.until_status("All is well", "mode majority", "durability lossless", "Unpromoted.*n3")
         self.assertEqual(self.pair.switch.cut, [])
         self.assert_nothing_moved()
+
+
+class Interrupted(Case):
+    """No command is repeated here: the cluster finishes or withdraws each change by itself."""
+
+    def power_on(self, node):
+        self.pair.rig.poweron(node)
+        self.pair.at(node, "/etc/init.d/systole", "start")
+
+    def until_ended(self, owner):
+        wait_until(lambda: not self.pair.rig.disk(owner, REQUEST).exists(), PATIENCE, "the request to end")
+        self.until_status("All is well", "2 usable copies")
+        self.assertEqual(self.pair.at(owner, "pgrep", "-f", "config resume", check=False).stdout, "")
+
+    def times(self):
+        return [re.findall(r"(?m)^ *(deadtime|keepalive|lease): (\d+)", self.pair.file(node, CONF)) for node in MEMBERS]
+
+    def keys(self):
+        return [re.findall(r"(?m)^\w{64}$", self.pair.file(node, KEY)) for node in MEMBERS]
+
+    @given(NEW, leaves="three members")
+    def test_three_members_begin_alike(self):
+        node, witness = self.tokens("n1", *INIT)
+        self.systole("n2", "join", node)
+        self.systole("n3", "join", "--witness", witness)
+        self.until_lossless()
+        self.assertEqual(self.keys()[0], self.keys()[1])
+        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.record()["e"]
+        self.pair.start_writers(rate=40, writers=2)
+
+    @given("three members")
+    def test_a_change_that_a_member_refuses_is_withdrawn(self):
+        before = self.times(), self.keys()
+        self.pair.at("n3", "mount", "--bind", "-o", "ro", "/etc/systole", "/etc/systole")
+        for words in (("config", "set", "deadtime=8000", "--yes"), ("keygen", "--rotate")):
+            self.assertIn("withdrawn: n3", self.systole("n1", *words, code=1))
+        self.pair.at("n3", "umount", "/etc/systole")
+        self.until_ended("n1")
+        self.assertEqual((self.times(), self.keys()), before)
+        self.assertIn("withdrawn: n3", self.systole("n2", "events"))
+        self.assert_nothing_moved()
+
+    @given("three members")
+    def test_new_times_survive_the_command_and_the_replica(self):
+        change = Stepped(self.pair, "n1", "config", "set", "deadtime=6000", "--yes")
+        change.run_to("changing the settings of n3")
+        change.signal("CONT")
+        wait_until(lambda: "deadtime: 6000" in self.pair.file("n3", CONF), PATIENCE, "the witness's turn", 0.05)
+        self.pair.rig.poweroff("n2")
+        change.signal("KILL")
+        self.until_status("n2 +(is )?(OFFLINE|offline)", "n1 is changing the settings")
+        self.assertNotIn("deadtime: 6000", self.pair.file("n1", CONF), "the primary's daemon must not be replaced now")
+        self.power_on("n2")
+        self.until_ended("n1")
+        self.assertEqual(self.times(), [[("deadtime", "6000")]] * 3)
+        self.assert_nothing_moved()
+
+    @given("three members", leaves="n2 is the primary")
+    def test_a_rotation_survives_a_power_loss_of_its_node(self):
+        def passwords():
+            return {self.pair.file(node, CREDENTIALS).partition("[systole-replication]")[2] for node in ("n1", "n2")}
+        old_keys, old_passwords = self.keys(), passwords()
+        Stepped(self.pair, "n1", "keygen", "--rotate").run_to("Step 2.*changing the settings of n3")
+        self.pair.rig.poweroff("n1")
+        self.assertEqual(self.pair.rig.disk("n1", REQUEST).stat().st_mode & 0o777, 0o600)
+        new = self.keys()[1][0]
+        self.assertEqual(self.keys()[0], [*old_keys[0], new], "the nodes should use different keys now")
+        wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the failover")
+        self.power_on("n1")
+        self.until_ended("n1")
+        *of_nodes, (of_witness,) = self.keys()
+        self.assertEqual(of_nodes, [[new]] * 2)
+        self.assertNotIn(of_witness, (new, *old_keys[2]))
+        self.assertNotIn(new, self.pair.cib())
+        self.assertEqual(passwords() & old_passwords, set())
+
+    @given("n2 is the primary", leaves=SPENT)
+    def test_a_dead_member_that_holds_a_change_up_can_be_removed(self):
+        self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
+        change = Stepped(self.pair, "n1", "config", "set", "initdead=45000", "--yes")
+        change.run_to("changing the settings of n3")
+        self.pair.rig.poweroff("n3")
+        self.until_status("n3.*(OFFLINE|offline)")
+        change.signal("KILL")
+        self.systole("n2", "node", "remove", "n3", "--yes")
+        self.until_ended("n1")
+        self.assertIn("initdead: 45000", self.pair.file("n1", CONF))
 
 
 class Killed(Case):

@@ -31,6 +31,14 @@ TEST(KeyChange, only_the_sealing_key_is_left_in_the_end) {
   EXPECT_EQ(parse_keys(*text, "k").value(), std::vector<Key>{key_of(0xbb)});
 }
 
+TEST(KeyChange, replacing_all_keys_keeps_the_comments) {
+  const std::string before = first_key_text(Key{1}) + "# mine\n", after = with_keys(before, {Key{2}, Key{1}});
+  EXPECT_EQ(with_keys(before, {Key{1}}), before);
+  EXPECT_EQ(parse_keys(after, "").value(), (std::vector{Key{2}, Key{1}}));
+  EXPECT_NE(after.find("# mine\n"), std::string::npos);
+  EXPECT_EQ(with_keys(std::string(key_bytes, '#'), {Key{2}}), first_key_text(Key{2})) << "raw bytes are not a comment";
+}
+
 TEST(KeyChange, a_single_key_cannot_be_rotated_or_dropped) {
   for (const std::string& one : {std::string(64, 'a'), std::string(32, '\xaa')}) {
     EXPECT_EQ(with_last_key_first(one, "k").error().code, Errc::refused);

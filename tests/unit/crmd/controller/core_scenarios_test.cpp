@@ -392,6 +392,36 @@ TEST(Core, takes_edits_of_its_settings_only_from_a_nodes_root) {
   EXPECT_EQ(cluster.replies.at(3).exit_code, exit_code::not_connected);
 }
 
+TEST(Core, a_request_to_change_the_settings_stays_on_its_node) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  cluster.run(3s);
+  cluster.step(1, ClientRequest{1, wire::ipc::EditSettings{.member = "n3", .request = "keys"}, "root"});
+  cluster.run(1s);
+  EXPECT_EQ(cluster.edited, std::set{1U});
+}
+
+TEST(Core, is_ready_only_if_it_votes_and_hears_all_members) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  std::uint64_t client = 0;
+  const auto ask = [&](const char* member) {
+    cluster.step(1, ClientRequest{++client, wire::ipc::EditSettings{.member = member, .asks_if_ready = true}, "root"});
+    cluster.run(50ms);
+    return cluster.replies.at(client).exit_code;
+  };
+  cluster.run(3s);
+  EXPECT_EQ(ask("n3"), exit_code::ok);
+  cluster.kill(3);
+  cluster.run(2s);
+  EXPECT_EQ(ask("n2"), exit_code::needs_force);
+  cluster.start(3);
+  for (int i = 0; i < 100 && ask("n2") != exit_code::ok; ++i) {
+  }
+  cluster.run(100ms);
+  EXPECT_EQ(ask("n3"), exit_code::needs_force) << "a new daemon does not vote yet";
+  cluster.run(2s);
+  EXPECT_EQ(ask("n3"), exit_code::ok);
+}
+
 TEST(Core, reexec_with_active_resources_waits_for_all_members_to_agree) {
   Cores cluster(3);
   cluster.run(3s);

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/cluster/change_settings.hpp"
+
+#include <fmt/format.h>
+
+#include "common/base/exit_codes.hpp"
+#include "common/base/names.hpp"
+#include "common/base/text.hpp"
+#include "common/client/manager.hpp"
+#include "common/config/change_lock.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "tools/cluster/founding.hpp"
+#include "tools/cluster/members.hpp"
+#include "tools/cluster/settings_request.hpp"
+#include "tools/mysql/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr Duration earlier_request_timeout = 5min, sample_interval = 200ms;
+
+Result<std::optional<SettingsRequest>> stored_request() {
+  const std::string path = config::request_file_of(config::default_cluster_conf);
+  const auto bytes = read_file(path);
+  if (!bytes && bytes.error().code == Errc::not_found) return std::optional<SettingsRequest>();
+  if (!bytes) return bytes.error();
+  const auto request = wire::decode<SettingsRequest>(*bytes);
+  if (request && request->stage < request->stages.size()) return request;
+  return Error{Errc::corrupt, path + " is damaged: remove it, and repeat the last change"};
+}
+
+class LiveSettings final : public SettingsPort {
+ public:
+  LiveSettings(SocketLink& daemon, const Console& console)
+      : members(daemon, console), daemon_(daemon), console_(console) {}
+
+  /// Takes the turn for a new request. The one of an interrupted command on this node is finished first.
+  Result<void> begin() {
+    const Deadline deadline = Deadline::in(earlier_request_timeout);
+    if (has_request()) console_.err("  - waiting for an earlier change\n");
+    while (has_request() && pause_for(1s, deadline.at()))
+      if (const auto all = members.await_all(30s); !all) return all.error();
+    const auto turn = members.take_turn();
+    const auto earlier = turn ? stored_request() : turn.error();
+    if (!earlier) return earlier.error();
+    return *earlier ? Error{Errc::refused, "the change of another command is still in progress"} : Result<void>();
+  }
+
+  Result<void> file_and_carry_out(const SettingsRequest& request) {
+    const auto filed = store(request);
+    const auto done = filed ? carry_out(request, *this) : filed;
+    if (done || !has_request()) return done;
+    return Error{
+        done.error().code,
+        done.error().what + ". The cluster keeps trying; 'systole status' shows the change until it has ended"};
+  }
+
+  Result<std::vector<MemberSample>> sample(const SettingsStage& stage) override { return members.sample(stage); }
+
+  Result<void> send(const wire::ipc::EditSettings& edit) override {
+    console_.err(fmt::format("  - changing the settings of {}\n", edit.member));
+    return deliver(edit);
+  }
+
+  Result<void> renew_proof() override {
+    const auto reply = daemon_.ask(wire::ipc::ChangeCib{{.kind = cib::ChangeKind::bump, .client = "systole"}});
+    if (!reply) return reply.error();
+    return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+  }
+
+  Result<void> renew_password(const std::string& database) override {
+    const auto derived = databases_with_derived_password();
+    if (!derived) return derived.error();
+    if (has(*derived, database) || tools::renew_password(database) == exit_code::ok) return {};
+    return Error{Errc::refused, "'systole mysql password' has failed"};
+  }
+
+  Result<void> store(const std::optional<SettingsRequest>& request) override {
+    if (request && request->refusal)
+      console_.err("Taking a step back:\n");
+    else if (request && request->failed_renewals == 0)
+      console_.err(fmt::format("Step {} of {}:\n", request->stage, request->stages.size() - 1));
+    return deliver({.request = request ? wire::encode(*request) : ""});
+  }
+
+  void warn(const std::string& text) override {
+    static_cast<void>(daemon_.ask(wire::ipc::SetAttribute{std::string(warning_attribute_prefix), "", text, {}, true}));
+  }
+
+  Duration pause() override {
+    pause_for(sample_interval, never);
+    return boot_time() - last_step_;
+  }
+
+  Members members;
+
+ private:
+  static bool has_request() {
+    const auto request = stored_request();
+    return request && *request;
+  }
+
+  Result<void> deliver(const wire::ipc::EditSettings& edit) {
+    const auto answer = members.is_in_force(edit);
+    last_step_ = boot_time();
+    return answer ? Result<void>() : answer.error();
+  }
+
+  SocketLink& daemon_;
+  const Console& console_;
+  Time last_step_ = boot_time();
+};
+
+Result<SettingsRequest> request_for_rotation() {
+  const auto own = read_own_cluster({});
+  const auto keys = own ? config::parse_keys(own->keys, own->conf.key_file) : own.error();
+  if (!keys) return keys.error();
+  const auto key = config::random_key();
+  if (!key) return key.error();
+  const auto databases = databases_with_derived_password();
+  if (!databases) return databases.error();
+  SettingsRequest request = request_for_key(*keys, *key);
+  request.databases = *databases;
+  return request;
+}
+
+}  // namespace
+
+Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words, bool dry_run) {
+  LiveSettings cluster(daemon, console);
+  if (const auto begun = cluster.begin(); !begun) return begun.error();
+  const auto own = read_file(std::string(config::default_cluster_conf));
+  const auto request = own ? request_for_words(*own, words) : own.error();
+  if (!request) return request.error();
+  const auto needed = cluster.members.is_needed({.words = request->stages.back().words});
+  if (dry_run || !needed || !*needed) return needed;
+  if (const auto done = cluster.file_and_carry_out(*request); !done) return done.error();
+  cluster.members.await_probes();
+  return true;
+}
+
+int rotate_key(SocketLink& daemon, const Console& console) {
+  put_own_tools_into_path();
+  LiveSettings cluster(daemon, console);
+  const auto begun = cluster.begin();
+  const auto request = begun ? request_for_rotation() : begun.error();
+  if (!request) return fail(console, request.error());
+  if (const auto done = cluster.file_and_carry_out(*request); !done) return fail(console, done.error());
+  console.out("All members use a new key.\n");
+  if (request->databases.empty())
+    console.out(
+        "If a database's replication password was derived from the old one, run 'systole mysql password --yes'.\n");
+  return exit_code::ok;
+}
+
+int resume_request(SocketLink& daemon, const Console& console) {
+  put_own_tools_into_path();
+  const Console silent{[](std::string_view) {}, [](std::string_view) {}};
+  LiveSettings cluster(daemon, silent);
+  const auto turn = cluster.members.take_turn();
+  // The command is still running, or the status names the member that is missing.
+  if (!turn && turn.error().code == Errc::timeout) return exit_code::timeout;
+  const auto request = turn ? stored_request() : turn.error();
+  if (!request) return fail(console, request.error());
+  const auto done = *request ? carry_out(**request, cluster) : cluster.store(std::nullopt);
+  return done ? exit_code::ok : fail(console, done.error());
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The commands that file a SettingsRequest with this node's crmd, and carry it out. If a command dies or times out,
+// crmd has the request finished (ADR 65).
+#pragma once
+
+#include "common/client/daemon_link.hpp"
+#include "common/client/tool.hpp"
+#include "common/config/write_cluster_conf.hpp"
+
+namespace systole::tools {
+
+/// Sets shared words of cluster.conf. Returns whether a member lacked them.
+Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words, bool dry_run);
+/// `systole keygen --rotate`.
+int rotate_key(SocketLink& daemon, const Console& console);
+/// `systole config resume`, which crmd runs while this node has a request.
+int resume_request(SocketLink& daemon, const Console& console);
+
+}  // namespace systole::tools
