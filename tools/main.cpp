@@ -310,11 +310,9 @@ void describe_founding(CLI::App& app, Command& command) {
   invite->add_option("--node", command.invite.node, "name of this node");
   describe_paths(*invite, command.invite.paths);
   auto* const join = app.add_subcommand("join", "make this machine a node of the cluster that invited it");
-  join->add_option("host", command.join.host,
-                   "the token of 'systole init' or 'systole node add' ('-': read it from standard input), or "
-                   "ADDRESS:PORT of the node that runs 'systole invite'")
+  join->add_option("token", command.join.token,
+                   "as the inviting node has printed it ('-': read it from standard input)")
       ->required();
-  join->add_option("token", command.join.token, "the token of 'systole invite' (default: read from standard input)");
   join->add_option("--name", command.join.name, "name of this node (default: the host name)");
   join->add_option(
           "--address", command.join.addresses,
@@ -323,6 +321,9 @@ void describe_founding(CLI::App& app, Command& command) {
       ->allow_extra_args(false);
   describe_paths(*join, command.join.paths);
   describe_members(app, *init, *join, command);
+  join->add_flag("--files-only", command.join.files_only, "for 'systole invite': fetch the files, but start nothing")
+      ->excludes("--json", "--discard-data", "--timeout");
+  join->get_option("--config")->needs("--files-only");
   describe_import(app, command.import);
 }
 
@@ -483,11 +484,6 @@ int found(const std::string& verb, Command& command) {
   if (verb == "init")
     return setup.database.empty() ? init(console, command.init) : init_with_database(console, command.init, setup);
   if (setup.later) return join_later(console, command.join);
-  const std::string& host = command.join.host;
-  if (host != "-" && host.find('/') == std::string::npos && !setup.witness && !setup.json)
-    return join_cluster(console, command.join);
-  if (command.join.paths.config != config::default_cluster_conf)
-    return fail(console, {Errc::invalid, "--config needs an invitation by 'systole invite'"});
   return join_with_token(console, command.join, setup);
 }
 

@@ -2,11 +2,16 @@
 // The messages of an invitation, after both sides have proved that they have the token. The guest is the joining
 // machine, and the host is the node that invited it. They take turns:
 //
-//   guest  Request ──▶        describes the guest
+//   guest  Application ──▶    describes the guest
 //          ◀── Offer          the files of the cluster, which list the guest as a node
-//   guest  Prepared ──▶       the files are on the guest's disk, but not in place
-//          ◀── Committed      the host has added the guest
-//   guest  Arrived ──▶        the files are in place
+//   guest  Prepared ──▶       the files are on the guest's disk, but not in place; it listens on the cluster's UDP port
+// *        ◀── Knocked        the host has sent datagrams there
+// * guest  Prepared ──▶       they have arrived, and the guest has sent some if it was asked to
+//          ◀── Committed      for a node: all members know it
+//   guest  Arrived ──▶        the files are in place, and its daemon runs
+// *        ◀── Committed      for a witness: all members know it. They may need its vote at once
+//
+// With `files_only`, the messages with a * are left out, only the host learns of the guest, and no daemon is started.
 //
 // Either side can send Refused with a reason instead. Therefore no side ever has only some of the files. If the
 // connection is lost after Prepared, the worst result is a host that lists a node that is not there yet; a new
@@ -21,13 +26,16 @@
 
 namespace systole::invite {
 
-struct Request {
+struct Application {
   std::string program;  // version of the programs, which must be the same on all nodes
   std::string name;
   std::vector<std::string> addresses;  // IP literals, one for each link
+  bool is_witness = false;
+  bool has_server = false;  // a database server is installed
+  bool files_only = false;
   template <class Archive>
   void fields(Archive& a) {
-    a(program)(name)(addresses);
+    a(program)(name)(addresses)(is_witness)(has_server)(files_only);
   }
 };
 
@@ -52,27 +60,6 @@ struct Prepared {};
 struct Committed {};
 struct Arrived {};
 
-// With a standing invitation (ADR 65), the host changes the running cluster, and the guest starts its daemon:
-//
-//   guest  Application ──▶    instead of Request
-//          ◀── Offer
-//   guest  Prepared ──▶       it listens on the cluster's UDP port
-//          ◀── Knocked        the host has sent datagrams there
-//   guest  Prepared ──▶       they have arrived, and the guest has sent some if it was asked to
-//          ◀── Committed      for a node: all members know it
-//   guest  Arrived ──▶        its daemon runs
-//          ◀── Committed      for a witness: all members know it. They may need its vote at once
-
-struct Application {
-  Request request;
-  bool is_witness = false;
-  bool has_server = false;  // a database server is installed
-  template <class Archive>
-  void fields(Archive& a) {
-    a(request)(is_witness)(has_server);
-  }
-};
-
 struct Knocked {
   bool knock_back = false;
   bool is_too_early = false;     // for a witness: there is only one node. The next Committed only ends the exchange
@@ -83,7 +70,7 @@ struct Knocked {
   }
 };
 
-using Message = std::variant<Request, Offer, Refused, Prepared, Committed, Arrived, Application, Knocked>;
+using Message = std::variant<Application, Offer, Refused, Prepared, Committed, Arrived, Knocked>;
 
 /// A token has 128 random bits and cannot be guessed, so no password-authenticated key exchange is needed.
 net::PresharedKey key_of(const Token& token);

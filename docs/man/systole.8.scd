@@ -727,13 +727,14 @@ token that works only once.
 Makes this machine a member of the cluster whose *systole init --database* or *systole node add* has printed the token, and starts it. If
 the cluster has a database, a node copies it and waits until it is in sync. The command can be repeated, and does only what is missing.
 
-After *systole invite*, the arguments are _ADDRESS_:_PORT_ and its token instead, and the command only writes the files.
-
-If the token is *-* or missing, it is read from standard input. This is safer, because other local users can see the arguments of running
+If the token is *-*, it is read from standard input. This is safer, because other local users can see the arguments of running
 programs and might use the token first.
 
 *--witness*
 	Join as a witness, which votes but runs no resources.
+
+*--files-only*
+	Only fetch the files of the cluster, and start nothing. This needs a token of *systole invite*.
 
 *--discard-data*
 	As for *systole mysql join*.
@@ -752,7 +753,7 @@ programs and might use the token first.
 	it connects to the inviting node.
 
 *--config* _FILE_, *--state-dir* _DIRECTORY_
-	The same as for *systole init*.
+	The same as for *systole init*. *--config* needs *--files-only*.
 
 ## systole keygen [FILE]
 

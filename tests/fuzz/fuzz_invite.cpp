@@ -13,7 +13,7 @@ using namespace systole::invite;
 }  // namespace
 
 void fuzz_one(Dice& dice) {
-  static const fuzz::Format messages({wire::encode(Message{Request{"0.1.0", "n2", {"192.0.2.2", "2001:db8::2"}}}),
+  static const fuzz::Format messages({wire::encode(Message{Application{"0.1.0", "n2", {"192.0.2.2", "2001:db8::2"}}}),
                                       wire::encode(Message{Offer{"n1", "totem {\n}\n", "aa\n", "<cib/>"}})},
                                      {std::string(4, '\xff')});
   static const fuzz::Format tokens({to_text(Token{7})}, {"-", " ", "o", "U"});

@@ -2,6 +2,7 @@
 """Test cases for clusters that the tests found and configure themselves, without databases."""
 import os
 import secrets
+import shlex
 import shutil
 import subprocess
 import unittest
@@ -24,8 +25,8 @@ class Invitation:
         self.process = subprocess.Popen(test.rig.enter(node, "systole", "invite", *more), stdin=subprocess.DEVNULL,
                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         test.processes.append(self.process)
-        words = self.process.stdout.readline().split()  # echo TOKEN | systole join ADDRESS:PORT; empty if it fails
-        self.line = words[3:] + words[1:2]
+        words = shlex.split(self.process.stdout.readline())  # echo TOKEN | systole join OPTIONS -; empty if it fails
+        self.line = words[3:-1] + words[1:2]
 
     def end(self):
         """Waits for the end and returns the exit code and the output."""

@@ -58,7 +58,7 @@ class OldKernel(unittest.TestCase):
         self.refuses(78, "crmd/main/crmd", "--check", *config)
         self.refuses(78, "sbin/systole", "verify", *config)
         self.refuses(1, "sbin/systole", "init", "--name", "old", "--address", "192.0.2.1", *config)
-        self.refuses(1, "sbin/systole", "join", "192.0.2.1", *config)
+        self.refuses(1, "sbin/systole", "join", "--files-only", "192.0.2.1/", *config)
 
 
 if __name__ == "__main__":

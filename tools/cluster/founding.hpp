@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole init`, `invite` and `join` create a cluster with one command on each node, without logins between nodes.
-// They work on files and need no running daemon; a running one is told to reload them.
+// `systole init`, `import` and `keygen`, and what they share with invitations. They work on files, and need no daemon.
 #pragma once
 
 #include <sys/types.h>
@@ -42,16 +41,14 @@ struct InviteOptions {
   Duration timeout = 15min;
   Duration proof_timeout = 3s;  // for a caller to show that it has the token
 };
-int invite(const Console& console, const InviteOptions& options);
 
 struct JoinOptions {
   FoundingPaths paths;
-  std::string host;                    // ADDRESS[:PORT]
-  std::string token;                   // "" reads it from standard input
+  std::string token;                   // ADDRESS[:PORT]/SECRET
+  bool files_only = false;             // no daemon is started
   std::string name;                    // "" is the host name
   std::vector<std::string> addresses;  // if empty, the local address of the connection to the host
 };
-int join_cluster(const Console& console, JoinOptions options);
 
 /// `systole import` turns Heartbeat's ha.cf and haresources into a cluster. If the cluster exists already, it applies
 /// what has changed in haresources.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole init`, and the functions that the commands of founding.hpp share.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/file.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 #include <algorithm>
@@ -9,6 +11,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/cib_file.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/net/address.hpp"
@@ -152,6 +155,47 @@ std::string FoundingPaths::folder() const {
 
 std::string FoundingPaths::first_cib() const {
   return folder() + "/first-cib.xml";
+}
+
+Result<OwnCluster> read_own_cluster(const InviteOptions& options) {
+  constexpr std::size_t first_cib_bytes_max = 2 << 20;  // all files must fit into one frame
+  const std::string& path = options.paths.config;
+  OwnCluster cluster;
+  auto parsed = config::read_cluster_conf(path);
+  if (!parsed && parsed.error().code == Errc::not_found)
+    return Error{Errc::not_found, parsed.error().what + "; run 'systole init' to create a cluster"};
+  if (!parsed) return parsed.error();
+  auto text = read_whole(path);
+  if (!text) return text.error();
+  auto keys = config::read_key_text(parsed->key_file);
+  if (!keys) return keys.error();
+  const auto self = config::find_self(*parsed, options.node, host_name(), net::local_addresses());
+  if (!self) return Error{self.error().code, fmt::format("{}: {}", path, self.error().what)};
+  cluster.conf_text = std::move(*text);
+  cluster.conf = std::move(*parsed);
+  cluster.self = *self;
+  if (options.witness) {
+    const auto of_nodes = config::parse_keys(*keys, cluster.conf.key_file);
+    if (!of_nodes) return of_nodes.error();
+    *keys = config::witness_key_text(*of_nodes);
+  }
+  cluster.keys = std::move(*keys);
+  if (::access(options.paths.first_cib().c_str(), F_OK) != 0) return cluster;
+  auto first = read_whole(options.paths.first_cib());
+  if (!first) return first.error();
+  cluster.first_cib = std::move(*first);
+  if (cluster.first_cib.size() > first_cib_bytes_max)
+    return Error{Errc::too_big, fmt::format("{}: {} bytes; at most {} can be sent", options.paths.first_cib(),
+                                            cluster.first_cib.size(), first_cib_bytes_max)};
+  return cluster;
+}
+
+std::optional<pid_t> running_daemon(const std::string& run_directory) {
+  const Fd fd(::open((run_directory + "/crmd.pid").c_str(), O_RDONLY | O_CLOEXEC));
+  if (!fd || ::flock(fd.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
+  char text[32] = {};
+  const ssize_t got = ::pread(fd.get(), text, sizeof text - 1, 0);
+  return parse_int<pid_t>(trim(std::string_view(text, got > 0 ? static_cast<std::size_t>(got) : 0)));
 }
 
 Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {

@@ -188,7 +188,8 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
 
 int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more) {
   const Outcome outcome(console, more.json);
-  options.host = or_from_input(options.host);
+  options.token = or_from_input(options.token);
+  if (options.files_only) return fetch_files(console, options, more.witness);
   const auto joined = become_member(console, options, more.witness, std::chrono::seconds(more.timeout_s));
   if (!joined) return fail(console, joined.error());
   if (*joined == Joined::later) {

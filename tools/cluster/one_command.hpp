@@ -20,7 +20,7 @@ struct OneCommandOptions {
 };
 
 int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more);
-/// `options.host` is the token; "-" reads it from standard input.
+/// The token "-" is read from standard input.
 int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more);
 /// `systole node add` prints the commands for one more node and witness.
 int add_member(const Console& console, const OneCommandOptions& more);

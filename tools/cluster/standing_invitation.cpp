@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -11,6 +12,7 @@
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
+#include <functional>
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
@@ -80,6 +82,7 @@ Error blocked(const std::string& from, const std::string& to, std::uint16_t port
 struct OpenInvitation {
   invite::Token secret{};
   std::vector<std::string> lines;
+  bool files_only = false;  // it is that of `systole invite`, and ends with that command
 
   std::string guest(std::string_view kind) const {
     for (const std::string& line : lines)
@@ -90,7 +93,10 @@ struct OpenInvitation {
     std::erase_if(lines, [&](const std::string& line) { return line.starts_with(kind); });
     lines.push_back(fmt::format("{} {}", kind, name));
   }
-  Result<void> save() const { return write_file(invitation_file, join(lines, "\n") + "\n", true, 0600); }
+  bool is_spent() const { return guest("node") == spent && guest("witness") == spent; }
+  Result<void> save() const {
+    return files_only ? Result<void>() : write_file(invitation_file, join(lines, "\n") + "\n", true, 0600);
+  }
 };
 
 /// Errc::not_found: there is none, or it has expired.
@@ -106,13 +112,42 @@ Result<OpenInvitation> read_invitation() {
   return OpenInvitation{*secret, lines};
 }
 
-Result<net::Address> invitation_address() {
-  const auto own = read_own_cluster({});
+Result<net::Address> invitation_address(const InviteOptions& options = {}) {
+  const auto own = read_own_cluster(options);
   if (!own) return own.error();
   if (own->here().witness) return Error{Errc::permission, "this machine is a witness: run this command on a node"};
-  auto at = net::parse_address(own->here().addresses.front()).value_or(net::Address{});
-  at.port = port_above(own->conf.links.front().port);
-  return at;
+  return net::parse_endpoint(options.address.empty() ? own->here().addresses.front() : options.address,
+                             options.port != 0 ? options.port : port_above(own->conf.links.front().port));
+}
+
+JoinTokens tokens_of(net::Address at, const invite::Token& secret) {
+  if (at.port == port_above(config::default_port)) at.port = 0;
+  return {fmt::format("{}/{}", to_text(at), invite::to_text(secret)),
+          fmt::format("{}/{}{}", to_text(at), witness_mark, invite::to_text(invite::token_for_witness(secret)))};
+}
+
+/// Checks before the invitation whether cluster.conf can take another node of this kind.
+Result<void> check_room(const OwnCluster& cluster, const InviteOptions& options) {
+  if (!options.again.empty()) {
+    const bool listed =
+        std::ranges::find(cluster.conf.nodes, options.again, &config::NodeConf::name) != cluster.conf.nodes.end();
+    if (listed && options.again != cluster.here().name) return {};
+    return Error{Errc::not_found,
+                 fmt::format("{} lists no other node '{}' that could join again", options.paths.config, options.again)};
+  }
+  config::Newcomer anybody{.name = "a-new-node", .addresses = {}, .witness = options.witness};
+  for (std::size_t i = 0; i < cluster.conf.links.size(); ++i)
+    anybody.addresses.push_back(fmt::format("240.0.0.{}", i + 1));  // reserved addresses, which no machine has
+  const auto grown = config::with_node(cluster.conf_text, anybody, options.paths.config);
+  return grown ? Result<void>() : grown.error();
+}
+
+Result<void> notify_daemon(const std::string& run_directory) {
+  SocketLink daemon(run_directory);
+  const auto reply = daemon.ask(wire::ipc::Reload{});
+  if (!reply) return reply.error();
+  if (reply->exit_code != exit_code::ok) return Error{Errc::refused, reply->text};
+  return {};
 }
 
 /// A process that is talking to another guest accepts the connection, but does not answer.
@@ -143,35 +178,110 @@ Result<void> start_detached(std::vector<std::string> argv) {
 
 class Reception {
  public:
-  Reception(const Console& console, OpenInvitation invitation, invite::Conversation& guest)
-      : invitation_(std::move(invitation)), guest_(guest), members_(daemon_, console) {}
+  Reception(const Console& console, InviteOptions options, OpenInvitation& invitation, net::TlsChannel channel)
+      : console_(console),
+        options_(std::move(options)),
+        invitation_(invitation),
+        guest_(std::move(channel)),
+        members_(daemon_, console) {}
 
+  void serve() {
+    const auto application = guest_.receive<invite::Application>();
+    guest_.set_timeout(2min);
+    const auto admitted = application ? admit(*application) : application.error();
+    if (!admitted) static_cast<void>(guest_.send(invite::Refused{admitted.error().what}));
+    if (application && !(admitted && !*admitted))
+      console_.err(without_controls(fmt::format("{} at {}: {}", application->name, to_text(guest_.channel().peer().ip),
+                                                admitted ? "admitted" : admitted.error().what)) +
+                   "\n");
+  }
+
+ private:
   /// Returns false for a witness that must apply again later.
   Result<bool> admit(const invite::Application& application) {
-    const invite::Request& request = application.request;
     wire::ipc::EditSettings edit{
-        .added = request.name, .addresses = request.addresses, .is_witness = application.is_witness};
-    if (const auto allowed = check(application, edit); !allowed) return allowed.error();
-    // The guest gets a copy of this node's files, so they must not change before the others know it.
-    if (const auto turn = members_.take_turn(edit.added); !turn) return turn.error();
-    const auto own =
-        read_own_cluster({.paths = {}, .node = {}, .address = {}, .again = {}, .witness = edit.is_witness});
+        .added = application.name, .addresses = application.addresses, .is_witness = application.is_witness};
+    const bool files_only = invitation_.files_only;
+    if (const auto allowed = check_token(application); !allowed) return allowed.error();
+    if (const auto fits = files_only ? Result<void>() : check_cluster(application); !fits) return fits.error();
+    options_.witness = edit.is_witness;
+    const auto own = read_own_cluster(options_);
     if (!own) return own.error();
     const auto grown =
-        config::with_node(own->conf_text, {edit.added, edit.addresses, edit.is_witness}, config::default_cluster_conf);
+        config::with_node(own->conf_text, {edit.added, edit.addresses, edit.is_witness}, options_.paths.config);
     if (!grown) return grown.error();
     if (const auto noted = note(edit, edit.added); !noted) return noted.error();  // before it gets a key
     edit.added_id = grown->id.value;
-    if (const auto possible = members_.is_needed(edit); !possible) return possible.error();
+    if (const auto possible = files_only ? true : members_.is_needed(edit); !possible) return possible.error();
     if (const auto ready =
             guest_.ask<invite::Prepared>(invite::Offer{own->here().name, grown->text, own->keys, own->first_cib});
         !ready)
       return ready.error();
-    const bool is_alone = own->conf.nodes.size() == 1;
+    return files_only ? add_to_own_file(*own, edit, *grown) : add_to_cluster(*own, edit);
+  }
+
+  Result<bool> add_to_own_file(const OwnCluster& own, const wire::ipc::EditSettings& edit, const config::Grown& grown) {
+    const std::string& path = options_.paths.config;
+    const auto now = read_file(path);
+    if (!now) return now.error();
+    if (*now != own.conf_text)
+      return Error{Errc::refused,
+                   fmt::format("{} on '{}' was changed meanwhile; run 'systole join' again", path, own.here().name)};
+    StagedFiles files;
+    const auto staged = grown.was_listed ? Result<void>() : files.replace(path, grown.text);
+    if (const auto written = staged ? files.put() : staged; !written) return written.error();
+    if (const auto noted = note(edit, spent); !noted) return noted.error();
+    if (!guest_.ask<invite::Arrived>(invite::Committed{}))
+      console_.err(
+          fmt::format("'{0}' was added to {1}, but did not confirm that it saved its files. If 'systole join' "
+                      "there did not report success, run: systole invite --again {0}\n",
+                      edit.added, path));
+    say_what_is_left(own, {edit.added, edit.addresses, edit.is_witness}, grown);
+    return true;
+  }
+
+  /// Prints to `err`, because `out` must contain only the line for the shell of the other machine.
+  void say_what_is_left(const OwnCluster& own, const config::Newcomer& newcomer, const config::Grown& grown) const {
+    console_.err(fmt::format("'{}' ({}) is node {} of cluster '{}'{}.\n", newcomer.name,
+                             fmt::join(newcomer.addresses, ", "), grown.id.value, own.conf.cluster_name,
+                             newcomer.witness ? ", as a witness" : ""));
+    if (!grown.mode_changed.empty())
+      console_.err(fmt::format(
+          "{}: the mode was changed from {} to witness: only a majority of the nodes, including the witness, "
+          "continues.\n",
+          options_.paths.config, grown.mode_changed));
+    if (grown.was_listed) {
+      console_.err(
+          "It has no copy of the cluster's configuration yet: start systole there only while another node runs.\n");
+      return;
+    }
+    std::vector<std::string> others;
+    for (const config::NodeConf& node : own.conf.nodes)
+      if (node.id != own.here().id) others.push_back(title_of(node));
+    const bool runs = running_daemon(options_.paths.run_directory).has_value();
+    const auto reported = runs ? notify_daemon(options_.paths.run_directory) : Result<void>();
+    if (!reported)
+      console_.err(fmt::format("crmd on this node must be restarted first: {}.\n", reported.error().what));
+    else if (runs)
+      console_.err("crmd on this node knows it already.\n");
+    if (!others.empty())
+      console_.err(fmt::format("These nodes do not know it yet; copy {} to each of them: {}\n", options_.paths.config,
+                               systole::join(others, ", ")));
+    if (!reported)
+      console_.err(others.empty()
+                       ? "Then run 'systemctl restart systole' here.\n"
+                       : "Then run 'systemctl restart systole' and 'systole wait' on one node after the other, "
+                         "including this one.\n");
+    else if (!others.empty())
+      console_.err("Then run 'systole reload' on each of them where systole is running.\n");
+  }
+
+  Result<bool> add_to_cluster(const OwnCluster& own, const wire::ipc::EditSettings& edit) {
+    const bool is_alone = own.conf.nodes.size() == 1;
     const invite::Knocked knocked{
         is_alone, is_alone && edit.is_witness,
         is_alone && !edit.is_witness && !has({"", std::string(spent)}, invitation_.guest("witness"))};
-    if (const auto open = test_firewalls(*own, {.id = {}, .name = edit.added, .addresses = edit.addresses}, knocked);
+    if (const auto open = test_firewalls(own, {.id = {}, .name = edit.added, .addresses = edit.addresses}, knocked);
         !open)
       return open.error();
     if (const auto known = knocked.is_too_early ? Result<void>() : introduce(edit); !known) return known.error();
@@ -180,7 +290,6 @@ class Reception {
     return !knocked.is_too_early;
   }
 
- private:
   Result<void> note(const wire::ipc::EditSettings& edit, std::string_view name) {
     const std::string_view kind = edit.is_witness ? "witness" : "node";
     if (invitation_.guest(kind) == name) return {};
@@ -196,23 +305,35 @@ class Reception {
     return {};
   }
 
-  Result<void> check(const invite::Application& application, const wire::ipc::EditSettings& edit) {
-    const auto refused = [](std::string why) { return Error{Errc::refused, std::move(why)}; };
-    if (application.request.program != SYSTOLE_VERSION)
-      return refused(fmt::format("the cluster has Systole {}: install the same version", SYSTOLE_VERSION));
-    if (!edit.is_witness && guest_.channel().key() != invite::key_of(invitation_.secret))
+  static Error refused(std::string why) { return {Errc::refused, std::move(why)}; }
+
+  Result<void> check_token(const invite::Application& guest) const {
+    if (guest.program != SYSTOLE_VERSION)
+      return refused(fmt::format("'{}' has Systole {}, and the cluster has {}: install the same version", guest.name,
+                                 guest.program, SYSTOLE_VERSION));
+    if (!guest.is_witness && guest_.channel().key() != invite::key_of(invitation_.secret))
       return refused("this token admits only a witness");
-    const std::string earlier = invitation_.guest(edit.is_witness ? "witness" : "node");
-    if (!earlier.empty() && (earlier != edit.added || earlier == spent))
-      return refused("this token has been used: run 'systole node add' for a new one");
+    if (guest.files_only != invitation_.files_only)
+      return refused("the token of 'systole invite' needs --files-only, and no other token allows it");
+    if (!options_.again.empty() && guest.name != options_.again)
+      return refused(fmt::format("this invitation is only for node '{}', not for '{}'", options_.again, guest.name));
+    const std::string earlier = invitation_.guest(guest.is_witness ? "witness" : "node");
+    if (!earlier.empty() && (earlier != guest.name || earlier == spent))
+      return refused("this token has been used: run 'systole node add' or 'systole invite' for a new one");
+    return {};
+  }
+
+  Result<void> check_cluster(const invite::Application& guest) {
     const auto view = control::gather_status(daemon_);
     if (!view) return view.error();
     const auto is_database = [](const health::ResourceView& each) { return each.agent == "ocf:systole:mysql"; };
-    if (!edit.is_witness && !application.has_server && std::ranges::any_of(view->resources, is_database))
+    if (!guest.is_witness && !guest.has_server && std::ranges::any_of(view->resources, is_database))
       return refused("this machine has no database server: install one, or use the command for the witness");
-    if (std::ranges::any_of(view->cluster.nodes, [&](const auto& node) { return node.name == edit.added && node.up; }))
-      return refused(fmt::format("a member '{}' is online already", edit.added));
-    return {};
+    if (std::ranges::any_of(view->cluster.nodes, [&](const auto& node) { return node.name == guest.name && node.up; }))
+      return refused(fmt::format("a member '{}' is online already", guest.name));
+    // The guest gets a copy of this node's files, so they must not change before the others know it.
+    const auto turn = members_.take_turn(guest.name);
+    return turn ? Result<void>() : turn.error();
   }
 
   Result<std::uint64_t> dropped_datagrams() {
@@ -240,11 +361,36 @@ class Reception {
     return {};
   }
 
-  OpenInvitation invitation_;
-  invite::Conversation& guest_;
+  const Console& console_;
+  InviteOptions options_;
+  OpenInvitation& invitation_;
+  invite::Conversation guest_;
   SocketLink daemon_;
   Members members_;
 };
+
+/// Serves guests that have a token, one after the other, until the invitation is spent, or `is_open` returns false.
+Result<void> receive_guests(const Console& console, const InviteOptions& options, const Fd& listener,
+                            OpenInvitation& invitation, const std::function<bool()>& is_open) {
+  constexpr int notes_max = 20;  // a flood must not scroll the command that the administrator copies off the screen
+  int notes = 0;
+  const auto refused = [&](const net::Address& caller, const Error& why) {
+    if (notes == notes_max) return;
+    console.err(fmt::format("{}: {}\n", to_text(caller.ip),
+                            ++notes == notes_max ? "further connections without a valid token will not be reported"
+                            : why.code == Errc::permission ? "it uses another token"
+                                                           : "the connection did not come from 'systole join'"));
+  };
+  net::TlsAcceptor acceptor(listener, invite::key_of(invitation.secret), options.proof_timeout, refused);
+  acceptor.add(invite::witness_key_of(invite::token_for_witness(invitation.secret)));
+  while (!invitation.is_spent()) {
+    auto channel = acceptor.accept(Deadline::in(1s));
+    if (!channel && channel.error().code != Errc::timeout) return channel.error();
+    if (!is_open()) break;
+    if (channel) Reception(console, options, invitation, std::move(*channel)).serve();
+  }
+  return {};
+}
 
 /// Returns "" if they cannot be read.
 std::string own_keys() {
@@ -258,13 +404,35 @@ bool has_server() {
   return find_in_path("mariadbd", process_environment()) || find_in_path("mysqld", process_environment());
 }
 
+struct GuestToken {
+  net::Address host;
+  std::string secret;
+};
+
+/// Checks all that the guest can check alone, and gives it a name.
+Result<GuestToken> check_guest(JoinOptions& options, bool as_witness) {
+  if (const auto kernel = check_kernel(); !kernel) return kernel.error();
+  const std::size_t slash = options.token.find('/');
+  if (slash == std::string::npos)
+    return Error{Errc::invalid, "this is not a token: copy the line that the inviting node printed"};
+  const auto host = net::parse_endpoint(options.token.substr(0, slash), port_above(config::default_port));
+  if (!host) return host.error();
+  const std::string secret = options.token.substr(slash + 1);
+  if (secret.starts_with(witness_mark) && !as_witness)
+    return Error{Errc::invalid, "this token is for a witness: add --witness"};
+  if (const auto here = all_local(options.addresses); !here) return here.error();
+  if (options.name.empty()) options.name = host_name();
+  return GuestToken{*host, secret};
+}
+
 class Candidate {
  public:
   Candidate(const Console& console, JoinOptions options, bool as_witness)
       : console_(console), options_(std::move(options)), as_witness_(as_witness) {}
 
   /// Returns what the host has said.
-  Result<invite::Knocked> apply(const net::Address& host, std::string_view secret_text, Deadline deadline) {
+  Result<invite::Knocked> apply(const GuestToken& token, Deadline deadline) {
+    const auto& [host, secret_text] = token;
     const bool is_for_witness = secret_text.starts_with(witness_mark);
     const auto secret = invite::parse_token(secret_text.substr(is_for_witness ? witness_mark.size() : 0));
     if (!secret) return secret.error();
@@ -285,9 +453,10 @@ class Candidate {
       if (channel) return channel;
       if (channel.error().code == Errc::permission)
         return Error{Errc::refused,
-                     fmt::format("{} does not know this token: run 'systole node add' there", to_text(host.ip))};
+                     fmt::format("{} does not know this token: run 'systole node add' or 'systole invite' there again",
+                                 to_text(host.ip))};
       const std::string advice = fmt::format(
-          "TCP port {} must be open there. A token lasts an hour; 'systole node add' makes a new one", host.port);
+          "TCP port {} must be open there. If the token has expired, 'systole node add' makes a new one", host.port);
       if (!pause_for(500ms, deadline.at())) return Error{Errc::timeout, channel.error().what + ". " + advice};
       if (first) console_.err(fmt::format("Waiting for {}. {}.\n", to_text(host.ip), advice));
     }
@@ -311,6 +480,9 @@ class Candidate {
   }
 
   Result<void> stage(const invite::Offer& offer, const config::ClusterConf& conf) {
+    const auto self = std::ranges::find(conf.nodes, options_.name, &config::NodeConf::name);
+    if (self == conf.nodes.end() || self->addresses != options_.addresses)
+      return Error{Errc::protocol, "the cluster's configuration does not list this machine"};
     if (const auto keys = config::parse_keys(offer.keys, conf.key_file); !keys) return keys.error();
     if (const auto room = make_room(offer, conf); !room) return room;
     if (const auto done = files_.add_new(conf.key_file, offer.keys, 0400); !done) return done;
@@ -323,8 +495,7 @@ class Candidate {
                                        const std::string& host_name) const {
     const auto self = std::ranges::find(conf.nodes, options_.name, &config::NodeConf::name),
                other = std::ranges::find(conf.nodes, host_name, &config::NodeConf::name);
-    if (self == conf.nodes.end() || other == conf.nodes.end() || self->addresses != options_.addresses)
-      return Error{Errc::protocol, "the cluster's configuration does not list this machine"};
+    if (other == conf.nodes.end()) return Error{Errc::protocol, "the cluster's configuration does not list the host"};
     const std::uint16_t port = conf.links.front().port;
     const auto socket = udp_socket_of(*self, port);
     const auto knocked = socket ? host.ask<invite::Knocked>(invite::Prepared{}) : socket.error();
@@ -334,12 +505,36 @@ class Candidate {
     return knocked;
   }
 
+  Result<invite::Knocked> place_files(invite::Conversation& host, const config::ClusterConf& conf) {
+    const auto committed = host.ask<invite::Committed>(invite::Prepared{});
+    if (!committed && committed.error().code == Errc::refused) return committed.error();
+    if (const auto placed = committed ? files_.put() : committed.error(); !placed)
+      return Error{placed.error().code, fmt::format("{}. Nothing was changed here. If the inviting node has added this "
+                                                    "machine, run there: systole invite --again {}",
+                                                    placed.error().what, options_.name)};
+    static_cast<void>(host.send(invite::Arrived{}));
+    std::vector<std::string> others;
+    for (const config::NodeConf& node : conf.nodes)
+      if (node.name != options_.name) others.push_back(title_of(node));
+    console_.out(
+        fmt::format("This machine is now node '{}'{} of cluster '{}'; it has received {} and {}.\n\n"
+                    "Next:\n"
+                    "  1. open UDP port {} to and from {}\n"
+                    "  2. start systole here:  {}\n"
+                    "  3. check the cluster:   systole status\n",
+                    options_.name, as_witness_ ? " (a witness: it votes, but runs no resources)" : "",
+                    conf.cluster_name, options_.paths.config, conf.key_file, conf.links.front().port,
+                    fmt::join(others, ", "), start_command(as_witness_, options_.paths.config)));
+    return invite::Knocked{};
+  }
+
   Result<invite::Knocked> talk(invite::Conversation& host) {
-    const auto offer = host.ask<invite::Offer>(
-        invite::Application{{SYSTOLE_VERSION, options_.name, options_.addresses}, as_witness_, has_server()});
+    const auto offer = host.ask<invite::Offer>(invite::Application{SYSTOLE_VERSION, options_.name, options_.addresses,
+                                                                   as_witness_, has_server(), options_.files_only});
     const auto conf = offer ? config::parse_cluster_conf(offer->cluster_conf, options_.paths.config) : offer.error();
     if (!conf) return conf.error();
     if (const auto staged = stage(*offer, *conf); !staged) return staged.error();
+    if (options_.files_only) return place_files(host, *conf);
     const auto heard = answer_knock(host, *conf, offer->host_name);
     if (!heard) return heard;
     if (!heard->is_too_early)
@@ -383,25 +578,16 @@ void await_witness(SocketLink& daemon, const Console& console) {
 }
 
 Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_witness, Duration timeout) {
-  const std::size_t slash = options.host.find('/');
-  if (slash == std::string::npos)
-    return Error{Errc::invalid, "this is not a token: copy the line that 'systole init' or 'systole node add' printed"};
-  const auto host = net::parse_endpoint(options.host.substr(0, slash), port_above(config::default_port));
-  if (!host) return host.error();
-  const std::string secret = options.host.substr(slash + 1);
-  if (secret.starts_with(witness_mark) && !as_witness)
-    return Error{Errc::invalid, "this token is for a witness: add --witness"};
-  if (all_local({to_text(host->ip)}))
+  const auto token = check_guest(options, as_witness);
+  if (!token) return token.error();
+  if (all_local({to_text(token->host.ip)}))
     return Error{Errc::invalid, "this machine has made the token: run the command on the one that shall join"};
-  if (const auto kernel = check_kernel(); !kernel) return kernel.error();
-  if (const auto here = all_local(options.addresses); !here) return here.error();
-  if (options.name.empty()) options.name = host_name();
   const auto one_at_a_time = config::lock_file(options.paths.run_directory + "/join.lock", Deadline::in(timeout));
   if (!one_at_a_time) return one_at_a_time.error();
   SocketLink daemon;
   Members members(daemon, console);
   const auto own = read_own_cluster({.paths = {}, .node = options.name, .address = {}, .again = {}});
-  const auto is_host = [&](const config::NodeConf& node) { return has(node.addresses, to_text(host->ip)); };
+  const auto is_host = [&](const config::NodeConf& node) { return has(node.addresses, to_text(token->host.ip)); };
   if (own && own->here().witness == as_witness && std::ranges::any_of(own->conf.nodes, is_host)) {
     const auto started = start_daemon(as_witness);
     // The others know a node before it has its files. They learn of a witness only afterwards.
@@ -411,7 +597,7 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
   } else if (::access(options.paths.config.c_str(), F_OK) == 0) {
     return belongs_to_no_cluster(options.paths).error();
   }
-  const auto heard = Candidate(console, options, as_witness).apply(*host, secret, Deadline::in(timeout));
+  const auto heard = Candidate(console, options, as_witness).apply(*token, Deadline::in(timeout));
   if (!heard) return heard.error();
   if (heard->is_too_early) return Joined::later;
   if (const auto found = await_membership(members, timeout); !found) return found.error();
@@ -449,49 +635,78 @@ Result<JoinTokens> open_invitation(const InvitationWanted& wanted) {
     if (!pause_for(300ms, deadline.at()))
       return Error{Errc::exists, fmt::format("cannot listen on {}: another program uses this port", to_text(*at))};
   }
-  net::Address shown = *at;
-  if (shown.port == port_above(config::default_port)) shown.port = 0;
-  return JoinTokens{fmt::format("{}/{}", to_text(shown), invitation->lines.front()),
-                    fmt::format("{}/{}{}", to_text(shown), witness_mark,
-                                invite::to_text(invite::token_for_witness(invitation->secret)))};
+  return tokens_of(*at, invitation->secret);
 }
 
 int serve_invitation(const Console& console) {
-  const auto first = read_invitation();
-  const auto at = first ? invitation_address() : first.error();
+  auto invitation = read_invitation();
+  const auto at = invitation ? invitation_address() : invitation.error();
   const auto listener = at ? net::listen_on(*at) : at.error();
   if (!listener) return fail(console, listener.error());
-  net::TlsAcceptor acceptor(*listener, invite::key_of(first->secret), 3s);
-  acceptor.add(invite::witness_key_of(invite::token_for_witness(first->secret)));
   const std::string keys = own_keys();
-  for (;;) {
-    auto channel = acceptor.accept(Deadline::in(1s));
-    if (!channel && channel.error().code != Errc::timeout) return fail(console, channel.error());
-    const auto invitation = read_invitation();
-    if (invitation && invitation->secret != first->secret) return exit_code::ok;
-    if (!invitation || own_keys() != keys) break;  // a new key is meant to lock strangers out
-    if (invitation->guest("node") == spent && invitation->guest("witness") == spent) break;
-    if (!channel) continue;
-    invite::Conversation guest(std::move(*channel));
-    const auto application = guest.receive<invite::Application>();
-    if (!application) continue;
-    guest.set_timeout(2min);
-    const auto admitted = Reception(console, *invitation, guest).admit(*application);
-    if (!admitted) static_cast<void>(guest.send(invite::Refused{admitted.error().what}));
-    if (admitted && !*admitted) continue;
-    console.err(
-        without_controls(fmt::format("{} at {}: {}", application->request.name, to_text(guest.channel().peer().ip),
-                                     admitted ? "admitted" : admitted.error().what)) +
-        "\n");
-  }
-  ::unlink(invitation_file);
+  const auto is_open = [&] {
+    const auto stored = read_invitation();
+    if (!stored || stored->secret != invitation->secret) return false;
+    *invitation = *stored;
+    return own_keys() == keys;  // a new key is meant to lock strangers out
+  };
+  if (const auto served = receive_guests(console, {}, *listener, *invitation, is_open); !served)
+    return fail(console, served.error());
+  if (const auto stored = read_invitation(); !stored || stored->secret == invitation->secret) ::unlink(invitation_file);
   return exit_code::ok;
+}
+
+int invite(const Console& console, InviteOptions options) {
+  const auto cluster = read_own_cluster(options);
+  if (!cluster) return fail(console, cluster.error());
+  if (const auto room = check_room(*cluster, options); !room) return fail(console, room.error());
+  for (const config::NodeConf& node : cluster->conf.nodes)
+    if (node.name == options.again) options.witness = node.witness;
+  const auto at = invitation_address(options);
+  if (!at) return fail(console, at.error());
+  const auto token = invite::random_token();
+  if (!token) return fail(console, token.error());
+  const auto listener = net::listen_on(*at);
+  if (!listener) {
+    console.err(fmt::format(
+        "systole: {}{}\n", listener.error().what,
+        listener.error().code != Errc::exists
+            ? ""
+            : "; another program, or another 'systole invite', is using this port: choose one with --port"));
+    return exit_code::unavailable;
+  }
+  console.err(fmt::format("Waiting for the new {}. Run this there within {} (it connects to TCP port {} here):\n\n",
+                          options.witness ? "witness" : "node", systole::to_text(options.timeout), at->port));
+  const JoinTokens tokens = tokens_of(*at, *token);
+  // Other users can read a program's arguments, but not those of the shell's built-in 'echo'.
+  console.out(fmt::format("echo '{}' | systole join --files-only {}-\n",
+                          options.witness ? tokens.for_witness : tokens.for_node, options.witness ? "--witness " : ""));
+  console.err("\n");
+  OpenInvitation invitation{.secret = *token, .lines = {}, .files_only = true};
+  invitation.assign(options.witness ? "node" : "witness", spent);
+  const Deadline end = Deadline::in(options.timeout);
+  if (const auto served = receive_guests(console, options, *listener, invitation, [&] { return !end.over(); }); !served)
+    return fail(console, served.error());
+  if (invitation.is_spent()) return exit_code::ok;
+  return fail(
+      console,
+      {Errc::timeout,
+       fmt::format("no machine joined within {}, and the token has expired. Run 'systole invite' again for a new one",
+                   systole::to_text(options.timeout))});
+}
+
+int fetch_files(const Console& console, JoinOptions options, bool as_witness) {
+  const auto token = check_guest(options, as_witness);
+  if (const auto none = token ? belongs_to_no_cluster(options.paths) : token.error(); !none)
+    return fail(console, none.error());
+  const auto done = Candidate(console, options, as_witness).apply(*token, Deadline::in(30s));
+  return done ? exit_code::ok : fail(console, done.error());
 }
 
 Result<Joined> become_member(const Console& console, const JoinOptions& options, bool as_witness, Duration timeout) {
   const auto joined = try_to_join(console, options, as_witness, timeout);
   if (!joined || *joined != Joined::later) return joined;
-  if (const auto kept = write_file(invitation_file, options.host, true, 0600); !kept) return kept.error();
+  if (const auto kept = write_file(invitation_file, options.token, true, 0600); !kept) return kept.error();
   std::vector<std::string> arguments{"join", "--witness", "--later", "-"};
   if (!options.name.empty()) arguments.push_back("--name=" + options.name);
   if (!options.addresses.empty()) arguments.push_back("--address=" + join(options.addresses, ","));
@@ -504,7 +719,7 @@ int join_later(const Console& console, JoinOptions options) {
        pause_for(1s, deadline.at());) {
     const auto token = read_file(invitation_file);
     if (!token) return exit_code::ok;  // another process has done it
-    options.host = *token;
+    options.token = *token;
     const auto joined = try_to_join(console, options, true, 30s);
     if (joined && *joined != Joined::later) break;
     if (!joined) {

@@ -39,7 +39,7 @@ class FromNothing(Founding):
         self.assertEqual(code, 0, said)
         invitation = Invitation(self, "n1")
         *command, token = invitation.line
-        code, said = self.run_at("n2", "systole", "join", "--address", "10.77.0.2", command[2], data=token + "\n")
+        code, said = self.run_at("n2", *command, "--address", "10.77.0.2", "-", data=token + "\n")
         self.assertEqual(code, 0, said)
         self.assertIn("node 'n2' of cluster 'shop'", said)
         self.assertEqual(invitation.end()[0], 0)
@@ -178,7 +178,7 @@ class GoesWrong(Founding):
         code, said = self.join("n2", [*command, flipped])
         self.assertEqual(code, 65, said)
         for _ in range(4):
-            code, said = self.join("n2", [*command, "0000-0000-0000-0000-0000-0000-0" + CHECK_OF_ZERO])
+            code, said = self.join("n2", [*command, "10.77.0.1/0000-0000-0000-0000-0000-0000-0" + CHECK_OF_ZERO])
             self.assertEqual(code, 1, said)
             self.assertIn("does not know this token", said)
         self.assert_untouched("n2")

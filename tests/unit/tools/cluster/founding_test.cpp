@@ -19,6 +19,7 @@
 #include "common/os/staged_files.hpp"
 #include "services/control/commands.hpp"
 #include "tests/golden/facts.hpp"
+#include "tools/cluster/standing_invitation.hpp"
 
 namespace systole::tools {
 namespace {
@@ -69,7 +70,7 @@ class Ear {
   std::string token() const {
     for (int i = 0; i < 1'000; ++i, ::usleep(10'000))
       if (const std::string text = all(); text.find("\n\n", text.find("| systole join ")) != std::string::npos)
-        return text.substr(text.find("echo ") + 5, 34);
+        return text.substr(text.find('/', text.find("echo ")) + 1, 34);
     return "";
   }
 
@@ -93,7 +94,8 @@ InitOptions one_node(const Folder& folder) {
 }
 
 const net::Address loopback = *net::parse_address("127.0.0.1");
-const invite::Request request{SYSTOLE_VERSION, "n2", {"127.0.0.2"}};
+const invite::Application request{
+    .program = SYSTOLE_VERSION, .name = "n2", .addresses = {"127.0.0.2"}, .files_only = true};
 
 /// A new cluster whose first node waits for a guest.
 struct Waiting {
@@ -174,7 +176,7 @@ TEST(Invite, concurrent_edits_of_cluster_conf_are_not_lost) {
   ASSERT_TRUE(guest.ask<invite::Offer>(request));
   std::ofstream(host.folder / "cluster.conf", std::ios::app) << "# mine\n";
   EXPECT_TRUE(
-      has_facts(guest.ask<invite::Committed>(invite::Prepared{}).error().what, {"cluster.conf", "'systole invite'"}));
+      has_facts(guest.ask<invite::Committed>(invite::Prepared{}).error().what, {"cluster.conf", "'systole join'"}));
   EXPECT_EQ(host.code.get(), 124);
   EXPECT_EQ(content(host.folder / "cluster.conf"), host.before + "# mine\n");
 }
@@ -182,6 +184,11 @@ TEST(Invite, concurrent_edits_of_cluster_conf_are_not_lost) {
 TEST(Invite, wrong_tokens_and_unexpected_messages_do_not_end_it) {
   Waiting host;
   EXPECT_EQ(host.connect().ask<invite::Committed>(invite::Prepared{}).error().code, Errc::refused);
+  invite::Application witness = request, starting = request;
+  witness.is_witness = true;
+  starting.files_only = false;
+  for (const auto& other : {witness, starting})
+    EXPECT_EQ(host.connect().ask<invite::Offer>(other).error().code, Errc::refused);
   for (int i = 0; i < 5; ++i)
     EXPECT_EQ(net::TlsChannel::connect(host.at, invite::key_of({9}), Deadline::in(60s)).error().code, Errc::permission);
   invite::Conversation guest = host.connect();
@@ -193,8 +200,8 @@ TEST(Invite, wrong_tokens_and_unexpected_messages_do_not_end_it) {
 
 TEST(Invite, another_version_of_the_programs_is_refused) {
   Waiting host(2s);
-  const auto offer = host.connect().ask<invite::Offer>(invite::Request{"0.0.9", "n2", {"127.0.0.2"}});
-  EXPECT_TRUE(has_facts(offer.error().what, {"'n2'", "0.0.9", "'n1'"}));
+  const auto offer = host.connect().ask<invite::Offer>(invite::Application{"0.0.9", "n2", {"127.0.0.2"}});
+  EXPECT_TRUE(has_facts(offer.error().what, {"'n2'", "0.0.9", SYSTOLE_VERSION}));
   EXPECT_EQ(host.code.get(), 124);
 }
 
@@ -210,14 +217,14 @@ struct Joining {
     JoinOptions options;
     options.paths.config = folder / "cluster.conf";
     options.paths.state_directory = folder / "state";
-    options.host = to_text(net::own_address(listener.get()));
-    options.token = invite::to_text(token);
+    options.token = to_text(net::own_address(listener.get())) + "/" + invite::to_text(token);
+    options.files_only = true;
     options.name = "n2";
-    code = std::async(std::launch::async, [this, options] { return join_cluster(ear.console(), options); });
+    code = std::async(std::launch::async, [this, options] { return fetch_files(ear.console(), options, false); });
   }
   invite::Conversation accept() const {
     invite::Conversation host(net::TlsAcceptor(listener, invite::key_of(token), 60s).accept(Deadline::in(60s)).value());
-    EXPECT_EQ(host.receive<invite::Request>().value().name, "n2");
+    EXPECT_EQ(host.receive<invite::Application>().value().name, "n2");
     return host;
   }
   std::string conf(const std::string& name) const {
@@ -240,7 +247,8 @@ TEST(Join, files_that_do_not_fit_are_refused_and_leave_nothing) {
   for (const bool bad_key : {false, true}) {
     Joining guest;
     const invite::Offer offer{"n1", guest.conf(bad_key ? "n2" : "another"), bad_key ? "none\n" : a_key, ""};
-    EXPECT_TRUE(has_facts(guest.accept().ask<invite::Prepared>(offer).error().what, {"'n2' cannot join: "}));
+    EXPECT_TRUE(
+        has_facts(guest.accept().ask<invite::Prepared>(offer).error().what, {bad_key ? "authkey" : "does not list"}));
     EXPECT_NE(guest.code.get(), 0);
     EXPECT_EQ(guest.folder.files(), 0u);
   }
