@@ -37,6 +37,7 @@ StagedFiles::~StagedFiles() {
 
 Result<void> StagedFiles::stage(File file, std::string_view content, mode_t mode, uid_t owner, gid_t group) {
   file.temporary = fmt::format("{}.{}.new", file.path, ::getpid());
+  ::unlink(file.temporary.c_str());  // after a power loss, a daemon often gets its old process id again
   const Fd fd(::open(file.temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!fd) return errno_error(fmt::format("cannot create {}", file.temporary));
   const std::string temporary = file.temporary;

@@ -266,6 +266,15 @@ TEST(Join, a_file_created_concurrently_is_not_replaced) {
   EXPECT_EQ(guest.folder.files(), 1u);
 }
 
+TEST(Keygen, replaces_a_temporary_file_from_before_a_power_loss) {
+  const Folder folder;
+  ToolContext here;
+  EXPECT_EQ(keygen(here, folder / "authkey", KeyStep::first), 0) << here.err;
+  std::ofstream(folder / "authkey." + std::to_string(::getpid()) + ".new") << "half";
+  EXPECT_EQ(keygen(here, folder / "authkey", KeyStep::add), 0) << here.err;
+  EXPECT_EQ(folder.files(), 1u);
+}
+
 TEST(Keygen, appends_a_key_and_keeps_the_file_mode) {
   const Folder folder;
   ToolContext here;
