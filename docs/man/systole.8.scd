@@ -508,7 +508,7 @@ encrypted. Both nodes need *mariadb-backup*.
 The command refuses to replace a database that contains data, unless you add *--discard-data*.
 
 *--discard-data*
-	Move the existing database to _DATADIR.before-systole-TIME_. Nothing deletes that directory.
+	Move the existing database to _DATADIR.systole-old_. Nothing deletes that directory.
 
 *--address* _ADDRESS_, *--password-file* _FILE_
 	The same as for *systole mysql create*.

@@ -73,10 +73,11 @@ class Confined(ShopCase, Scenarios):
             self.assertEqual(self.at(name, f"getfattr --only-values -n security.selinux /var/lib/mysql{path}"), LABEL)
 
     def reseed(self, name):
-        before = self.at(name, "stat -c %i /var/lib/mysql")
+        before = self.at(name, "stat -c %i /var/lib/mysql/mysql")
         self.at(name, "systole mysql reseed --yes")
-        wait_until(lambda: self.shop.machine(name).run("stat", "-c", "%i", "/var/lib/mysql").stdout != before, PATIENCE,
-                   "the copy to replace the database", state=lambda: self.shop.machine(name).journal("-n", 40))
+        wait_until(lambda: self.shop.machine(name).run("stat", "-c", "%i", "/var/lib/mysql/mysql").stdout != before,
+                   PATIENCE, "the copy to replace the database",
+                   state=lambda: self.shop.machine(name).journal("-n", 40))
         self.until_well()
         self.all_are_labelled(name)
 

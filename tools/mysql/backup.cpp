@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole mysql backup`. The copy is made and tested in DIR/next/data, which belongs to the server's user. Root then
+// `systole mysql backup`. The copy is made and tested in DIR/next/copy, which belongs to the server's user. Root then
 // moves it to files of its own, so that an intruder in the server can neither read nor change earlier backups.
 #include "tools/mysql/backup.hpp"
 
@@ -15,6 +15,8 @@
 #include <utility>
 
 #include "agents/kit/attributes.hpp"
+#include "agents/mysql/jobs/copy.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -50,12 +52,12 @@ class BackupRun {
 
   Result<void> run() {
     if (auto made = make_folder(folder_of(folder_)); !made) return made;
-    // The server's user must reach the folder next/data, but must not list or lock this one.
+    // The server's user must reach the folder next/copy, but must not list or lock this one.
     if (::mkdir(folder_.c_str(), 0700) == 0 ? ::chmod(folder_.c_str(), 0711) != 0 : errno != EEXIST)
       return errno_error(fmt::format("cannot create '{}'", folder_));
     const auto lock = lock_backups(folder_, owner_);
     if (!lock) return lock.error();
-    if (auto gone = remove_tree(next_); !gone) return gone;
+    if (auto gone = mysql::remove_tree(next_); !gone) return gone;
     if (auto found = find_newest(); !found) return found;
     // Neither a failure here nor one of the archive must prevent a backup.
     if (const auto removed = options_.daily || options_.keep != 0 ? remove_expired() : Result<void>(); !removed)
@@ -67,7 +69,7 @@ class BackupRun {
     const std::int64_t age_s = newest_ ? std::time(nullptr) - newest_->time_s : -1;
     if (!options_.daily || age_s < 0 || age_s >= backup_every_s || newest_->series != product_series(server_)) {
       const auto taken = take();
-      const auto gone = remove_tree(next_);
+      const auto gone = mysql::remove_tree(next_);
       if (!taken || !gone) return taken ? gone : taken;
       if (!archived) say(fmt::format("Note: {}.\n", std::exchange(archived, {}).error().what));
     }
@@ -126,7 +128,7 @@ class BackupRun {
                   .keep_days = keep_days_,
                   .rewinds = view_.record.rewinds};
     say(fmt::format("  - copying the database on {}\n", view_.self));
-    if (auto copied = server_.traits().clones ? clone_mysql(backup) : copy_mariadb(backup); !copied) return copied;
+    if (auto copied = copy_database(backup); !copied) return copied;
     if (auto proven = prove(backup); !proven) return proven;
     backup.archived = backup.position;
     if (auto stored = store_data(data_, owner_, backup); !stored) return stored;
@@ -153,7 +155,7 @@ class BackupRun {
     if (!table->empty())
       return Error{Errc::refused, fmt::format("{} cannot be backed up: it is outside of the datadir{}", *table,
                                               server_.traits().clones ? ", or does not use InnoDB" : "")};
-    if (auto fits = need_room(folder_, mysql::size_of_database(server_.settings)); !fits) return fits;
+    if (auto fits = mysql::check_room(mysql::size_of_database(server_.settings), folder_); !fits) return fits;
     const auto rights = owner_.rights();
     if (!rights) return rights.error();
     if (::eaccess(next_.c_str(), X_OK) == 0) return {};
@@ -162,40 +164,38 @@ class BackupRun {
                                                server_.settings.user, folder_)};
   }
 
-  Result<void> copy_mariadb(Backup& backup) const {
-    const Time deadline = boot_time() + backup_timeout;
-    if (auto made = owner_.provide_folder(data_, 0700); !made) return made;
-    if (auto labelled = mysql::copy_label(server_.settings.datadir, data_); !labelled) return labelled;
-    if (auto copied = mysql::copy_locally(server_.settings, data_, "/run/systole-mysql-" + purpose_, deadline); !copied)
-      return copied;
-    backup.time_s = std::time(nullptr);
-    const auto place = mysql::place_of_backup(server_.settings, data_);
-    if (!place) return place.error();
+  Result<mysql::CopyPosition> locate(const mysql::Coordinates& place) const {
     const auto text = MysqlClient(control_login(server_))
                           .value(fmt::format("SELECT CONCAT(BINLOG_GTID_POS({}, {}), ';', @@global.gtid_binlog_state)",
-                                             sql_literal(place->file), place->position),
+                                             sql_literal(place.file), place.position),
                                  table_check_timeout);
     if (!text) return text.error();
     const std::vector<std::string> parts = split(*text, ';');
     const auto position = parts.size() == 2 ? mysql::parse_gtids(parts[0]) : std::nullopt;
     const auto known = parts.size() == 2 ? mysql::parse_gtids(parts[1]) : std::nullopt;
     if (!position || !known) return Error{Errc::invalid, "the server does not know the position of the copy"};
-    backup.position = mysql::position_of(*position);
-    backup.state = mysql::state_up_to(backup.position.list, *known);
-    return mysql::prepare_copy(server_.settings, data_, deadline);
+    return mysql::CopyPosition{*position, mysql::state_up_to(mysql::position_of(*position), *known)};
   }
 
-  /// The server creates the folder itself.
-  Result<void> clone_mysql(Backup& backup) const {
-    const std::string home = data_ + "/.clone";
-    if (auto made = owner_.provide_folder(data_, 0700); !made) return made;
-    if (auto labelled = mysql::copy_label(server_.settings.datadir, data_); !labelled) return labelled;
-    if (auto made = owner_.provide_folder(home, 0700); !made) return made;
-    const std::string statement = "CLONE LOCAL DATA DIRECTORY = " + sql_literal(home + "/data");
-    if (auto cloned = MysqlClient(control_login(server_)).run(statement, backup_timeout); !cloned) return cloned;
-    backup.time_s = std::time(nullptr);
-    const auto moved = mysql::move_up(home + "/data", data_, owner_);
-    return moved ? Result<void>() : moved.error();
+  Result<void> copy_database(Backup& backup) const {
+    const Deadline deadline = Deadline::in(backup_timeout);
+    const auto with_time = [&](Result<void> transferred) {
+      backup.time_s = std::time(nullptr);
+      return transferred;
+    };
+    const auto clone = [&](const std::string& folder) {
+      const std::string statement = "CLONE LOCAL DATA DIRECTORY = " + sql_literal(folder);
+      return with_time(MysqlClient(control_login(server_)).run(statement, deadline.left()));
+    };
+    const auto back_up = [&](const std::string& folder) {
+      return with_time(mysql::copy_locally(server_.settings, folder, "/run/systole-mysql-" + purpose_, deadline.at()));
+    };
+    const mysql::CopyTransport transport{clone, back_up, [&](const auto& place) { return locate(place); }};
+    const auto copied = mysql::make_copy(server_.settings, workspace_, transport, deadline);
+    if (!copied) return copied.error();
+    backup.position = mysql::position_of(copied->position);
+    backup.state = copied->state;
+    return {};
   }
 
   /// Starts a server on the copy, which must be able to open each table. The copy forgets which server it came from.
@@ -236,7 +236,7 @@ class BackupRun {
     for (const std::string& old : *expired) {
       if (::rename(old.c_str(), next_.c_str()) != 0) return errno_error(fmt::format("cannot remove '{}'", old));
       const auto flushed = flush_folder(folder_);
-      if (auto gone = flushed ? remove_tree(next_) : flushed; !gone) return gone;
+      if (auto gone = flushed ? mysql::remove_tree(next_) : flushed; !gone) return gone;
       say(fmt::format("  - removed '{}', which the last {} do not need\n", old, plural(keep_days_, "day")));
     }
     return {};
@@ -286,7 +286,8 @@ class BackupRun {
   const MysqlView& view_;
   const OwnServer& server_;
   const mysql::Owner owner_;
-  const std::string folder_, next_ = folder_ + "/next", data_ = next_ + "/data";
+  const std::string folder_, next_ = folder_ + "/next";
+  const std::string workspace_ = next_ + "/copy", data_ = mysql::database_in(workspace_);
   const std::string purpose_ = "backup-" + view_.resource;
   std::vector<std::string> all_;  // before this run
   std::optional<Backup> newest_;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/interrupt.hpp"
@@ -70,15 +71,12 @@ Result<SideServer> SideServer::start(const OwnServer& server, const std::string&
 Result<SideServer> rebuild(const OwnServer& server, const RestorePlan& plan, const std::string& folder,
                            const std::string& purpose) {
   const mysql::Owner owner(server.settings);
-  if (const auto gone = remove_tree(folder); !gone) return gone.error();
-  if (const auto made = owner.provide_folder(folder, 0700); !made) return made.error();
-  if (const auto labelled = mysql::copy_label(server.settings.datadir, folder); !labelled) return labelled.error();
+  if (const auto made = mysql::create_workspace(server.settings, folder); !made) return made.error();
   std::uint64_t bytes = plan.backup.bytes();
   for (const mysql::ReplayedLog& log : plan.logs) bytes += log.end;
-  if (const auto fits = need_room(folder, bytes); !fits) return fits.error();
+  if (const auto fits = mysql::check_room(bytes, folder); !fits) return fits.error();
   say(fmt::format("  - copying the backup ({}) to '{}'\n", size_in_words(plan.backup.bytes()), folder));
-  const std::string datadir = rebuilt_in(folder);
-  if (const auto made = owner.provide_folder(datadir, 0700); !made) return made.error();
+  const std::string datadir = mysql::database_in(folder);
   if (const auto unpacked = unpack_data(plan.backup, owner, datadir); !unpacked) return unpacked.error();
   auto side = SideServer::start(server, datadir, purpose);
   if (!side || plan.logs.empty()) return side;

@@ -27,12 +27,8 @@ struct SideServer {
   Result<void> stop() { return process.stop(30min); }
 };
 
-/// Creates `folder` again, with a datadir that has the backup and the planned transactions. Returns its server.
+/// Creates the workspace `folder`, whose database has the backup and the planned transactions. Returns its server.
 Result<SideServer> rebuild(const OwnServer& server, const RestorePlan& plan, const std::string& folder,
                            const std::string& purpose);
-/// Returns that datadir. It is not the folder itself, whose name may begin with a dot: MySQL would not start there.
-inline std::string rebuilt_in(const std::string& folder) {
-  return folder + "/.new/data";
-}
 
 }  // namespace systole::tools

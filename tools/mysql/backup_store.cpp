@@ -7,7 +7,6 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -259,22 +258,6 @@ std::string whole_path(const std::string& path) {
   std::string whole = std::filesystem::weakly_canonical(std::filesystem::absolute(path, none), none);
   while (whole.size() > 1 && whole.back() == '/') whole.pop_back();
   return whole.empty() ? path : whole;
-}
-
-Result<void> remove_tree(const std::string& path) {
-  std::error_code problem;
-  std::filesystem::remove_all(path, problem);  // it follows no symbolic link
-  return problem ? errno_error(fmt::format("cannot remove '{}'", path), problem.value()) : Result<void>();
-}
-
-Result<void> need_room(const std::string& folder, std::uint64_t bytes) {
-  struct statvfs about {};
-  if (::statvfs(folder.c_str(), &about) != 0) return errno_error(fmt::format("cannot read '{}'", folder));
-  const std::uint64_t free = static_cast<std::uint64_t>(about.f_bavail) * about.f_frsize;
-  const std::uint64_t needed = bytes + bytes / 10 + (64ULL << 20);
-  if (free >= needed) return {};
-  return Error{Errc::refused, fmt::format("{} are needed in '{}', but only {} are free", size_in_words(needed), folder,
-                                          size_in_words(free))};
 }
 
 Result<void> store_data(const std::string& from, const mysql::Owner& owner, Backup& backup) {

@@ -65,10 +65,6 @@ Result<Fd> lock_backups(const std::string& folder, const mysql::Owner& owner);
 
 /// Returns the absolute path, without symbolic links and a final slash.
 std::string whole_path(const std::string& path);
-/// Deletes the folder with its contents, if it exists.
-Result<void> remove_tree(const std::string& path);
-/// Returns Errc::refused if the file system of the folder has no room for that much data.
-Result<void> need_room(const std::string& folder, std::uint64_t bytes);
 
 /// Moves the owner's database in `from` to the backup's folder, and lists its files in `backup`.
 Result<void> store_data(const std::string& from, const mysql::Owner& owner, Backup& backup);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include "agents/kit/logging.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "cib/xml/cib_xml.hpp"
@@ -242,15 +243,17 @@ void inspect_server(Creation& it) {
 
 void check_data(Creation& it) {
   const std::string& datadir = it.server.settings.datadir;
-  const DataDir data = check_datadir(datadir);
+  const DataDir data = check_datadir(it.server.settings);
   using State = DataDir::State;
   if (data.state == State::missing || data.state == State::strange)
     it.faults.push_back(
         fmt::format("'{}' contains no database: run this command on the server that has the data", datadir));
-  if (data.state == State::unfinished)
+  if (const mysql::CopyPlaces places(it.server.settings); places.is_pending())
     it.faults.push_back(
-        fmt::format("'{}' contains an incomplete copy ('{}'): run this command on the server that has the data",
-                    datadir, unfinished_mark(datadir)));
+        data.state == State::moving
+            ? fmt::format("'{}' contains an incomplete copy: run this command on the server that has the data", datadir)
+            : fmt::format("the copy in '{}' would replace the database at its next start: move it away",
+                          places.ready()));
   if (data.state == State::fresh)
     it.warnings.push_back(
         fmt::format("'{}' contains no user data. This is fine for a new database; if the other server has the data, "

@@ -2,20 +2,18 @@
 // `systole mysql join` copies the primary's data to the local server and makes it a replica.
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 #include <cerrno>
-#include <filesystem>
 #include <string>
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/dialect.hpp"
-#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/result.hpp"
@@ -39,19 +37,16 @@
 namespace systole::tools {
 namespace {
 
-// Copies the primary's database for `systole mysql join`. The agent does that with its action "copy", as for a replica
-// that needs a new copy.
-
 constexpr Duration copy_timeout = 24h, report_every = 10s;
 
-/// The empty datadir must have the mark of an incomplete copy, and has that of a complete one afterwards
-/// (datadir.hpp). Prints the progress. After an error or Ctrl-C, no process is left, and no node is asked for a
-/// copy.
+/// Has the agent fetch a copy of the primary's database into CopyPlaces::incoming(), and prints the progress. After an
+/// error or Ctrl-C, no process is left, and no node is asked for a copy.
 Result<void> fetch_copy(const std::string& resource) {
   auto request = request_for_resource("ocf:systole:mysql", resource, "copy");
   if (!request) return request.error();
   request->timeout = copy_timeout;
   const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
+  const Deadline deadline = Deadline::in(copy_timeout + tool_timeout);
   Time reported_at = boot_time();
   std::string last_line;
   const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;  // then one line is redrawn, and must not wrap
@@ -62,7 +57,7 @@ Result<void> fetch_copy(const std::string& resource) {
       last_line = line;
       say(is_terminal ? fmt::format("{}\033[?7l     {}\033[?7h", erase_line, line) : fmt::format("     {}\n", line));
     }
-    return not_interrupted();
+    return deadline.over() ? Error{Errc::timeout, "the copy did not finish within 24 hours"} : not_interrupted();
   });
   if (is_terminal) say(erase_line);
   if (ran && ran->code == 0) return {};
@@ -91,16 +86,11 @@ struct Joining : SetupState {
   bool replaced = false;                   // the listed copy was on another machine or a lost disk
   std::vector<std::string> old_logs = {};  // outside of the datadir, to be renamed
   std::vector<std::string> differences = {};
-};
 
-std::uint64_t free_bytes_for(std::string path) {
-  struct statvfs about {};
-  while (::statvfs(path.c_str(), &about) != 0) {
-    if (errno != ENOENT || path.size() <= 1) return UINT64_MAX;  // the free space is unknown
-    path = folder_of(path);
-  }
-  return static_cast<std::uint64_t>(about.f_bavail) * about.f_frsize;
-}
+  /// An earlier run may have fetched the copy already.
+  bool needs_copy() const { return options.again || (data.state != State::copied && data.state != State::moving); }
+  bool has_no_user_data() const { return data.state == State::missing || data.state == State::fresh; }
+};
 
 void check_cib(Joining& it) {
   const CibFacts& cib = it.cluster.cib;
@@ -114,8 +104,8 @@ void check_cib(Joining& it) {
     return;
   }
   const bool listed = has(cib.databases, it.cluster.self);
-  const bool prepared = it.drop_in.ours && ::access(it.names.credentials_file().c_str(), F_OK) == 0 &&
-                        check_datadir(it.server.settings.datadir).state != State::missing;
+  const bool has_credentials = ::access(it.names.credentials_file().c_str(), F_OK) == 0 || errno != ENOENT;
+  const bool prepared = it.drop_in.ours && has_credentials && check_datadir(it.server.settings).state != State::missing;
   it.joined = listed && prepared;
   it.replaced = listed && !prepared;
   if (it.joined) return;
@@ -207,11 +197,11 @@ void check_primary(Joining& it) {
       MysqlClient(it.primary)
           .value("SELECT COALESCE(SUM(DATA_LENGTH + INDEX_LENGTH), 0) FROM information_schema.TABLES", 60s);
   if (size) it.primary_bytes = parse_int<std::uint64_t>(*size).value_or(0);
-  const std::uint64_t free = free_bytes_for(it.server.settings.datadir), needed = it.primary_bytes + room_beside;
-  if (it.data.state != State::seeded && free < needed)
-    it.faults.push_back(fmt::format("the data of {} take {}, but only {} are free at '{}'; {} are needed", node,
-                                    size_in_words(it.primary_bytes), size_in_words(free), it.server.settings.datadir,
-                                    size_in_words(needed)));
+  if (!it.needs_copy()) return;
+  std::string folder = it.server.settings.datadir;
+  while (folder.size() > 1 && !is_folder(folder)) folder = folder_of(folder);
+  if (const auto fits = mysql::check_room(it.primary_bytes + room_beside, folder); !fits)
+    it.faults.push_back(fits.error().what);
 }
 
 /// Files outside the datadir are not moved aside with it.
@@ -221,33 +211,28 @@ void check_other_files(Joining& it) {
         fmt::format("the server keeps database files outside its datadir ({}), where they would conflict with those of "
                     "the copy: remove this option from its configuration",
                     option));
-  for (const std::string_view name : {"log-bin", "relay-log"})
-    if (const auto log = mysql::option_value(it.server.options, name);
-        log && log->starts_with('/') && has_old_logs(*log)) {
-      if (it.options.discard_data)
-        it.old_logs.push_back(*log);
-      else
-        it.faults.push_back(fmt::format(
-            "there are old logs of this server at '{}' ({}), which would be taken for logs of the copy. If you "
-            "do not need them, add --discard-data: it renames them and deletes nothing",
-            *log, name));
-    }
+  const auto logs = old_logs(it.server.options);
+  if (!logs) return it.faults.push_back(logs.error().what);
+  it.old_logs = *logs;
+  if (!logs->empty() && !it.options.discard_data)
+    it.faults.push_back(
+        fmt::format("there are old logs of this server at '{}', which would be taken for logs of the copy. If you "
+                    "do not need them, add --discard-data: it renames them and deletes nothing",
+                    join(*logs, "' and '")));
 }
 
 void check_data(Joining& it) {
   const std::string& datadir = it.server.settings.datadir;
-  it.data = check_datadir(datadir);
-  if (it.data.state != State::seeded) check_other_files(it);
-  if (it.data.state != State::in_use && it.data.state != State::strange) return;
+  it.data = check_datadir(it.server.settings);
+  if (!it.needs_copy()) return;
+  check_other_files(it);
+  if (it.has_no_user_data() || it.options.discard_data) return;
   const std::string what = it.data.state == State::in_use
                                ? fmt::format("'{}' contains databases: {}", datadir, join(it.data.databases, ", "))
                                : fmt::format("'{}' contains files, but no database", datadir);
-  if (!it.options.discard_data)
-    it.faults.push_back(what +
-                        ". The copy would replace them. If you do not need them, add --discard-data: it moves them "
-                        "aside and deletes nothing");
-  else if (it.data.own_mount)
-    it.faults.push_back(what + ". It is a separate file system, which cannot be moved aside: move its content away");
+  it.faults.push_back(what +
+                      ". The copy would replace them. If you do not need them, add --discard-data: it moves them "
+                      "aside and deletes nothing");
 }
 
 Joining prepare_joining(const SetupOptions& options, Log& log) {
@@ -258,31 +243,9 @@ Joining prepare_joining(const SetupOptions& options, Log& log) {
   check_services(it);
   if (!it.server.release) return it;
   check_data(it);
-  if (it.data.state != State::unfinished) check_started_by_service(it);
+  check_started_by_service(it);
   if (it.cluster.cib.resource && is_primary(it.cluster.view)) check_primary(it);
   return it;
-}
-
-std::string what_becomes_of_data(const Joining& it) {
-  const std::string& datadir = it.server.settings.datadir;
-  switch (it.data.state) {
-    case State::missing:
-      return fmt::format("'{}' is empty and gets a new database", datadir);
-    case State::fresh:
-      return fmt::format("'{}', which contains no user data, is replaced by a new database{}", datadir,
-                         it.data.own_mount
-                             ? "; it is a separate file system, which cannot be moved aside, so this cannot be undone"
-                             : "");
-    case State::unfinished:
-      return fmt::format("the remains of an earlier attempt in '{}' are removed, and a new database is created",
-                         datadir);
-    case State::seeded:
-      return fmt::format("'{}' is already a complete copy from an earlier attempt: {}", datadir, it.data.note);
-    case State::in_use:
-    case State::strange:
-      return fmt::format("'{0}' is moved to '{0}.before-systole-TIME', and a new database is created", datadir);
-  }
-  return {};
 }
 
 std::vector<std::string> plan_of(const Joining& it) {
@@ -296,29 +259,18 @@ std::vector<std::string> plan_of(const Joining& it) {
   plan.push_back(drop_in_plan(it));
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(fmt::format("{}: stopped and disabled", names));
-  plan.push_back(what_becomes_of_data(it));
-  if (it.data.state != State::seeded)
-    plan.push_back(fmt::format("all databases and accounts of {}, about {}, are copied to it while clients write",
-                               primary, size_in_words(it.primary_bytes)));
+  const std::string& datadir = it.server.settings.datadir;
+  if (it.needs_copy()) {
+    plan.push_back(fmt::format("all databases and accounts of {}, about {}, are copied while clients write", primary,
+                               size_in_words(it.primary_bytes)));
+    plan.push_back(fmt::format("the copy replaces the content of '{}', which {}", datadir,
+                               it.has_no_user_data() ? "has no user data" : "is kept as DATADIR.systole-old"));
+  } else {
+    plan.push_back(fmt::format("'{}' keeps the complete copy from an earlier attempt", datadir));
+  }
   plan.push_back(fmt::format("the cluster runs an instance of '{}' on {}, too, which follows {}", it.names.clone(),
                              it.cluster.self, primary));
   return plan;
-}
-
-/// Empties a datadir that could not be moved aside or had no complete database. Its service must not start the partial
-/// copy.
-Result<void> empty_again(const Joining& it) {
-  const std::string datadir = real_datadir(it.server.settings.datadir);
-  if (const auto ended = end_left_server(it.server); !ended) return ended;
-  if (const auto emptied = empty_datadir(datadir); !emptied) return emptied;
-  if (it.data.state != State::missing)
-    return Error{Errc::refused,
-                 fmt::format("it is empty now. If an earlier run moved a database aside, it is '{}.before-systole-…'. "
-                             "For a copy, run this command again; for an empty database, run mariadb-install-db",
-                             datadir)};
-  if (::unlink(unfinished_mark(datadir).c_str()) != 0 && errno != ENOENT)
-    return errno_error(fmt::format("cannot remove '{}'", unfinished_mark(datadir)));
-  return {};
 }
 
 Result<void> move_logs(const Joining& it, Undo& undo) {
@@ -331,41 +283,11 @@ Result<void> move_logs(const Joining& it, Undo& undo) {
   return {};
 }
 
-/// Provides an empty datadir with our mark. Returns the new path of the old one; "" if it was not moved.
-Result<std::string> clear_datadir(const Joining& it, Undo& undo) {
-  const std::string datadir = real_datadir(it.server.settings.datadir);
-  if (const auto ended = end_left_server(it.server); !ended) return ended.error();
-  if (const auto moved = move_logs(it, undo); !moved) return moved.error();
-  std::string aside;
-  const bool whole = it.data.state == State::fresh || it.data.state == State::in_use || it.data.state == State::strange;
-  if (whole && !it.data.own_mount) {
-    const auto moved = move_aside(datadir, time_for_names());
-    if (!moved) return moved.error();
-    aside = *moved;
-    undo.add(fmt::format("restore '{}'", datadir), [&it, datadir, aside]() -> Result<void> {
-      if (const auto ended = end_left_server(it.server); !ended) return ended;
-      return move_back(datadir, aside);
-    });
-    if (it.data.state != State::fresh) say(fmt::format("  - moved the content of '{}' to '{}'\n", datadir, aside));
-  }
-  if (aside.empty())
-    undo.add(
-        fmt::format("restore '{}'", datadir), [&it] { return empty_again(it); }, Undo::Weight::decides);
-  struct stat present {};
-  const mode_t mode = ::stat(datadir.c_str(), &present) == 0 ? present.st_mode & 07777U : 0700U;
-  if (const auto made = mysql::Owner(it.server.settings).provide_folder(datadir, mode); !made) return made.error();
-  if (const auto marked =
-          mysql::DatadirMark(it.server.settings, "unfinished").set("a copy that 'systole mysql join' began\n");
-      !marked)
-    return marked.error();
-  if (const auto emptied = empty_datadir(datadir); !emptied) return emptied.error();
-  return aside;
-}
-
 /// Changes the configuration, and repeats that if another node joined at the same time and the number of instances is
 /// wrong.
 Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
-  for (std::size_t reported = 0;;) {
+  const Deadline deadline = Deadline::in(sync_timeout);
+  for (std::size_t reported = 0; !deadline.over();) {
     const auto cib = query_cib("/cib/configuration");
     if (!cib) return cib.error();
     const CibFacts now = read_cib(*cib, names);
@@ -376,22 +298,65 @@ Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
     const auto set = modify_cib(joined_xml(names, self, instances));
     if (!set) return set.error();
   }
+  return Error{Errc::timeout,
+               fmt::format("the cluster's configuration does not keep {} as a node of the database", self)};
 }
 
-Result<void> seed_here(const Joining& it, Undo& undo, std::string& aside) {
-  if (it.data.state == State::seeded) {
-    say(fmt::format("  - '{}' already contains a copy: {}\n", it.server.settings.datadir, it.data.note));
-    return {};
+Result<mysql::Lock> lock_instance(const Joining& it) {
+  return mysql::StateFile(agents::paths_from(process_environment()), it.names.resource).lock_instance();
+}
+
+/// Reverts install_copy(), however far it came. `old` is the name that the former database gets.
+Result<void> put_back(const Joining& it, const std::string& old) {
+  const mysql::CopyPlaces places(it.server.settings);
+  const auto lock = lock_instance(it);
+  if (!lock) return lock.error();
+  if (places.is_pending() && !places.is_moving()) return places.discard(places.ready());
+  if (const auto settled = places.settle(*lock); !settled) return settled;
+  if (::access(old.c_str(), F_OK) != 0 && errno == ENOENT) return {};
+  const auto copy = places.replace(*lock, old);
+  return copy ? places.discard(*copy) : copy.error();
+}
+
+/// Creates a missing datadir, and makes the server's user its owner.
+Result<void> provide_datadir(const mysql::Settings& settings) {
+  struct stat present {};
+  const mode_t mode = ::stat(settings.datadir.c_str(), &present) == 0 ? present.st_mode & 07777U : 0700U;
+  return mysql::Owner(settings).provide_folder(real_datadir(settings.datadir), mode);
+}
+
+/// Replaces the database by a copy, and sets `old` to where it is afterwards.
+Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
+  const auto lock = lock_instance(it);
+  if (!lock) return lock.error();
+  if (const auto made = provide_datadir(it.server.settings); !made) return made;
+  const mysql::CopyPlaces places(it.server.settings);
+  if (const auto settled = places.settle(*lock); !settled) return settled;
+  if (!it.needs_copy()) {
+    // The interrupted replacement may have been that of put_back().
+    if (check_datadir(it.server.settings).state != State::copied)
+      return Error{Errc::exists,
+                   fmt::format("'{}' has its former database again: repeat this command", places.datadir())};
+    say(fmt::format("  - '{}' already contains a copy\n", places.datadir()));
+    return places.remove_incoming();
   }
-  const auto cleared = clear_datadir(it, undo);
-  if (!cleared) return cleared.error();
-  aside = *cleared;
+  const auto name = places.free_name();
+  if (!name) return name.error();
+  if (const auto moved = move_logs(it, undo); !moved) return moved;
+  undo.add("remove the incomplete copy", [places] { return places.remove_incoming(); });
   say(fmt::format("  - copying about {} from {}\n", size_in_words(it.primary_bytes), it.cluster.view.record.primary));
   const Time begin = boot_time();
   if (const auto copied = fetch_copy(it.names.resource); !copied) return copied;
-  say(fmt::format("  - copied in {:.1f} s: {}\n", static_cast<double>(to_ms(boot_time() - begin)) / 1000,
-                  check_datadir(it.server.settings.datadir).note));
-  return {};
+  say(fmt::format("  - copied in {:.1f} s\n", static_cast<double>(to_ms(boot_time() - begin)) / 1000));
+  old = *name;
+  // The service must not start a part of a database.
+  undo.add(
+      fmt::format("restore '{}'", places.datadir()), [&it, &old] { return put_back(it, old); }, Undo::Weight::decides);
+  const auto replaced = places.replace(*lock, mysql::database_in(places.incoming()));
+  if (!replaced) return replaced.error();
+  old = *replaced;
+  if (!it.has_no_user_data()) say(fmt::format("  - moved the content of '{}' to '{}'\n", places.datadir(), old));
+  return places.remove_incoming();
 }
 
 /// The cluster must start nothing here before there is a copy, and must forget its earlier attempts.
@@ -405,7 +370,7 @@ Result<void> take_out(const Joining& it) {
   return {};
 }
 
-Result<void> prepare(const Joining& it, Undo& undo, std::string& aside) {
+Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
   Undo kept(complain);  // never used
   SetupSteps steps(it.names, it.server, it.options.again ? kept : undo);
   const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
@@ -416,7 +381,7 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& aside) {
       [&] { return steps.write_credentials(it.primary.password, it.password_round); },
       [&] { return steps.write_drop_in(it.drop_in, id, it.before); },
       [&] { return steps.retire_services(it.services, it.before); },
-      [&] { return seed_here(it, undo, aside); },
+      [&] { return install_copy(it, undo, old); },
       // A record that this node has kept is that of its former database.
       [&] { return mysql::OwnCopy(agents::paths_from(process_environment()), it.names.resource).remove(); },
       [&] {
@@ -455,9 +420,6 @@ int wait_for_sync(const Joining& it, Log& log) {
   // The cluster manager learns a moment later that the replica can be promoted; 'systole status' would report a
   // problem.
   if (it.cluster.crmd) (void)control::wait_until_idle(true, tool_timeout);
-  const std::string mark = seeded_mark(it.server.settings.datadir);
-  if (::unlink(mark.c_str()) != 0 && errno != ENOENT)
-    complain(fmt::format("systole mysql join: cannot remove '{}', which is no longer needed\n", mark));
   say(fmt::format("\n{} is a replica in sync now ({:.1f} s after the copy).\n\n{}", it.cluster.self,
                   static_cast<double>(to_ms(boot_time() - begin)) / 1000, status_or_error(check_again())));
   return exit_code::ok;
@@ -473,14 +435,13 @@ int act(const Joining& it, Log& log) {
     return wait_for_sync(it, log);
   }
   Undo undo(complain);
-  std::string aside;
-  const auto done = prepare(it, undo, aside);
+  std::string old;
+  const auto done = prepare(it, undo, old);
   if (!done) return take_back("join", done.error(), undo);
-  const int code = wait_for_sync(it, log);
-  std::error_code problem;
-  if (code == exit_code::ok && !aside.empty() && it.data.state == State::fresh)
-    std::filesystem::remove_all(aside, problem);  // the package's empty database
-  return code;
+  if (it.has_no_user_data())
+    if (const auto gone = mysql::CopyPlaces(it.server.settings).discard(old); !gone)
+      complain(fmt::format("systole mysql join: {}\n", gone.error().what));
+  return wait_for_sync(it, log);
 }
 
 }  // namespace

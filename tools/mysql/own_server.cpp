@@ -2,7 +2,6 @@
 #include "tools/mysql/own_server.hpp"
 #include <fmt/format.h>
 #include <pwd.h>
-#include <signal.h>
 #include <unistd.h>
 #include <algorithm>
 #include <array>
@@ -23,8 +22,6 @@
 
 namespace systole::tools {
 namespace {
-
-constexpr Duration kill_timeout = 30s;
 
 void take_version(OwnServer& server, std::string_view printed) {
   const auto dialect = mysql::Dialect::of_program(printed);
@@ -179,16 +176,6 @@ Login control_login(const OwnServer& server) {
           .password = server.settings.control.password,
           .server_user = server.settings.user,
           .product = server.settings.product};
-}
-
-Result<void> end_left_server(const OwnServer& server) {
-  for (;;) {
-    const auto left = mysql::ServerProcess::find(server.settings.place());
-    if (!left) return is_absent(left) ? Result<void>() : left.error();
-    if (const auto reported = left->signal(SIGKILL); !reported) return reported;
-    if (!left->ended_by(Deadline::in(kill_timeout)))
-      return Error{Errc::timeout, fmt::format("the server, pid {}, cannot be killed", left->pid())};
-  }
 }
 
 ServerSettings printed_settings(std::string_view output) {

@@ -35,9 +35,6 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
 /// The agent's own account.
 Login control_login(const OwnServer& server);
 
-/// Kills a server on this datadir that a killed run has left.
-Result<void> end_left_server(const OwnServer& server);
-
 // Compares settings that clients notice, before the first failover.
 
 using ServerSettings = std::map<std::string, std::string>;  // by the name of the variable, such as max_connections

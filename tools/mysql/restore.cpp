@@ -3,7 +3,6 @@
 // all servers, the datadir is exchanged, and a new primary record names the restored database. Its rewind makes the
 // other nodes fetch a new copy and keep their former database. The constraint is removed last.
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +16,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -144,10 +144,11 @@ class RestoreRun {
     if (!number(3) || !number(4)) return Error{Errc::corrupt, fmt::format("'{}' is damaged: remove it", journal_path_)};
     journal_ = {.from = lines[0], .until = lines[1], .identity = lines[2], .epoch = *number(3), .rewinds = *number(4)};
     const bool is_same = journal_.from == from_ && journal_.until == options_.backup.until;
-    if (!is_banned_) return is_same && is_in_place() && view_.record.rewinds == journal_.rewinds;
-    const bool is_moving = is_folder(places_.ready()) || mysql::DatadirMark(server_.settings, "exchange").may_be_set();
-    if (is_same) return is_moving || is_in_place() || identity_in(places_.restoring()) == journal_.identity;
-    if (!is_moving && !is_in_place()) return false;
+    const auto is_in_place = has_restored(places_.datadir());
+    if (!is_in_place) return is_in_place;
+    if (!is_banned_) return is_same && *is_in_place && view_.record.rewinds == journal_.rewinds;
+    if (!*is_in_place && !places_.is_pending()) return is_same ? has_restored(rebuilt_) : false;
+    if (is_same) return true;
     return Error{Errc::refused,
                  fmt::format("an interrupted restore must be completed first: systole mysql restore --from {}{} --yes",
                              journal_.from, journal_.until.empty() ? "" : " --until '" + journal_.until + "'")};
@@ -237,19 +238,19 @@ class RestoreRun {
 
   Result<void> build() {
     mysql::Settings restored = server_.settings;
-    restored.datadir = places_.restoring();
-    auto side = rebuild(server_, *plan_, restored.datadir, "restore");
+    restored.datadir = rebuilt_;
+    auto side = rebuild(server_, *plan_, places_.restoring(), "restore");
     if (!side) return side.error();
     const MysqlClient client(side->login);
     if (auto adapted = adapt_accounts(client); !adapted) return adapted;
     // On new machines, the database has seen higher epochs than the cluster. MySQL marks each epoch with a GTID.
     const auto row = client.value("SELECT record FROM systole.record WHERE id = 1", tool_timeout);
     if (!row) return row.error();
-    journal_.epoch = mysql::parse_record(*row).value_or(mysql::Record{}).epoch;
+    const auto record = mysql::parse_record(*row);
+    if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has an invalid primary record"};
+    journal_.epoch = record->epoch;
     if (auto stopped = side->stop(); !stopped) return stopped;
-    if (const auto moved = mysql::move_up(rebuilt_in(restored.datadir), restored.datadir, owner_); !moved)
-      return moved.error();
-    if (auto kept = keep_settings_of_node(restored.datadir); !kept) return kept;
+    if (auto kept = mysql::keep_persisted(server_.settings, rebuilt_); !kept) return kept;
     if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
     // Before the identity says that the database is complete.
     if (auto flushed = mysql::flush_file_system(restored.datadir); !flushed) return flushed;
@@ -284,18 +285,6 @@ class RestoreRun {
     return restored.run(statements, 6 * tool_timeout);
   }
 
-  /// These are the mode of the datadir, and what SET PERSIST has written on MySQL.
-  Result<void> keep_settings_of_node(const std::string& restored) const {
-    struct stat present {};
-    if (::stat(places_.datadir().c_str(), &present) != 0)
-      return errno_error(fmt::format("cannot read '{}'", places_.datadir()));
-    if (auto given = owner_.provide_folder(restored, present.st_mode & 07777U); !given) return given;
-    const auto persisted = owner_.read_file(places_.datadir() + "/mysqld-auto.cnf");
-    if (!persisted) return persisted.error().code == Errc::not_found ? Result<void>() : persisted.error();
-    const auto rights = owner_.rights();
-    return rights ? write_file(restored + "/mysqld-auto.cnf", *persisted, true, 0640) : rights.error();
-  }
-
   Result<void> await_stopped() {
     const auto are_down = [&](const MysqlView& view) {
       const auto is_down = [](const auto& each) { return each.second.kind == mysql::Report::Kind::down; };
@@ -313,7 +302,7 @@ class RestoreRun {
   int give_up(const Error& why) {
     complain(fmt::format("systole mysql restore: {}\n", why.what));
     auto undone = has_banned_ ? lift_ban() : Result<void>();
-    if (undone) undone = remove_tree(places_.restoring());
+    if (undone) undone = mysql::remove_tree(places_.restoring());
     if (!undone) complain(fmt::format("systole mysql restore: {}\n", undone.error().what));
     complain("No database was changed.\n");
     if (is_banned_)
@@ -352,18 +341,20 @@ class RestoreRun {
   }
 
   Result<void> exchange() const {
-    // This completes an interrupted exchange. It also takes away a replica's new copy, which the next start would use.
-    if (!is_in_place() || mysql::DatadirMark(server_.settings, "exchange").may_be_set())
-      if (const auto adopted = places_.adopt(); !adopted) return adopted.error();
-    if (!is_in_place()) {
-      if (identity_in(places_.restoring()) != journal_.identity)
-        return Error{Errc::not_found, fmt::format("'{}' no longer has the restored database", places_.restoring())};
-      if (auto adopted = places_.adopt_restored(); !adopted) return adopted;
-    }
-    for (const std::string_view option : {"log-bin", "relay-log"})
-      if (const auto log = mysql::option_value(server_.options, option);
-          log && log->starts_with('/') && has_old_logs(*log))
-        if (auto moved = move_logs_aside(*log, time_for_names()); !moved) return moved;
+    const auto lock = mysql::StateFile(agents::paths_from(env_), view_.resource).lock_instance();
+    if (!lock) return lock.error();
+    const auto is_waiting = has_restored(rebuilt_);
+    if (!is_waiting) return is_waiting.error();
+    if (const auto old = *is_waiting ? places_.replace(*lock, rebuilt_) : places_.adopt(*lock); !old)
+      return old.error();
+    const auto is_in_place = has_restored(places_.datadir());
+    if (!is_in_place) return is_in_place.error();
+    if (!*is_in_place) return Error{Errc::not_found, fmt::format("'{}' no longer has the restored database", rebuilt_)};
+    if (auto gone = mysql::remove_tree(places_.restoring()); !gone) return gone;
+    const auto logs = old_logs(server_.options);
+    if (!logs) return logs.error();
+    for (const std::string& log : *logs)
+      if (auto moved = move_logs_aside(log, time_for_names()); !moved) return moved;
     say(fmt::format("  - the restored database is in '{}'\n", places_.datadir()));
     return {};
   }
@@ -411,7 +402,7 @@ class RestoreRun {
     const InterruptMark mark;
     const std::string home = folder_ + "/beside";
     const auto served = serve(home);
-    const auto gone = remove_tree(home);
+    const auto gone = mysql::remove_tree(home);
     if (served && gone) return exit_code::ok;
     complain(fmt::format("systole mysql restore: {}\n", with_advice((served ? gone : served).error()).what));
     return exit_code::error;
@@ -423,7 +414,7 @@ class RestoreRun {
     if (auto stopped = writable->stop(); !stopped) return stopped;
     lock_.reset();
 
-    const auto side = SideServer::start(server_, rebuilt_in(home), "beside",
+    const auto side = SideServer::start(server_, mysql::database_in(home), "beside",
                                         {"--read-only=ON", std::string(server_.traits().sealing_option)});
     if (!side) return side.error();
     say(
@@ -435,16 +426,19 @@ class RestoreRun {
     return {};
   }
 
-  std::string identity_in(const std::string& datadir) const {
+  /// A damaged manifest belongs to the database that is to be replaced.
+  Result<bool> has_restored(const std::string& datadir) const {
     mysql::Settings settings = server_.settings;
     settings.datadir = datadir;
-    return mysql::database_identity(settings);
+    const auto identity = mysql::identity_mark(settings).text();
+    if (identity) return *identity == journal_.identity;
+    const Errc code = identity.error().code;
+    return code == Errc::not_found || code == Errc::corrupt ? Result<bool>(false) : identity.error();
   }
-  bool is_in_place() const { return identity_in(places_.datadir()) == journal_.identity; }
   std::string ban_id(const std::string& node) const { return view_.resource + "-restore-" + safe_id(node); }
   std::string ban_path(const std::string& node) const { return fmt::format("//rsc_location[@id='{}']", ban_id(node)); }
   Result<void> forget_journal() const {
-    const auto gone = remove_tree(journal_path_);
+    const auto gone = mysql::remove_tree(journal_path_);
     return gone && is_folder(folder_of(journal_path_)) ? flush_folder(folder_of(journal_path_)) : gone;
   }
 
@@ -458,6 +452,7 @@ class RestoreRun {
   const OwnServer server_ = server_for_backups(view_.resource);
   const mysql::Owner owner_{server_.settings};
   const mysql::CopyPlaces places_{server_.settings};
+  const std::string rebuilt_ = mysql::database_in(places_.restoring());
   const std::string from_ = whole_path(options_.backup.folder);
   const std::string journal_path_ = fmt::format("{}/restore-{}", agents::paths_from(env_).kept, view_.resource);
   std::string folder_;              // of all backups

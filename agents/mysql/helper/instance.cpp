@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/instance.hpp"
 
-#include <unistd.h>
-
-#include <cerrno>
-
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/helper/helper.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
@@ -58,7 +54,7 @@ std::string DatadirManifest::why_copy_is_needed() const {
 }
 
 bool DatadirManifest::has_ready_copy() const {
-  return ::access(CopyPlaces(settings_).ready().c_str(), F_OK) == 0 || errno != ENOENT;
+  return CopyPlaces(settings_).is_pending();
 }
 
 bool DatadirManifest::is_rejoining() const {

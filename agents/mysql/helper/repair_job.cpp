@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "agents/kit/attributes.hpp"
 #include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -14,7 +13,6 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration donor_timeout = 30s;  // its helper reads a request within seconds
 constexpr Duration step_timeout = 24h;
 
 }  // namespace
@@ -72,20 +70,8 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
           why_versions_forbid_copy(call, settings_, self, donor, settings_.peer(primary->host, primary->port));
       !why.empty())
     return Error{Errc::refused, std::move(why)};
-  const agents::Attributes attributes(call.environment());
-  const std::string resource = call.meta().resource();
-  const auto publish = [attributes, resource](const std::string& text) {
-    return attributes.set_private(copy_request_name(resource), text, {}, boot_time() + tool_timeout);
-  };
-  const CopySource source{.donor = donor,
-                          .timeout = donor_timeout,
-                          .primary = *primary,
-                          .address = *address,
-                          .port = settings_.copy_port,
-                          .notify = progress,
-                          .begins = begins,
-                          .publish = publish,
-                          .answers = [attributes, resource] { return published_answers(attributes, resource); }};
+  CopySource source = source_in_cluster(call, settings_, donor, *primary, *address, progress);
+  source.begins = begins;
   return reseed_.emplace(settings_, source, instance_.cluster.receipts(), call.log()).fetch(Deadline::in(step_timeout));
 }
 

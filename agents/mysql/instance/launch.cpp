@@ -189,7 +189,7 @@ bool SqlServer::is_working(Time deadline) {
   return process && process->works_before(Deadline(deadline));
 }
 
-Reply SqlServer::prepare(const Lock&, const Record& record, Time deadline) {
+Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
   const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
@@ -197,12 +197,12 @@ Reply SqlServer::prepare(const Lock&, const Record& record, Time deadline) {
       disk_hung_ = true;
       return failure(answers.error().what);
     }
-  const auto adopted = CopyPlaces(settings_).adopt();
-  if (!adopted) return failure(adopted.error().what);
-  if (*adopted)
-    call_.log().notice(
-        "the copy replaces the database, which is kept beside it as .systole-old until the copy follows the primary");
-  if (Reply prepared = prepare_machine(settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())
+  const auto old = CopyPlaces(settings_).adopt(lock);
+  if (!old) return failure(old.error().what);
+  if (!old->empty())
+    call_.log().notice("the copy replaces the database, which is kept in '{}' until the copy follows the primary",
+                       *old);
+  if (Reply prepared = prepare_machine(lock, settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())
     return prepared;
   if (settings_.promotable) {
     const auto outdated = outdated_system_tables(settings_, call_.log(), Deadline(deadline).within(5s));
@@ -213,7 +213,7 @@ Reply SqlServer::prepare(const Lock&, const Record& record, Time deadline) {
   cluster_.remember([&](Memo& memo) {
     memo = {.readable = memo.readable,
             .parameters = settings_.launch_parameters(),
-            .copies = *adopted ? after_copy(memo.copies, boot_seconds(), record.epoch) : memo.copies};
+            .copies = old->empty() ? memo.copies : after_copy(memo.copies, boot_seconds(), record.epoch)};
   });
   return {};
 }

@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Checks and creates what a server needs. If the agent is killed while it creates a database, a mark tells the next
-// start, which then changes nothing: an incomplete database would start as an empty one or not at all. If the creation
-// fails, only the new files are removed, and the next start tries again.
-
+// Checks and creates what a server needs.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <filesystem>
-#include <set>
 
 #include "agents/kit/rights.hpp"
 #include "agents/mysql/instance/sql_server.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -30,7 +25,6 @@ namespace systole::mysql {
 
 namespace {
 
-namespace fs = std::filesystem;
 using agents::Call;
 
 Result<void> make_folder_for(const std::string& folder, const Owner& owner) {
@@ -45,49 +39,10 @@ bool may_write_to(const std::string& folder) {
 
 // --- creating a database ---
 
-DatadirMark mark_of(const Settings& settings) {
-  return {settings, "unfinished"};
-}
-
-std::set<std::string> names_in(const std::string& folder) {
-  std::set<std::string> names;
-  std::error_code none;
-  for (const fs::directory_entry& entry : fs::directory_iterator(folder, none))
-    names.insert(entry.path().filename().string());
-  return names;
-}
-
 /// Ends the server of mariadb-install-db, a script that its server may outlive for a moment.
 void end_servers(const Settings& settings, Deadline deadline) {
   while (const auto left = ServerProcess::find(settings.place()))
     if (!left->signal(SIGKILL) || !left->ended_by(deadline)) return;
-}
-
-// The first line of the mark while the agent creates a database. The others name what the datadir contained before.
-constexpr std::string_view creating = "mariadb-install-db is running";
-
-/// Removes what an unsuccessful creation has added to the datadir, and then its mark. Does nothing if the mark has
-/// another origin, or if the datadir has a schema that the installer does not make, because an administrator may have
-/// put a database there since.
-void undo_creation(const Settings& settings, Deadline deadline) {
-  const auto text = mark_of(settings).text();
-  const std::vector<std::string> before = text ? split(*text, '\n') : std::vector<std::string>{};
-  if (before.empty() || before.front() != creating) return;
-  end_servers(settings, deadline);
-  const auto rights = Owner(settings).rights();
-  if (!rights) return;
-  std::error_code failed;
-  std::vector<fs::path> added;
-  for (const std::string& name : names_in(settings.datadir)) {
-    const fs::path path = fs::path(settings.datadir) / name;
-    if (std::ranges::count(before, name) > 0 || path == mark_of(settings).path()) continue;
-    const bool is_servers = name == "mysql" || name == "performance_schema" || name == "sys" || name == ".new";
-    if (is_folder(path) && !is_servers && !name.starts_with('#')) return;
-    added.push_back(path);
-  }
-  for (const fs::path& path : added)
-    if (fs::remove_all(path, failed); failed) return;
-  fs::remove(mark_of(settings).path(), failed);
 }
 
 /// Marks a new database before it counts as complete. If the cluster had a primary before, it must not be promoted; if
@@ -112,39 +67,27 @@ Result<void> mark_as_new(const Settings& settings, Call& call, Cluster& cluster,
   return marked && recorded ? EmptyMark(settings).set() : marked;
 }
 
-Result<void> create_database(const Settings& settings, Call& call, Cluster& cluster, const Record& record,
-                             Deadline deadline) {
+/// The database is made in a workspace, because an incomplete one would start as an empty one or not at all.
+Result<void> create_database(const Lock& lock, const Settings& settings, Call& call, Cluster& cluster,
+                             const Record& record, Deadline deadline) {
   if (::access((settings.datadir + "/ibdata1").c_str(), F_OK) == 0)
     return Error{Errc::refused,
                  fmt::format("'{}' contains a part of a database (ibdata1), but not its directory mysql, so no new "
                              "database is created there: restore it, or empty the directory",
                              settings.datadir)};
-  std::string mark = std::string(creating) + "\n";
-  for (const std::string& name : names_in(settings.datadir)) mark += name + "\n";
-  if (const auto marked = mark_of(settings).set(mark); !marked) return marked;
   call.log().notice("'{}' contains no database: creating one, because of enable_creation", settings.datadir);
-  auto made =
-      install_database(settings, settings.datadir, settings.additional, deadline.within(deadline.left() * 3 / 4));
-  if (made) made = mark_as_new(settings, call, cluster, record);
-  if (made) return mark_of(settings).remove();
-  undo_creation(settings, deadline);
-  return made;
-}
-
-Reply provide_database(const Settings& settings, Call& call, Cluster& cluster, const Record& record,
-                       Deadline deadline) {
-  if (settings.enable_creation) undo_creation(settings, deadline);
-  if (mark_of(settings).may_be_set())
-    return Reply{
-        OcfCode::error,
-        fmt::format("'{}' contains a database whose creation was interrupted: empty the directory to create it again; "
-                    "if you have put a complete database there since, remove '{}'",
-                    settings.datadir, mark_of(settings).path())};
-  if (!settings.enable_creation || is_folder(settings.datadir + "/mysql")) return {};
-  const auto made = create_database(settings, call, cluster, record, deadline);
-  return made ? Reply{}
-              : Reply{OcfCode::error,
-                      fmt::format("cannot create a database in '{}': {}", settings.datadir, made.error().what)};
+  const CopyPlaces places(settings);
+  Settings fresh = settings;
+  fresh.datadir = database_in(places.incoming());
+  end_servers(fresh, deadline);
+  auto made = create_workspace(settings, places.incoming());
+  if (made)
+    made = install_database(fresh, fresh.datadir, settings.additional, deadline.within(deadline.left() * 3 / 4));
+  end_servers(fresh, deadline);
+  if (made) made = mark_as_new(fresh, call, cluster, record);
+  if (made) made = places.fill(lock, fresh.datadir);
+  const auto gone = places.remove_incoming();
+  return made ? gone : made;
 }
 
 }  // namespace
@@ -180,7 +123,8 @@ Result<Fd> open_error_log(const Settings& settings) {
   return log;
 }
 
-Reply prepare_machine(const Settings& settings, Call& call, Cluster& cluster, const Record& record, Deadline deadline) {
+Reply prepare_machine(const Lock& lock, const Settings& settings, Call& call, Cluster& cluster, const Record& record,
+                      Deadline deadline) {
   const Owner owner(settings);
   if (!owner.user())
     return Reply{OcfCode::not_installed, fmt::format("user '{}' does not exist (parameter user)", settings.user)};
@@ -205,7 +149,11 @@ Reply prepare_machine(const Settings& settings, Call& call, Cluster& cluster, co
     return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
   // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
   if (const auto gone = owner.remove_file(settings.pid); !gone) return Reply{OcfCode::permission, gone.error().what};
-  return provide_database(settings, call, cluster, record, deadline);
+  if (!settings.enable_creation || is_folder(settings.datadir + "/mysql")) return {};
+  const auto made = create_database(lock, settings, call, cluster, record, deadline);
+  if (made) return {};
+  return Reply{OcfCode::error,
+               fmt::format("cannot create a database in '{}': {}", settings.datadir, made.error().what)};
 }
 
 }  // namespace systole::mysql

@@ -37,8 +37,8 @@ Result<ServerProcess> find_server(const Settings& settings, const Program& progr
 /// Provides what a server needs before it can start: folders that its user can write to, and a database.
 /// Returns `permission` if a folder cannot be created or the server's user cannot write to it, and `generic` if no
 /// database could be created. `record` is the newest known record.
-Reply prepare_machine(const Settings& settings, agents::Call& call, Cluster& cluster, const Record& record,
-                      Deadline deadline);
+Reply prepare_machine(const Lock& lock, const Settings& settings, agents::Call& call, Cluster& cluster,
+                      const Record& record, Deadline deadline);
 
 /// Opens the error log for the server's first messages. In a folder of root's, root creates the file and gives it to
 /// the server's user; any other file is opened with that user's rights.

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -86,9 +86,9 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
       {.folder = home, .datadir = home + "/data", .options = options, .answers = answers, .timeout = deadline.left()});
 }
 
-Result<void> receive(const std::string& home, const Settings& settings, const CopySource& from, DonorServer& donor,
-                     Deadline deadline) {
-  auto recipient = start_recipient(home, settings, donor, deadline.within(recipient_timeout));
+Result<void> run_clone(const std::string& folder, const Settings& settings, const CopySource& from, DonorServer& donor,
+                       Deadline deadline) {
+  auto recipient = start_recipient(folder_of(folder), settings, donor, deadline.within(recipient_timeout));
   if (!recipient) return recipient.error();
   auto server = log_in(recipient->socket(), deadline.within(settings.sql_timeout));
   auto watcher = log_in(recipient->socket(), deadline.within(settings.sql_timeout));
@@ -117,7 +117,7 @@ Result<void> receive(const std::string& home, const Settings& settings, const Co
       server->query(fmt::format("CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {} DATA DIRECTORY = {}{}",
                                 server->quoted(settings.replication.user), server->quoted(from.primary.host),
                                 from.primary.port, server->quoted(settings.replication.password),
-                                server->quoted(home + "/clone"), tls.encrypts() ? " REQUIRE SSL" : ""),
+                                server->quoted(folder), tls.encrypts() ? " REQUIRE SSL" : ""),
                     deadline, progress_every, report);
   if (donor_lost) return *donor_lost;
   if (cloned) return {};
@@ -125,30 +125,16 @@ Result<void> receive(const std::string& home, const Settings& settings, const Co
   return Error{is_lasting ? Errc::refused : cloned.error().code, cloned.error().what};
 }
 
-/// SET PERSIST writes the node's settings to its data directory, and a clone has none.
-Result<void> keep_persisted(const std::string& clone, const Settings& settings) {
-  const Owner owner(settings);
-  const auto text = owner.read_file(settings.datadir + "/mysqld-auto.cnf");
-  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
-  const auto rights = owner.rights();
-  return rights ? write_file(clone + "/mysqld-auto.cnf", *text, false, 0640) : rights.error();
-}
-
 }  // namespace
 
-Result<std::uint64_t> clone_into(const std::string& folder, const Settings& settings, const CopySource& from,
-                                 Deadline deadline) {
+Result<void> clone_into(const std::string& folder, const Settings& settings, const CopySource& from,
+                        Deadline deadline) {
   from.notify(fmt::format("asking {} for a copy", from.donor));
   auto donor = ask_donor(settings, from, deadline.within(recipient_timeout));
   if (!donor) return donor.error();
-  if (const auto fits = check_room(donor->bytes, folder); !fits) return fits.error();
+  if (const auto fits = check_room(donor->bytes, folder_of(folder)); !fits) return fits.error();
   from.begins();
-  const Owner owner(settings);
-  const std::string home = folder + "/.clone";
-  if (const auto made = owner.provide_folder(home, 0700); !made) return made.error();
-  if (const auto received = receive(home, settings, from, *donor, deadline); !received) return received.error();
-  if (const auto kept = keep_persisted(home + "/clone", settings); !kept) return kept.error();
-  return move_up(home + "/clone", folder, owner);
+  return run_clone(folder, settings, from, *donor, deadline);
 }
 
 }  // namespace systole::mysql

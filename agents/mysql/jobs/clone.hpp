@@ -5,13 +5,11 @@
 
 #include <string>
 
-#include "agents/mysql/jobs/copy_taker.hpp"
+#include "agents/mysql/jobs/joiner.hpp"
 
 namespace systole::mysql {
 
-/// See CopyTaker::take_into(). A private server receives the copy, because the node's own may be unable to start.
-/// Returns the size of the copy.
-Result<std::uint64_t> clone_into(const std::string& folder, const Settings& settings, const CopySource& from,
-                                 Deadline deadline);
+/// See CopyTransport::clone. A private server receives the copy, because the node's own may be unable to start.
+Result<void> clone_into(const std::string& folder, const Settings& settings, const CopySource& from, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Two folders beside each other are exchanged with a single rename. A mount point cannot be renamed, so its contents
-// are moved one by one, and the file systole_exchange in it names the destination.
 #include "agents/mysql/jobs/copy_places.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -28,48 +28,50 @@ namespace fs = std::filesystem;
 constexpr unsigned replaced_max = 9;
 constexpr std::string_view hidden = ".systole-";
 
-std::string without_links(const std::string& datadir) {
-  std::error_code none;
-  const fs::path real = fs::canonical(datadir, none);
-  return real.empty() ? datadir : real.string();
+/// Also true for a bind mount and for a subvolume: no file can be moved out of them, either.
+Result<bool> is_mounted(const std::string& folder) {
+  struct statx own {};
+  struct statx parent {};
+  if (::statx(AT_FDCWD, folder.c_str(), 0, STATX_TYPE, &own) != 0 ||
+      ::statx(AT_FDCWD, folder_of(folder).c_str(), 0, STATX_TYPE, &parent) != 0)
+    return errno_error(fmt::format("examining '{}'", folder));
+  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 || own.stx_dev_minor != parent.stx_dev_minor;
 }
 
-/// Also true for a bind mount of a folder on the same disk, which cannot be renamed either.
-bool is_mounted(const std::string& folder) {
-  struct statx seen {};
-  return ::statx(AT_FDCWD, folder.c_str(), 0, STATX_TYPE, &seen) == 0 &&
-         (seen.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+Result<bool> exists(const std::string& path) {
+  if (::access(path.c_str(), F_OK) == 0) return true;
+  return errno == ENOENT ? Result<bool>(false) : errno_error(fmt::format("examining '{}'", path));
 }
 
-bool exists(const std::string& path) {
-  return ::access(path.c_str(), F_OK) == 0;
+bool may_exist(const std::string& path) {
+  const auto found = exists(path);
+  return !found || *found;
 }
 
-/// remove_all() follows no symbolic link, not even one that replaces a folder meanwhile.
-Result<void> remove_folder(const std::string& path) {
-  std::error_code failed;
-  fs::remove_all(path, failed);
-  if (failed) return Error{Errc::io, fmt::format("removing '{}': {}", path, failed.message())};
-  return {};
+/// The server's user could have replaced the folder by a symbolic link.
+Fd open_folder(const std::string& path) {
+  return Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
 }
 
+/// Returns when the new name is on the disk.
 Result<void> rename_to(const std::string& from, const std::string& to) {
-  if (::rename(from.c_str(), to.c_str()) == 0) return {};
-  return errno_error(fmt::format("naming '{}' '{}'", from, to));
+  const Fd parent = open_folder(folder_of(from));
+  if (!parent || ::renameat(parent.get(), last_part(from).c_str(), AT_FDCWD, to.c_str()) != 0)
+    return errno_error(fmt::format("renaming '{}' to '{}'", from, to));
+  return flush_folder(folder_of(to));
 }
 
-/// Moves everything except Systole's own folders, lost+found, and `but`. The folders are opened first, because the
-/// server's user could replace them by symbolic links.
-Result<void> move_contents(const std::string& from, const std::string& to, std::string_view but) {
+/// Moves everything except Systole's own folders and lost+found.
+Result<void> move_contents(const std::string& from, const std::string& to) {
   std::vector<std::string> names;
   std::error_code failed;
-  for (const auto& entry : fs::directory_iterator(from, failed)) names.push_back(entry.path().filename().string());
+  for (fs::directory_iterator entry(from, failed), end; !failed && entry != end; entry.increment(failed))
+    names.push_back(entry->path().filename().string());
   if (failed) return Error{Errc::io, fmt::format("reading '{}': {}", from, failed.message())};
-  constexpr int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
-  const Fd old_folder(::open(from.c_str(), flags)), new_folder(::open(to.c_str(), flags));
+  const Fd old_folder = open_folder(from), new_folder = open_folder(to);
   if (!old_folder || !new_folder) return errno_error(fmt::format("opening '{}' and '{}'", from, to));
   for (const std::string& name : names) {
-    if (name.starts_with(hidden) || name == "lost+found" || name == but) continue;
+    if (name.starts_with(hidden) || name == "lost+found") continue;
     if (::renameat(old_folder.get(), name.c_str(), new_folder.get(), name.c_str()) != 0)
       return errno_error(fmt::format("moving '{}' from '{}' to '{}'", name, from, to));
   }
@@ -82,14 +84,59 @@ DatadirMark mark_of_kept(const Settings& settings, const std::string& datadir) {
   return {settings, datadir, "kept"};
 }
 
-DatadirMark mark_of_exchange(const Settings& settings, const std::string& datadir) {
-  return {settings, datadir, "exchange"};
-}
-
 }  // namespace
 
-CopyPlaces::CopyPlaces(const Settings& settings)
-    : settings_(settings), datadir_(without_links(settings.datadir)), mounted_(is_mounted(datadir_)) {}
+Result<void> flush_file_system(const std::string& folder) {
+  const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return opened && ::syncfs(opened.get()) == 0 ? Result<void>() : errno_error(fmt::format("flushing '{}'", folder));
+}
+
+Result<void> remove_tree(const std::string& path) {
+  std::error_code failed;
+  fs::remove_all(path, failed);
+  return failed ? errno_error(fmt::format("removing '{}'", path), failed.value()) : Result<void>();
+}
+
+Result<void> check_room(std::uint64_t bytes, const std::string& folder) {
+  constexpr std::uint64_t room_to_spare = 64ULL << 20;
+  struct statvfs room {};
+  if (::statvfs(folder.c_str(), &room) != 0) return errno_error(fmt::format("examining '{}'", folder));
+  const std::uint64_t free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
+  const std::uint64_t wanted = bytes + bytes / 10 + room_to_spare;
+  if (free >= wanted) return {};
+  return Error{Errc::refused, fmt::format("the copy needs {} in '{}', but only {} are free", size_in_words(wanted),
+                                          folder, size_in_words(free))};
+}
+
+Result<void> create_workspace(const Settings& settings, const std::string& workspace) {
+  if (auto gone = remove_tree(workspace); !gone) return gone;
+  for (const std::string& folder : {workspace, database_in(workspace)})
+    if (auto made = Owner(settings).provide_folder(folder, 0700); !made) return made;
+  return copy_label(settings.datadir, workspace);  // new files inherit it
+}
+
+Result<void> keep_persisted(const Settings& settings, const std::string& database) {
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  const auto text = read_file(settings.datadir + "/mysqld-auto.cnf");
+  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
+  return write_file(database + "/mysqld-auto.cnf", *text, true, 0640);
+}
+
+CopyPlaces::CopyPlaces(const Settings& settings) : settings_(settings), datadir_(settings.datadir) {
+  std::error_code failed;
+  const fs::path real = fs::canonical(datadir_, failed);
+  if (failed == std::errc::no_such_file_or_directory) return;
+  if (failed) {
+    located_ = errno_error(fmt::format("examining '{}'", datadir_), failed.value());
+    return;
+  }
+  datadir_ = real.string();
+  if (const auto mounted = is_mounted(datadir_))
+    mounted_ = *mounted;
+  else
+    located_ = mounted.error();
+}
 
 std::string CopyPlaces::named(const std::string& name) const {
   return mounted_ ? fmt::format("{}/{}{}", datadir_, hidden, name) : fmt::format("{}{}{}", datadir_, hidden, name);
@@ -102,135 +149,126 @@ std::string CopyPlaces::replaced_name(unsigned number) const {
 std::vector<std::string> CopyPlaces::hidden_folders() const {
   std::vector<std::string> names;
   if (!mounted_) return names;
-  for (const std::string& path : {incoming(), ready(), restoring(), named("leaving"), named("entering")})
+  for (const std::string& path : {incoming(), ready(), restoring(), outgoing(), entering(), named("leaving")})
     names.push_back(last_part(path));
   for (unsigned number = 1; number <= replaced_max; ++number) names.push_back(last_part(replaced_name(number)));
   return names;
 }
 
-Result<void> flush_file_system(const std::string& folder) {
-  const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return opened && ::syncfs(opened.get()) == 0 ? Result<void>() : errno_error(fmt::format("flushing '{}'", folder));
-}
-
-Result<void> CopyPlaces::remove_incoming() const {
-  // Root owns the folder if the preparation of the last copy was interrupted.
-  if (exists(incoming()))
-    if (auto own = Owner(settings_).provide_folder(incoming(), 0700); !own) return own;
-  return remove_folder(incoming());
-}
-
-Result<void> CopyPlaces::begin_incoming() const {
-  if (auto gone = remove_incoming(); !gone) return gone;
-  return Owner(settings_).provide_folder(incoming(), 0700);
-}
-
-Result<void> CopyPlaces::make_ready() const {
-  if (auto gone = remove_folder(ready()); !gone) return gone;
-  if (auto named = rename_to(incoming(), ready()); !named) return named;
-  return flush_folder(folder_of(ready()));
-}
-
 Result<std::string> CopyPlaces::free_name() const {
   for (unsigned number = 1; number <= replaced_max; ++number)
-    if (!exists(replaced_name(number))) return replaced_name(number);
+    if (!may_exist(replaced_name(number))) return replaced_name(number);
   return Error{Errc::exists, fmt::format("'{}' and older ones are still there, so no other database can be kept: check "
                                          "them and remove those that you do not need",
                                          replaced_name(replaced_max))};
 }
 
-Result<bool> CopyPlaces::adopt() const {
-  const DatadirMark mark = mark_of_exchange(settings_, datadir_);
-  if (!exists(ready()) && !mark.is_set()) return false;
-  if (!mark.is_set()) {
-    const auto old = free_name();
-    if (!old) return old.error();
-    if (!mounted_) {
-      const auto done = exchange_folders(*old);
-      return done ? Result<bool>(true) : done.error();
-    }
-    if (const auto marked = mark.set(*old + "\n"); !marked) return marked.error();
-  }
-  const auto done = exchange_contents();
-  return done ? Result<bool>(true) : done.error();
+bool CopyPlaces::is_moving() const {
+  return !located_ || may_exist(outgoing()) || may_exist(entering());
 }
 
-Result<void> CopyPlaces::adopt_restored() const {
-  if (auto unmarked = unmark_as_kept(); !unmarked) return unmarked;
-  if (mounted_) {
-    if (auto named = rename_to(restoring(), ready()); !named) return named;
-    const auto adopted = adopt();
-    return adopted ? Result<void>() : adopted.error();
-  }
-  // The former database never has the name restoring(), which the next restore deletes.
-  const auto old = free_name();
-  if (!old) return old.error();
-  if (auto named = rename_to(restoring(), *old); !named) return named;
-  if (::renameat2(AT_FDCWD, old->c_str(), AT_FDCWD, datadir_.c_str(), RENAME_EXCHANGE) != 0)
-    return errno_error(fmt::format("putting the restored database '{}' in the place of '{}'", *old, datadir_));
-  return flush_folder(folder_of(datadir_));
+bool CopyPlaces::is_pending() const {
+  return may_exist(ready()) || is_moving();
 }
 
-Result<void> CopyPlaces::exchange_folders(const std::string& old) const {
-  if (::renameat2(AT_FDCWD, ready().c_str(), AT_FDCWD, datadir_.c_str(), RENAME_EXCHANGE) != 0)
-    return errno_error(fmt::format("putting the copy '{}' in the place of '{}'", ready(), datadir_));
-  if (auto named = rename_to(ready(), old); !named) return named;
-  return flush_folder(folder_of(datadir_));
+Result<void> CopyPlaces::check_no_server() const {
+  const auto server = ServerProcess::find(settings_.place());
+  if (!server) return is_absent(server) ? Result<void>() : server.error();
+  return Error{Errc::exists, fmt::format("the database in '{}' cannot be replaced while its server (pid {}) is running",
+                                         datadir_, server->pid())};
 }
 
-/// While the folder ready() exists, the old database is moved out. Then the copy is moved in.
-Result<void> CopyPlaces::exchange_contents() const {
-  const DatadirMark mark = mark_of_exchange(settings_, datadir_);
-  const std::string entering = named("entering");
-  const auto old = mark.text();
-  if (!old) return old.error();
-  if (folder_of(*old) != datadir_ || !last_part(*old).starts_with(hidden))
-    return Error{Errc::corrupt, fmt::format("'{}' contains '{}', which is not a valid place for a replaced database",
-                                            mark.path(), *old)};
-  if (exists(ready())) {
-    if (auto made = Owner(settings_).provide_folder(*old, 0700); !made) return made;
-    if (auto left = move_contents(datadir_, *old, last_part(mark.path())); !left) return left;
-    if (auto named = rename_to(ready(), entering); !named) return named;
-    if (auto flushed = flush_folder(datadir_); !flushed) return flushed;
+Result<void> CopyPlaces::settle(const Lock& lock) const {
+  if (is_moving()) {
+    const auto old = adopt(lock);
+    return old ? Result<void>() : old.error();
   }
-  if (exists(entering)) {
-    if (auto entered = move_contents(entering, datadir_, {}); !entered) return entered;
-    if (auto gone = remove_folder(entering); !gone) return gone;
-  }
-  if (auto gone = mark.remove(); !gone) return gone;
-  return flush_folder(datadir_);
+  if (!may_exist(ready())) return {};
+  const auto name = free_name();
+  return name ? rename_to(ready(), *name) : name.error();
+}
+
+Result<void> CopyPlaces::make_ready(const Lock& lock, const std::string& database,
+                                    const std::optional<std::string>& archives) const {
+  if (auto settled = settle(lock); !settled) return settled;
+  if (const auto name = free_name(); !name) return name.error();
+  // An earlier attempt may have left the mark. A damaged manifest never counts as having it.
+  const DatadirMark kept = mark_of_kept(settings_, datadir_);
+  if (auto marked = archives ? kept.set(*archives) : kept.remove(); !marked && marked.error().code != Errc::corrupt)
+    return marked;
+  if (auto flushed = flush_file_system(database); !flushed) return flushed;
+  return rename_to(database, ready());
+}
+
+Result<void> CopyPlaces::move_out() const {
+  if (auto alone = check_no_server(); !alone) return alone;
+  if (auto made = Owner(settings_).provide_folder(outgoing(), 0700); !made) return made;
+  if (auto flushed = flush_folder(folder_of(outgoing())); !flushed) return flushed;
+  if (auto moved = move_contents(datadir_, outgoing()); !moved) return moved;
+  return rename_to(ready(), entering());
+}
+
+Result<void> CopyPlaces::move_in() const {
+  if (auto moved = move_contents(entering(), datadir_); !moved) return moved;
+  return remove_tree(entering());
+}
+
+Result<std::string> CopyPlaces::adopt(const Lock&) const {
+  if (!located_) return located_.error();
+  const auto is_ready = exists(ready());
+  if (!is_ready) return is_ready.error();
+  if (const auto moved = *is_ready ? move_out() : Result<void>(); !moved) return moved.error();
+
+  const auto is_entering = exists(entering());
+  if (!is_entering) return is_entering.error();
+  if (const auto moved = *is_entering ? move_in() : Result<void>(); !moved) return moved.error();
+
+  const auto has_replaced = exists(outgoing());
+  if (!has_replaced) return has_replaced.error();
+  if (!*has_replaced) return std::string();
+  auto old = free_name();
+  if (!old) return old;
+  if (const auto renamed = rename_to(outgoing(), *old); !renamed) return renamed.error();
+  return old;
+}
+
+Result<std::string> CopyPlaces::replace(const Lock& lock, const std::string& database) const {
+  if (const auto alone = check_no_server(); !alone) return alone.error();
+  if (const auto decided = make_ready(lock, database); !decided) return decided.error();
+  return adopt(lock);
+}
+
+Result<void> CopyPlaces::fill(const Lock&, const std::string& database) const {
+  if (!located_) return located_;
+  if (auto flushed = flush_file_system(database); !flushed) return flushed;
+  if (auto renamed = rename_to(database, entering()); !renamed) return renamed;
+  return move_in();
 }
 
 std::vector<CopyPlaces::Replaced> CopyPlaces::replaced() const {
   std::vector<Replaced> all;
   for (unsigned number = 1; number <= replaced_max; ++number) {
     const std::string path = replaced_name(number);
-    if (exists(path)) all.push_back({.path = path, .kept = mark_of_kept(settings_, path).is_set()});
+    if (may_exist(path)) all.push_back({.path = path, .kept = mark_of_kept(settings_, path).is_set()});
   }
   return all;
 }
 
-Result<void> CopyPlaces::mark_as_kept(const std::string& receipts) const {
-  return mark_of_kept(settings_, datadir_).set(receipts);
-}
-
-Result<void> CopyPlaces::unmark_as_kept() const {
-  return mark_of_kept(settings_, datadir_).remove();
-}
-
 bool CopyPlaces::can_remove_replaced() const {
-  return exists(named("leaving")) || std::ranges::any_of(replaced(), &Replaced::kept);
+  return is_folder(named("leaving")) || std::ranges::any_of(replaced(), &Replaced::kept);
+}
+
+Result<void> CopyPlaces::discard(const std::string& database) const {
+  const std::string leaving = named("leaving");
+  if (auto gone = remove_tree(leaving); !gone) return gone;
+  if (auto renamed = rename_to(database, leaving); !renamed) return renamed;
+  return remove_tree(leaving);
 }
 
 Result<void> CopyPlaces::remove_replaced() const {
-  // Rename it first, so that a partly deleted database is never mistaken for a complete one.
-  const std::string leaving = named("leaving");
-  for (const Replaced& old : replaced()) {
-    if (!old.kept) continue;
-    if (auto gone = remove_folder(leaving); !gone) return gone;
-    if (auto renamed = rename_to(old.path, leaving); !renamed) return renamed;
-  }
-  return remove_folder(leaving);
+  for (const Replaced& old : replaced())
+    if (auto gone = old.kept ? discard(old.path) : Result<void>(); !gone) return gone;
+  return remove_tree(named("leaving"));
 }
 
 }  // namespace systole::mysql

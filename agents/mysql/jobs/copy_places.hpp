@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The folders of a new copy of a database, and of the databases that were replaced. They are beside the datadir as
+// The only way to put another database into a datadir (ADR 70). Its folders are beside the datadir as
 // DATADIR.systole-NAME or, if the datadir is a mount point, inside it as DATADIR/.systole-NAME. The names are:
-//   incoming     an incomplete copy
-//   copy         a complete copy, ready to be started
+//   incoming     the workspace of a copy, or of a new, empty database
+//   restore      the workspace of a backup that is being restored
+//   copy         a complete database that replaces the present one before the next start
+//   outgoing     what has been moved out of the datadir so far
+//   entering     what is still to be moved into it
 //   old, old-2…  a replaced database
-//   restore      a backup that is being restored
 //   leaving      a database that is being deleted
-//   entering     if the datadir is a mount point: the rest of a copy that is being moved into it
-// The existing names show which step comes next, so an interrupted exchange can be continued.
+// The existing names show which step comes next, so an interrupted replacement can be continued.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "agents/mysql/protocol/jobs.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 
@@ -20,6 +24,20 @@ namespace systole::mysql {
 
 /// Returns when all files of the folder's file system are on the disk. That is one call for thousands of files.
 Result<void> flush_file_system(const std::string& folder);
+/// Deletes the folder with its contents, if it exists. It follows no symbolic link.
+Result<void> remove_tree(const std::string& path);
+/// Returns Errc::refused if a copy of this size does not fit into the folder.
+Result<void> check_room(std::uint64_t bytes, const std::string& folder);
+
+/// Returns the datadir in a workspace. It is not the workspace itself, whose name may begin with a dot: MySQL would not
+/// start there.
+inline std::string database_in(const std::string& workspace) {
+  return workspace + "/data";
+}
+/// Creates a workspace with an empty datadir for the server's user, and deletes what an earlier attempt has left.
+Result<void> create_workspace(const Settings& settings, const std::string& workspace);
+/// Copies this node's settings, which MySQL's SET PERSIST has written to the datadir, to another database.
+Result<void> keep_persisted(const Settings& settings, const std::string& database);
 
 class CopyPlaces {
  public:
@@ -33,43 +51,55 @@ class CopyPlaces {
   /// Names in the datadir that the server must not treat as databases.
   std::vector<std::string> hidden_folders() const;
 
-  /// Creates an empty folder for a new copy, and deletes an incomplete one.
-  Result<void> begin_incoming() const;
-  /// Renames the copy when it is complete. Its files must be flushed to the disk before.
-  Result<void> make_ready() const;
-  /// Moves a complete copy to the datadir, if there is one, and returns whether it did. The server must not be running.
-  Result<bool> adopt() const;
-  /// Does the same with the database in restoring(), and keeps the former one. If it is interrupted, adopt() leaves
-  /// one of the two in the datadir.
-  Result<void> adopt_restored() const;
+  /// Decides that the complete database in the folder replaces the present one, whose server may still run. The present
+  /// one is deleted later only if `archives` is given, which names the archives of all its errant transactions.
+  Result<void> make_ready(const Lock& lock, const std::string& database,
+                          const std::optional<std::string>& archives = {}) const;
+  /// Carries out or continues a replacement. Returns where the replaced database is now; "" if none was replaced.
+  Result<std::string> adopt(const Lock& lock) const;
+  /// Completes a replacement that has begun. One that has not is withdrawn, and its database is kept as a replaced one.
+  Result<void> settle(const Lock& lock) const;
+  /// Calls make_ready() and adopt(). It changes nothing while a server is running.
+  Result<std::string> replace(const Lock& lock, const std::string& database) const;
+  /// Moves the complete database into a datadir that has none. Other files stay there.
+  Result<void> fill(const Lock& lock, const std::string& database) const;
+
+  // The next two are also true if the disk does not answer.
+  /// Returns whether adopt() has something to do.
+  bool is_pending() const;
+  /// Returns whether adopt() was interrupted, so that the datadir may have only a part of a database.
+  bool is_moving() const;
+
   /// Returns the name for the next database that is replaced. Errc::exists: all names are in use.
   Result<std::string> free_name() const;
-
   struct Replaced {
     std::string path;
     bool kept = false;  // all its errant transactions are archived
   };
   std::vector<Replaced> replaced() const;
-  /// Notes that all errant transactions of the running server's database are archived in `receipts`.
-  Result<void> mark_as_kept(const std::string& receipts) const;
-  Result<void> unmark_as_kept() const;
   /// Deletes an incomplete copy, if there is one.
-  Result<void> remove_incoming() const;
+  Result<void> remove_incoming() const { return remove_tree(incoming()); }
   /// Whether there is a replaced database whose errant transactions are archived, or one that is partly deleted.
   bool can_remove_replaced() const;
   /// Deletes these databases. Call this only when the server follows its primary. It may take long and can be
   /// interrupted.
   Result<void> remove_replaced() const;
+  /// Deletes a database. It loses its name first, so that a part of it is never mistaken for a complete one.
+  Result<void> discard(const std::string& database) const;
 
  private:
   std::string named(const std::string& name) const;
+  std::string outgoing() const { return named("outgoing"); }
+  std::string entering() const { return named("entering"); }
   std::string replaced_name(unsigned number) const;
-  Result<void> exchange_folders(const std::string& old) const;
-  Result<void> exchange_contents() const;
+  Result<void> check_no_server() const;
+  Result<void> move_out() const;
+  Result<void> move_in() const;
 
   Settings settings_;
   std::string datadir_;
   bool mounted_ = false;
+  Result<void> located_;  // after an error, the names of the folders may be wrong
 };
 
 }  // namespace systole::mysql

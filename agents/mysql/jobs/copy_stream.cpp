@@ -20,6 +20,7 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
+#include "common/net/tcp.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -33,7 +34,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t length_bytes = 4, chunk_bytes = 256 << 10, line_bytes_max = 512, message_bytes_max = 300;
 constexpr Duration silence_max = 60s;  // a disk may stall for a while
-constexpr int silent_check_ms = 250;
+constexpr Duration silent_check_every = 250ms;
+constexpr Duration tool_exit_timeout = 10min;  // after its last byte; it may still flush files
 constexpr std::string_view greeting = "systole-copy 1 ";
 
 Result<Pipe> make_large_pipe() {
@@ -55,15 +57,18 @@ Error not_started(std::string_view program, const Error& error) {
   return {Errc::not_found, fmt::format("'{}' cannot be started: install the package mariadb-backup", program)};
 }
 
-/// Quotes the last of the program's messages that mentions an error, or else the last one.
-Error failure(std::string_view program, int code, const Fd& messages) {
+/// Waits for the program's exit. An error quotes the last of its messages that mentions one, or else the last message.
+Result<void> await_exit(std::string_view program, Child& child, const Fd& messages, Time deadline) {
+  if (!child.ended_by(deadline)) return Error{Errc::timeout, fmt::format("'{}' did not finish in time", program)};
+  const int code = child.reap();
+  if (code == 0) return {};
   std::array<char, 16 << 10> text{};
   const off_t size = ::lseek(messages.get(), 0, SEEK_END);
   const off_t from = std::max<off_t>(0, size - static_cast<off_t>(text.size()));
   const ssize_t got = ::pread(messages.get(), text.data(), text.size(), from);
   const std::string_view output(text.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-  return {Errc::io,
-          fmt::format("'{}' exited with {}: {}", program, code, last_error_line(output).substr(0, message_bytes_max))};
+  return Error{Errc::io, fmt::format("'{}' exited with {}: {}", program, code,
+                                     last_error_line(output).substr(0, message_bytes_max))};
 }
 
 std::array<std::byte, length_bytes> big_endian(std::uint32_t value) {
@@ -94,13 +99,41 @@ Result<std::string> backup_options(const Settings& settings, const std::string& 
   return text;
 }
 
+/// Runs mariadb-backup on this node's server. `meanwhile` returns the deadline for its exit.
+Result<void> run_backup(const Settings& settings, const std::string& scratch, const std::vector<std::string>& target,
+                        Fd output, const std::function<Result<Time>()>& meanwhile) {
+  const Owner owner(settings);
+  const auto user = owner.user();
+  if (!user) return user.error();
+  if (auto made = owner.provide_folder(scratch, 0700); !made) return made;
+  const auto relay = LoginRelay::open(settings, scratch);
+  if (!relay) return relay.error();
+  const auto text = backup_options(settings, relay->socket());
+  if (!text) return text.error();
+  const auto options = SecretText::of(*text, *user);
+  if (!options) return options.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
+  const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  Command command{.argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup"},
+                  .inherits = {options->fd()},
+                  .as = *user};
+  command.argv.insert(command.argv.end(), target.begin(), target.end());
+  Child backup;
+  if (const auto begun = backup.begin(command, {null.get(), output.get(), messages->get()}); !begun)
+    return not_started(command.argv.front(), begun.error());
+  output.reset();
+  const auto deadline = meanwhile();
+  return deadline ? await_exit(command.argv.front(), backup, *messages, *deadline) : deadline.error();
+}
+
 /// Sends the program's output until it ends.
 Result<void> send_all(net::TlsChannel& channel, const Fd& from, const std::function<void()>& while_silent) {
   // Length and data are sent together, because a TLS record of its own for the length would be expensive.
   std::vector<std::byte> buffer(length_bytes + chunk_bytes);
   for (;;) {
-    pollfd one{.fd = from.get(), .events = POLLIN, .revents = 0};
-    for (const Deadline silence = Deadline::in(silence_max); ::poll(&one, 1, silent_check_ms) == 0;) {
+    const Deadline silence = Deadline::in(silence_max);
+    while (!net::wait_for(from.get(), POLLIN, Deadline::in(silent_check_every))) {
       if (silence.over()) return Error{Errc::timeout, "the tool that makes the copy has stopped sending data"};
       if (while_silent) while_silent();
     }
@@ -125,10 +158,13 @@ Result<std::string> receive_line(net::TlsChannel& channel) {
   return Error{Errc::protocol, "the donor sent a line without an end"};
 }
 
+/// `into` must be non-blocking.
 Result<void> write_all(const Fd& into, std::span<const std::byte> bytes) {
   while (!bytes.empty()) {
+    if (const auto free = net::wait_for(into.get(), POLLOUT, Deadline::in(silence_max)); !free)
+      return Error{free.error().code, "the tool that unpacks the copy accepts no data: " + free.error().what};
     const ssize_t written = ::write(into.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
+    if (written < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (written < 0) return errno_error("writing the copy to its tool");
     bytes = bytes.subspan(static_cast<std::size_t>(written));
   }
@@ -161,49 +197,30 @@ Result<std::uint64_t> pass_on(net::TlsChannel& channel, const Fd& into, const Co
 }  // namespace
 
 std::string to_text(const CopyHead& head) {
-  return fmt::format("{}{} {} files\n", greeting, head.bytes, head.series);
+  return fmt::format("{}{} {}\n", greeting, head.bytes, head.series);
 }
 
 std::optional<CopyHead> parse_copy_head(std::string_view line) {
   if (!line.starts_with(greeting)) return std::nullopt;
   const auto parts = words(line.substr(greeting.size()));
-  const auto bytes = parts.size() == 3 ? parse_int<std::uint64_t>(parts[0]) : std::nullopt;
-  if (!bytes || parts[2] != "files") return std::nullopt;
+  const auto bytes = parts.size() == 2 ? parse_int<std::uint64_t>(parts[0]) : std::nullopt;
+  if (!bytes) return std::nullopt;
   return CopyHead{.bytes = *bytes, .series = parts[1]};
 }
 
-Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
+Result<void> send_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
                        const std::string& scratch, const std::function<void()>& while_silent) {
   if (auto sent = channel.send(bytes_of(to_text(head)), Deadline::in(silence_max)); !sent) return sent;
-  const Owner owner(settings);
-  const auto user = owner.user();
-  if (!user) return user.error();
-  if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
-  const auto relay = LoginRelay::open(settings, scratch);
-  if (!relay) return relay.error();
-  const auto text = backup_options(settings, relay->socket());
-  if (!text) return text.error();
-  const auto options = SecretText::of(*text, *user);
-  if (!options) return options.error();
   auto out = make_large_pipe();
   if (!out) return out.error();
-  const auto messages = make_message_file();
-  if (!messages) return messages.error();
-  const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-  Child backup;
-  const Command command{.argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup",
-                                 "--stream=mbstream", "--target-dir=" + scratch},
-                        .inherits = {options->fd()},
-                        .as = *user};
-  const auto begun = backup.begin(command, {null.get(), out->write.get(), messages->get()});
-  out->write.reset();
-  if (auto sent = send_all(channel, out->read, while_silent); !sent) return sent;
-  const int code = backup.reap();
-  Result<void> ended;
-  if (!begun)  // the other node must learn this, too
-    ended = not_started(command.argv.front(), begun.error());
-  else if (code != 0)
-    ended = failure(command.argv.front(), code, *messages);
+  Result<void> streamed;
+  const auto stream = [&] {
+    streamed = send_all(channel, out->read, while_silent);
+    return streamed ? Result<Time>(boot_time() + silence_max) : streamed.error();
+  };
+  auto ended =
+      run_backup(settings, scratch, {"--stream=mbstream", "--target-dir=" + scratch}, std::move(out->write), stream);
+  if (!streamed) return streamed;  // the joiner learns of every other error
   const std::string last = ended ? "ok\n" : fmt::format("failed: {}\n", ended.error().what);
   if (auto sent = channel.send(big_endian(0), Deadline::in(silence_max)); !sent) return sent;
   if (auto sent = channel.send(bytes_of(last), Deadline::in(silence_max)); !sent) return sent;
@@ -213,32 +230,12 @@ Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const
 
 Result<void> copy_locally(const Settings& settings, const std::string& folder, const std::string& scratch,
                           Time deadline) {
-  const Owner owner(settings);
-  const auto user = owner.user();
-  if (!user) return user.error();
-  if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
-  const auto relay = LoginRelay::open(settings, scratch);
-  if (!relay) return relay.error();
-  const auto text = backup_options(settings, relay->socket());
-  const auto options = text ? SecretText::of(*text, *user) : text.error();
-  if (!options) return options.error();
-  const auto messages = make_message_file();
-  if (!messages) return messages.error();
-  const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
-  const Command command{
-      .argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup", "--target-dir=" + folder},
-      .inherits = {options->fd()},
-      .as = *user};
-  Child backup;
-  if (const auto begun = backup.begin(command, {null.get(), null.get(), messages->get()}); !begun)
-    return not_started(command.argv.front(), begun.error());
-  if (!backup.ended_by(deadline)) return Error{Errc::timeout, "mariadb-backup did not finish in time"};
-  const int code = backup.reap();
-  return code == 0 ? Result<void>() : failure(command.argv.front(), code, *messages);
+  return run_backup(settings, scratch, {"--target-dir=" + folder}, Fd(::open("/dev/null", O_WRONLY | O_CLOEXEC)),
+                    [&] { return Result<Time>(deadline); });
 }
 
-Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
-                                const CopyWatch& watch) {
+Result<std::uint64_t> receive_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
+                                   const CopyWatch& watch) {
   const auto line = receive_line(channel);
   if (!line) return line.error();
   const auto head = parse_copy_head(*line);
@@ -249,6 +246,7 @@ Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settin
   const Command command{.argv = {"mbstream", "-x", "-C", folder}, .as = std::move(*user)};
   auto in = make_large_pipe();
   if (!in) return in.error();
+  if (::fcntl(in->write.get(), F_SETFL, O_NONBLOCK) != 0) return errno_error("preparing a pipe");
   const auto messages = make_message_file();
   if (!messages) return messages.error();
   const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
@@ -260,14 +258,14 @@ Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settin
   const auto passed = pass_on(channel, in->write, watch);
   in->write.reset();
   if (!passed) {
-    const bool ended = unpack.ended_by(boot_time() + 1s);
-    return ended && unpack.reap() != 0 ? failure(command.argv.front(), unpack.reap(), *messages) : passed.error();
+    const auto ended = await_exit(command.argv.front(), unpack, *messages, boot_time() + 1s);
+    return ended || ended.error().code == Errc::timeout ? passed.error() : ended.error();
   }
   const auto verdict = receive_line(channel);
   if (!verdict) return verdict.error();
   if (*verdict != "ok") return Error{Errc::io, fmt::format("the donor reports: {}", *verdict)};
-  if (const int code = unpack.reap(); code != 0) return failure(command.argv.front(), code, *messages);
-  return passed;
+  const auto ended = await_exit(command.argv.front(), unpack, *messages, boot_time() + tool_exit_timeout);
+  return ended ? passed : ended.error();
 }
 
 namespace {
@@ -276,13 +274,16 @@ constexpr const char* options_name = "backup-my.cnf";
 constexpr std::size_t options_bytes_max = 64 << 10;
 
 /// Returns the text of a regular file; "" if there is none.
-std::string text_of(const Fd& folder, const char* name) {
+Result<std::string> text_of(const Fd& folder, const char* name) {
   const Fd file(::openat(folder.get(), name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct stat about {};
-  if (!file || ::fstat(file.get(), &about) != 0 || !S_ISREG(about.st_mode)) return {};
+  if (!file && errno == ENOENT) return std::string();
+  if (!file || ::fstat(file.get(), &about) != 0) return errno_error(fmt::format("opening the copy's {}", name));
+  if (!S_ISREG(about.st_mode)) return std::string();
   std::string text(options_bytes_max, '\0');
   const ssize_t size = ::read(file.get(), text.data(), text.size());
-  text.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
+  if (size < 0) return errno_error(fmt::format("reading the copy's {}", name));
+  text.resize(static_cast<std::size_t>(size));
   return text;
 }
 
@@ -315,7 +316,9 @@ class GuardedOptions {
   }
 
   Result<void> write(const std::string& path, const Settings& settings, Deadline deadline) const {
-    std::string safe = safe_backup_options(text_of(folder_, options_name));
+    const auto sent = text_of(folder_, options_name);
+    if (!sent) return sent.error();
+    std::string safe = safe_backup_options(*sent);
     if (safe.find("\nplugin_load") != std::string::npos) {
       const auto plugins = plugin_folder(settings, deadline);
       if (!plugins) return plugins.error();

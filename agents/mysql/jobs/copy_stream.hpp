@@ -4,7 +4,7 @@
 // size, and at the end it reports whether its tool succeeded. So a broken connection is never mistaken for the end of a
 // small database.
 //
-//   "systole-copy 1 BYTES SERIES files\n"  BYTES: an estimate; SERIES: the server's, such as 10.11
+//   "systole-copy 1 BYTES SERIES\n"  BYTES: an estimate; SERIES: the server's, such as 10.11
 //   {length: 4 bytes, big-endian; that many bytes} …
 //   {0} and "ok\n", or "failed: REASON\n"
 #pragma once
@@ -33,11 +33,11 @@ std::optional<CopyHead> parse_copy_head(std::string_view line);
 /// Sends this server's database, in its state at the end of the transfer. `scratch` is a folder for small files of the
 /// tool. It is created if needed, and then belongs to the server's user. `while_silent` is called again and again
 /// while the tool sends nothing.
-Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
+Result<void> send_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
                        const std::string& scratch, const std::function<void()>& while_silent = {});
 
 /// Writes this server's database into `folder` instead, which must be empty and belong to the server's user. The files
-/// are like those of take_copy().
+/// are like those of receive_copy().
 Result<void> copy_locally(const Settings& settings, const std::string& folder, const std::string& scratch,
                           Time deadline);
 
@@ -50,8 +50,8 @@ struct CopyWatch {
 /// Unpacks a copy into `folder`, and returns its size. The folder must be empty and belong to the server's user, as
 /// whom the tool runs: the files could come from anyone who knows the key. No server can use them before
 /// prepare_copy().
-Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
-                                const CopyWatch& watch);
+Result<std::uint64_t> receive_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
+                                   const CopyWatch& watch);
 
 /// Reads from the received files, before prepare_copy(), where in the donor's binary log the backup was made. The GTIDs
 /// in these files are gtid_current_pos, which can be older or newer than the data. See ask_position_at().

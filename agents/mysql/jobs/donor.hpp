@@ -3,13 +3,18 @@
 // process of its own. The resident helper uses it.
 #pragma once
 
+#include <functional>
 #include <string>
-#include <string_view>
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/store/copy_request.hpp"
 
 namespace systole::mysql {
+
+/// Sends a copy to the node that made the request. `publish` must publish the answer for it (answer_text()).
+Result<void> answer_copy_request(const Settings& settings, const CopyRequest& request, const std::string& scratch,
+                                 const std::function<Result<void>(const std::string&)>& publish, Log& log);
 
 class Donor {
  public:
@@ -21,9 +26,6 @@ class Donor {
   void see(const std::string& node);
 
  private:
-  bool is_sending() const;
-  void consider(const std::string& node, std::string_view text);
-
   agents::Call& call_;
   const Settings& settings_;
   std::string self_;

@@ -2,19 +2,15 @@
 #include "agents/mysql/jobs/reseed.hpp"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <filesystem>
 
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
-#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -23,9 +19,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration donor_timeout = 30s, lock_timeout = 60s;
-/// How long a session of the primary may hold up a copy. Writers wait behind the copy meanwhile.
-constexpr Duration copy_grace = 5s;
+constexpr Duration lock_timeout = 60s;
 
 /// Relative names are below the datadir, as for the server.
 bool is_within(const std::string& folder, const std::string& datadir) {
@@ -52,9 +46,9 @@ Result<void> Reseed::shut_writers_out(const Lock&, Deadline deadline) {
   return {};
 }
 
-/// Saves what this database has and the primary does not have in receipts, then sets the mark that says so.
-Result<void> Reseed::keep_surplus(const Lock& lock, Deadline deadline) {
-  if (auto shut = shut_writers_out(lock, deadline.within(lock_timeout)); !shut) return shut;
+/// Archives what this database has and the primary does not have. Returns the folders of the archives, one per line.
+Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) {
+  if (auto shut = shut_writers_out(lock, deadline.within(lock_timeout)); !shut) return shut.error();
   std::optional<LocalServer>& server = locker_;
   const auto asked = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
   if (!asked) return asked.error();
@@ -86,15 +80,15 @@ Result<void> Reseed::keep_surplus(const Lock& lock, Deadline deadline) {
     log_.notice("archived the transactions that the primary {} does not have: {}", from_.primary.host, trim(kept));
   // The lock has lasted only if its session has.
   if (const auto alive = server->ask("SELECT 1", deadline.within(settings_.sql_timeout)); !alive) return alive.error();
-  return places_.mark_as_kept(kept);
+  return kept;
 }
 
 Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline deadline) {
   // If two databases differ without a trace in the logs, only a person can say which one is right.
   const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
-  const Result<void> kept = !differs            ? differs.error()
-                            : !differs->empty() ? Result<void>(Error{Errc::refused, *differs})
-                                                : keep_surplus(lock, deadline);
+  const Result<std::string> kept = !differs            ? differs.error()
+                                   : !differs->empty() ? Result<std::string>(Error{Errc::refused, *differs})
+                                                       : archive_errant(lock, deadline);
   if (!kept)
     log_.warning(
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "
@@ -102,21 +96,10 @@ Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline dead
         kept.error().what);
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");
-  const auto named = places_.make_ready();
-  if (!named) locker_.reset();
-  return named;
-}
-
-/// Sets the marks and the mode that the copy needs as a datadir.
-Result<void> Reseed::prepare(const GtidList& position, Deadline deadline) const {
-  const std::string folder = places_.incoming();
-  struct stat present {};
-  if (::stat(places_.datadir().c_str(), &present) != 0) return errno_error("looking at the datadir");
-  const auto peer = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
-  const std::optional<GtidList> known = peer ? std::optional(peer->state.list) : std::nullopt;
-  if (auto marked = mark_copy(settings_, folder, position, known); !marked) return marked;
-  if (auto given = Owner(settings_).provide_folder(folder, present.st_mode & 07777U); !given) return given;
-  return flush_file_system(folder);
+  auto ready = places_.make_ready(lock, database_in(places_.incoming()), kept ? std::optional(*kept) : std::nullopt);
+  if (!ready) locker_.reset();
+  if (const auto gone = places_.remove_incoming(); !gone) log_.warning("{}", gone.error().what);
+  return ready;
 }
 
 /// Reads the server's series, and checks that all of its data is in the datadir, because a copy replaces only that.
@@ -144,47 +127,9 @@ Result<void> Reseed::check_server(Deadline deadline) {
 
 Result<void> Reseed::fetch(Deadline deadline) {
   if (auto good = check_server(deadline); !good) return good;
-  const Time begin = boot_time();
-  if (auto begun = places_.begin_incoming(); !begun) return begun;
-  if (auto unmarked = places_.unmark_as_kept(); !unmarked) return unmarked;  // left by an attempt that did not finish
-  const auto copied = CopyTaker(settings_, from_, series_, log_).take_into(places_.incoming(), deadline);
-  if (!copied) {
-    if (const auto gone = places_.remove_incoming(); !gone) log_.warning("{}", gone.error().what);
-    return copied.error();
-  }
-  if (auto ready = prepare(copied->position, deadline); !ready) return ready;
-  log_.notice("a copy of {} is ready after {:.1f} s", size_in_words(copied->bytes),
-              std::chrono::duration<double>(boot_time() - begin).count());
-  return {};
-}
-
-Result<void> answer_copy_request(const Settings& settings, const CopyRequest& request, const std::string& scratch,
-                                 const std::function<Result<void>(const std::string&)>& publish, Log& log) {
-  auto server = LocalServer::connect(settings, Deadline::in(settings.sql_timeout));
-  if (!server) return server.error();
-  const auto version = running_version(server->connection(), Deadline::in(settings.sql_timeout));
-  if (!version) return version.error();
-  const auto half = KeyHalf::draw();
-  if (!half) return half.error();
-  const auto key = half->with(request.half, settings.replication.password);
-  if (!key) return key.error();
-  if (auto published = publish(answer_text(request.half, half->shown())); !published) return published;
-  auto channel = connect_for_copy(request.host, request.port, *key, Deadline::in(donor_timeout));
-  if (!channel) return channel.error();
-  const CopyHead head{.bytes = size_of_database(settings), .series = series_of(*version)};
-  const SessionId first_session = server->session_id();  // those of the tool come later
-  SessionGuard guard(settings, log, "the copy for another node");
-  return give_copy(*channel, settings, head, scratch, [&] {
-    const Deadline deadline = Deadline::in(settings.sql_timeout);
-    auto seen = server ? guard.read(*server, deadline) : server.error();
-    if (!seen) {
-      server = LocalServer::connect(settings, deadline);
-      return;
-    }
-    for (Session& session : seen->all)
-      session.works = session.user == settings.control.user && session.id > first_session;
-    guard.enforce(*server, *seen, copy_grace, deadline);
-  });
+  if (const auto name = places_.free_name(); !name) return Error{Errc::refused, name.error().what};
+  if (auto copied = Joiner(settings_, from_, series_, log_).fetch(places_.incoming(), deadline); !copied) return copied;
+  return keep_persisted(settings_, database_in(places_.incoming()));
 }
 
 }  // namespace systole::mysql

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Fetches a new copy of the primary's database for a node that cannot follow as it is. The copy is made beside the
 // running server (copy_places.hpp). When it is complete, the server ends, the manager starts it again, and the start
-// action swaps the databases before it launches the server. What only the old database has is saved in a receipt; if
+// action swaps the databases before it launches the server. What only the old database has is archived; if
 // that fails, the old database stays, else it is deleted once the copy follows the primary. Each step may be
 // interrupted: a copy gets its name only when it is complete.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 
 #include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/copy_taker.hpp"
+#include "agents/mysql/jobs/joiner.hpp"
 #include "agents/mysql/server/replication.hpp"
-#include "agents/mysql/store/copy_request.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -33,9 +31,8 @@ class Reseed {
 
  private:
   Result<void> check_server(Deadline deadline);
-  Result<void> prepare(const GtidList& position, Deadline deadline) const;
   Result<void> shut_writers_out(const Lock& lock, Deadline deadline);
-  Result<void> keep_surplus(const Lock& lock, Deadline deadline);
+  Result<std::string> archive_errant(const Lock& lock, Deadline deadline);
 
   const Settings& settings_;
   CopyPlaces places_;
@@ -45,9 +42,5 @@ class Reseed {
   std::string series_;
   std::optional<LocalServer> locker_;  // the session that shuts the writers out
 };
-
-/// Sends a copy to the node that made the request. `publish` must publish the answer for it (answer_text()).
-Result<void> answer_copy_request(const Settings& settings, const CopyRequest& request, const std::string& scratch,
-                                 const std::function<Result<void>(const std::string&)>& publish, Log& log);
 
 }  // namespace systole::mysql

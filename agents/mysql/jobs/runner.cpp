@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/jobs/runner.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/capability.h>
 #include <unistd.h>
 
 #include <sys/wait.h>
 #include <cerrno>
-#include <memory>
 #include <vector>
 
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "common/base/handles.hpp"
 #include "common/os/capabilities.hpp"
 #include "common/os/files.hpp"
 
@@ -92,20 +89,8 @@ bool JobRunner::has_other_manager(Job job) const {
   return agents::has_other_manager(call_, pid_file(job));
 }
 
-// Unlike flock(), this kind of lock is not inherited, so a proxy or a server that is started meanwhile does not keep
-// it. No other user may open the file, because a reader could lock it, too.
 Result<Lock> JobRunner::try_lock() const {
-  if (const auto made = provide_folder(call_.paths().state); !made) return made.error();
-  const std::string path = state_file(call_).beside("lock");
-  Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file) return errno_error(fmt::format("opening '{}'", path));
-  struct flock whole {};
-  whole.l_type = F_WRLCK;
-  if (::fcntl(file.get(), F_SETLK, &whole) == 0) return Lock(std::make_shared<Fd>(std::move(file)));
-  if (errno != EAGAIN && errno != EACCES) return errno_error(fmt::format("locking '{}'", path));
-  const bool is_known = ::fcntl(file.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
-  return Error{errc::locked, fmt::format("{} is changing this server",
-                                         is_known ? fmt::format("process {}", whole.l_pid) : "another process")};
+  return state_file(call_).lock_instance();
 }
 
 }  // namespace systole::mysql

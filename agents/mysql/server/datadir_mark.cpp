@@ -38,10 +38,6 @@ Result<Marks> marks_in(const std::string& text, const std::string& path) {
           path)};
 }
 
-bool describes_directory(std::string_view mark) {
-  return mark == "unfinished" || mark == "seeded" || mark == "exchange";
-}
-
 bool may_exist(const std::string& path) {
   return ::access(path.c_str(), F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
 }
@@ -62,13 +58,10 @@ bool is_word(const std::string& text) {
 }  // namespace
 
 DatadirMark::DatadirMark(const Settings& settings, const std::string& folder, std::string_view name)
-    : owner_(settings),
-      name_(name),
-      path_(fmt::format("{}/{}{}", folder, mark_prefix, name)),
-      manifest_(fmt::format("{}/{}manifest", folder, mark_prefix)) {}
+    : owner_(settings), name_(name), manifest_(fmt::format("{}/{}manifest", folder, mark_prefix)) {}
 
 bool DatadirMark::is_set() const {
-  return describes_directory(name_) ? ::access(path_.c_str(), F_OK) == 0 : whole_text().has_value();
+  return whole_text().has_value();
 }
 
 bool DatadirMark::may_be_set() const {
@@ -86,24 +79,21 @@ Result<void> DatadirMark::enter(const std::optional<std::string>& text) const {
     const nlohmann::json manifest{{"version", manifest_version}, {"marks", *marks}};
     return std::optional(manifest.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
   };
+  const auto rights = owner_.rights();
+  if (!rights) return rights.error();
   return agents::change_file(manifest_, true, boot_time() + other_writer_timeout, change);
 }
 
 Result<void> DatadirMark::set(const std::string& text) const {
-  const auto rights = owner_.rights();
-  if (!rights) return rights.error();
-  return describes_directory(name_) ? write_file(path_, text, true) : enter(text);
+  return enter(text);
 }
 
 Result<std::string> DatadirMark::whole_text() const {
-  const auto read = [&](const std::string& path) -> Result<std::string> {
-    const auto rights = owner_.rights();
-    return rights ? read_file(path) : Error{Errc::io, rights.error().what};
-  };
   const Error unset{Errc::not_found, fmt::format("the database has no mark '{}'", name_)};
-  if (describes_directory(name_)) return may_exist(path_) ? read(path_) : unset;
   if (!may_exist(manifest_)) return unset;
-  const auto text = read(manifest_);
+  const auto rights = owner_.rights();
+  if (!rights) return Error{Errc::io, rights.error().what};
+  const auto text = read_file(manifest_);
   const auto marks = text ? marks_in(*text, manifest_) : text.error();
   if (!marks) return marks.error();
   return marks->contains(name_) ? Result<std::string>(marks->at(name_)) : unset;
@@ -115,12 +105,7 @@ Result<std::string> DatadirMark::text() const {
 }
 
 Result<void> DatadirMark::remove() const {
-  if (!may_be_set()) return {};
-  const auto rights = owner_.rights();
-  if (!rights) return rights.error();
-  if (!describes_directory(name_)) return enter(std::nullopt);
-  if (::unlink(path_.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("removing '{}'", path_));
-  return {};
+  return may_be_set() ? enter(std::nullopt) : Result<void>();
 }
 
 Result<void> remove_marks(const Settings& settings) {
@@ -128,7 +113,6 @@ Result<void> remove_marks(const Settings& settings) {
   for (const auto& entry : std::filesystem::directory_iterator(settings.datadir, none)) {
     const std::string name = entry.path().filename();
     if (!name.starts_with(mark_prefix) || !entry.is_regular_file(none)) continue;  // a directory is a database
-    if (name.ends_with("unfinished")) continue;
     if (const auto gone = Owner(settings).remove_file(entry.path()); !gone) return gone;
   }
   return {};

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The manifest: what is known about a database. It is the file systole_manifest in its datadir, so that it stays with
 // the data, and it is one of the four stores (docs/database-controller.md). Each of its entries is a mark with a text.
-//
-// Three marks describe the directory while its contents are replaced, manifest and all. Each of them is a file of its
-// own, systole_NAME: unfinished, seeded and exchange.
 #pragma once
 
 #include <optional>
@@ -33,17 +30,15 @@ class DatadirMark {
   Result<std::string> whole_text() const;
   /// Removing a mark that is not set succeeds.
   Result<void> remove() const;
-  /// The name of the file that is the mark, if it has one of its own.
-  const std::string& path() const { return path_; }
 
  private:
   Result<void> enter(const std::optional<std::string>& text) const;
 
   Owner owner_;
-  std::string name_, path_, manifest_;
+  std::string name_, manifest_;
 };
 
-/// Removes all marks from the datadir, when its server leaves the cluster. Only the mark "unfinished" stays.
+/// Removes all marks from the datadir, when its server leaves the cluster.
 Result<void> remove_marks(const Settings& settings);
 
 // Marks a database that was copied from another server and has not been started since. The mark contains the position
@@ -113,9 +108,7 @@ class UndecidedMark : public DatadirMark {
 
 class MustFollow : public DatadirMark {
  public:
-  explicit MustFollow(const Settings& settings) : MustFollow(settings, settings.datadir) {}
-  /// The mark of a copy that the server does not use yet.
-  MustFollow(const Settings& settings, const std::string& copy) : DatadirMark(settings, copy, "must_follow") {}
+  explicit MustFollow(const Settings& settings) : DatadirMark(settings, "must_follow") {}
   /// Stores the position to reach, once a primary has reported it.
   Result<void> set_target(const History& position) const;
   void clear_when_reached(const History& applied) const;

@@ -56,8 +56,7 @@ Result<void> initialize_mysql(const Settings& settings, const ProcessUser& user,
   if (!ran) return ran.error();
   if (ran->code != 0)
     return Error{Errc::io, fmt::format("mysqld --initialize exited with {}: {}", ran->code, reason_in_log(ran->err))};
-  const auto moved = move_up(home + "/data", datadir, owner);
-  return moved ? Result<void>() : moved.error();
+  return move_up(home + "/data", datadir, owner);
 }
 
 }  // namespace
@@ -166,23 +165,20 @@ std::string last_error_line(std::string_view output) {
   return error.empty() ? last : error;
 }
 
-Result<std::uint64_t> move_up(const std::string& made, const std::string& datadir, const Owner& owner) {
+Result<void> move_up(const std::string& made, const std::string& datadir, const Owner& owner) {
   namespace fs = std::filesystem;
   const auto rights = owner.rights();
   if (!rights) return rights.error();
   std::error_code failed;
-  std::uint64_t bytes = 0;
   std::vector<fs::path> all;
-  for (fs::recursive_directory_iterator it(made, failed), end; !failed && it != end; it.increment(failed)) {
-    if (it.depth() == 0) all.push_back(it->path());
-    if (it->is_regular_file(failed)) bytes += it->file_size(failed);
-  }
+  for (fs::directory_iterator it(made, failed), end; !failed && it != end; it.increment(failed))
+    all.push_back(it->path());
   for (const fs::path& each : all)
     if (!failed) fs::rename(each, datadir / each.filename(), failed);
   if (!failed) fs::remove_all(folder_of(made), failed);
   if (!failed) fs::create_directory(datadir + "/mysql", failed);  // it shows that this is a database
   if (failed) return Error{Errc::io, fmt::format("completing the database in '{}': {}", datadir, failed.message())};
-  return bytes;
+  return {};
 }
 
 Result<void> install_database(const Settings& settings, const std::string& datadir,

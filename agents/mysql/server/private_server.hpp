@@ -65,8 +65,7 @@ std::string last_error_line(std::string_view output);
 Result<void> install_database(const Settings& settings, const std::string& datadir,
                               const std::vector<std::string>& options, Deadline deadline);
 
-/// Moves the database that MySQL has made in DATADIR/WORK/NAME to `datadir`, and removes WORK. Returns its size in
-/// bytes.
-Result<std::uint64_t> move_up(const std::string& made, const std::string& datadir, const Owner& owner);
+/// Moves the database that MySQL has made in WORK/NAME to `datadir`, and removes WORK.
+Result<void> move_up(const std::string& made, const std::string& datadir, const Owner& owner);
 
 }  // namespace systole::mysql

@@ -15,7 +15,6 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::size_t name_bytes_max = 255;
-constexpr Duration answers_timeout = 5s;
 
 bool is_name(std::string_view text) {
   return !text.empty() && text.size() <= name_bytes_max && text.front() != '-' &&
@@ -53,20 +52,13 @@ Result<void> publish_first_request(const agents::Attributes& attributes, std::st
   return attributes.set_private(report_attribute(resource), report, {}, deadline);
 }
 
-std::vector<std::string> published_answers(const agents::Attributes& attributes, std::string_view resource) {
-  std::vector<std::string> texts;
-  if (const auto all = attributes.everywhere(copy_answer_name(resource), boot_time() + answers_timeout))
-    for (const auto& [node, text] : *all) texts.push_back(text);
-  return texts;
+std::string answer_text(std::string_view joiner, std::string_view donor) {
+  return fmt::format("{} {}", joiner, donor);
 }
 
-std::string answer_text(std::string_view asking, std::string_view giving) {
-  return fmt::format("{} {}", asking, giving);
-}
-
-std::optional<std::string> half_in_answer(std::string_view text, std::string_view asking) {
+std::optional<std::string> half_in_answer(std::string_view text, std::string_view joiner) {
   const auto parts = words(text);
-  return parts.size() == 2 && parts[0] == asking ? std::optional(parts[1]) : std::nullopt;
+  return parts.size() == 2 && parts[0] == joiner ? std::optional(parts[1]) : std::nullopt;
 }
 
 }  // namespace systole::mysql

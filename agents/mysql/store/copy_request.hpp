@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "agents/kit/attributes.hpp"
 #include "common/base/exit_codes.hpp"
@@ -34,12 +33,9 @@ std::string copy_answer_name(std::string_view resource);
 Result<void> publish_first_request(const agents::Attributes& attributes, std::string_view resource,
                                    const std::string& request, Time deadline);
 
-/// Returns the answers that donors have published.
-std::vector<std::string> published_answers(const agents::Attributes& attributes, std::string_view resource);
-
-/// Returns the answer with the donor's half of the key, `giving`, to the joiner whose half is `asking`.
-std::string answer_text(std::string_view asking, std::string_view giving);
+/// Returns the answer with the donor's half of the key, `donor`, to the joiner whose half is `joiner`.
+std::string answer_text(std::string_view joiner, std::string_view donor);
 /// Returns the donor's half; nullopt if the answer is for another joiner.
-std::optional<std::string> half_in_answer(std::string_view text, std::string_view asking);
+std::optional<std::string> half_in_answer(std::string_view text, std::string_view joiner);
 
 }  // namespace systole::mysql

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/store/state_file.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <ctime>
+#include <memory>
 #include <nlohmann/json.hpp>
 
 #include "agents/kit/shared_file.hpp"
+#include "agents/mysql/protocol/errors.hpp"
+#include "common/base/handles.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -102,6 +107,23 @@ std::optional<HelperState> StateFile::helper() const {
   const auto process = find_background(beside("helper.pid"));
   if (!process || is_suspended(*process)) return std::nullopt;
   return read_or_empty().helper;
+}
+
+// Unlike flock(), this kind of lock is not inherited, so a proxy or a server that is started meanwhile does not keep
+// it. No other user may open the file, because a reader could lock it, too.
+Result<Lock> StateFile::lock_instance() const {
+  const std::string folder = folder_of(base_);
+  if (const auto made = is_folder(folder) ? Result<void>() : make_folder(folder); !made) return made.error();
+  const std::string path = beside("lock");
+  Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (!file) return errno_error(fmt::format("opening '{}'", path));
+  struct flock whole {};
+  whole.l_type = F_WRLCK;
+  if (::fcntl(file.get(), F_SETLK, &whole) == 0) return Lock(std::make_shared<Fd>(std::move(file)));
+  if (errno != EAGAIN && errno != EACCES) return errno_error(fmt::format("locking '{}'", path));
+  const bool is_known = ::fcntl(file.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
+  return Error{errc::locked, fmt::format("{} is changing this server",
+                                         is_known ? fmt::format("process {}", whole.l_pid) : "another process")};
 }
 
 std::string local_timestamp() {

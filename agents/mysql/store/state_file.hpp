@@ -68,6 +68,9 @@ class StateFile {
   /// nullopt: no helper runs.
   std::optional<HelperState> helper() const;
 
+  /// Takes the instance's lock, which is a file beside this one. See Host::try_lock().
+  Result<Lock> lock_instance() const;
+
   /// Returns the name of a file beside this one, such as "helper.pid".
   std::string beside(std::string_view kind) const { return base_ + std::string(kind); }
 

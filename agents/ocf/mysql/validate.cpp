@@ -8,6 +8,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server.hpp"
@@ -28,12 +29,13 @@ struct ValidationFault {
   std::string what = {};
 };
 
-/// Checks the datadir, unless the start action will create it.
+/// Checks the datadir, unless the start action will create it or move a database into it.
 ValidationFault fault_of_datadir(const Settings& settings, bool may_be_made) {
   if (may_be_made && settings.enable_creation) return {};
   if (!is_folder(settings.datadir))
     return {OcfCode::not_installed, fmt::format("directory '{}' does not exist (parameter datadir)", settings.datadir)};
-  if (::geteuid() == 0 && !is_folder(settings.datadir + "/mysql"))
+  if (::geteuid() == 0 && !is_folder(settings.datadir + "/mysql") &&
+      !(may_be_made && CopyPlaces(settings).is_pending()))
     return {OcfCode::not_installed, fmt::format("'{}' contains no database: mount it, copy the primary's, or create "
                                                 "one, for example by enable_creation=true",
                                                 settings.datadir)};
@@ -85,7 +87,7 @@ OcfCode MysqlAgent::validate(Call& call) {
   if (const auto faults = value_faults(settings, call.params()); !faults.empty())
     return call.explain(OcfCode::not_configured, join(faults, "; "));
   const bool starts = prepares_server(call.action());
-  if (call.action() == "copy") settings.enable_creation = true;  // this action creates the database
+  if (call.action() == "copy") settings.enable_creation = true;  // this action needs no database
   // A running server may accept the agent's login all the same. If not, the action reports it.
   if (!starts) settings.credentials_fault.reset();
   if (call.action() == "monitor") return before_monitor(settings, call);

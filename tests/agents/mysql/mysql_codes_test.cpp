@@ -257,7 +257,7 @@ TEST(MysqlCreation, creates_a_database_that_cannot_replace_an_earlier_primary) {
   ASSERT_EQ(started.code, 0) << started.err;
   EXPECT_EQ(rig.sql("n1", "SELECT @@datadir"), datadir + "/");
   EXPECT_TRUE(read_file(datadir + "/systole_manifest").value().find("must_follow") != std::string::npos);
-  EXPECT_FALSE(fs::exists(datadir + "/systole_unfinished"));
+  EXPECT_FALSE(fs::exists(datadir + ".systole-incoming"));
   EXPECT_TRUE(rig.gets_score("n1", "")) << "an empty database must not be promoted over a lost one";
   EXPECT_EQ(rig.call("n1", "stop", fresh).code, 0);
 }
@@ -268,7 +268,7 @@ TEST(MysqlCreation, that_fails_leaves_nothing_behind_and_says_why) {
   fs::create_directories(datadir + "/lost+found");
   give_to_server(datadir);
   const Extra fresh = with(programs_in(rig, bin), {{"datadir", datadir}, {"enable_creation", "1"}});
-  const std::string half = "mkdir " + datadir + "/mysql; echo x > " + datadir + "/ibdata1\n";
+  const std::string half = "cd ${2#--datadir=} && mkdir mysql && echo x > ibdata1 || exit 9\n";
 
   make_script(bin + "/mariadb-install-db", half + "echo 'ERROR: 1 no room' >&2; echo see the manual >&2; exit 3\n");
   const Answer failed = rig.call("n1", "start", fresh);
@@ -280,33 +280,31 @@ TEST(MysqlCreation, that_fails_leaves_nothing_behind_and_says_why) {
   EXPECT_EQ(hung.code, 1) << hung.err;
   EXPECT_LT(hung.took, 60s);
   EXPECT_EQ(std::distance(fs::directory_iterator(datadir), {}), 1) << "lost+found was there before, and only that";
+  EXPECT_FALSE(fs::exists(datadir + ".systole-incoming"));
 }
 
-TEST(MysqlCreation, that_was_killed_is_repeated_unless_a_schema_appeared) {
+TEST(MysqlCreation, that_was_killed_is_repeated_and_keeps_other_files) {
   Rig rig({"n1"});
   const std::string datadir = rig.folder("n1") + "/new", bin = rig.folder("n1") + "/bin";
   fs::create_directories(datadir + "/lost+found");
   give_to_server(datadir);
   const Extra fresh{{"datadir", datadir}, {"enable_creation", "1"}, {"CRM_meta_timeout", "120000"}};
-  // The installer saves the datadir as a power failure would leave it.
-  make_script(bin + "/mariadb-install-db",
-              "cd " + datadir + "; mkdir mysql; echo x > ibdata1; tar -cf lost+found/state.tar [ims]*; exit 3\n");
+  // The installer saves its files as a power failure would leave it.
+  make_script(bin + "/mariadb-install-db", "d=${2#--datadir=}; mkdir $d/mysql; echo x > $d/ibdata1; tar -cPf " +
+                                               datadir + "/lost+found/state.tar $d; exit 3\n");
   EXPECT_EQ(rig.call("n1", "start", with(programs_in(rig, bin), fresh)).code, 1);
-  ASSERT_EQ(std::system(("cd " + datadir + " && tar -xpf lost+found/state.tar").c_str()), 0);
-  ASSERT_TRUE(fs::exists(datadir + "/systole_unfinished"));
+  ASSERT_EQ(std::system(("cd " + datadir + " && tar -xpPf lost+found/state.tar").c_str()), 0);
+  ASSERT_TRUE(fs::exists(datadir + ".systole-incoming/data/ibdata1"));
 
   fs::create_directory(datadir + "/shop");
-  EXPECT_EQ(rig.call("n1", "start", fresh).code, 1);
-  EXPECT_EQ(fs::file_size(datadir + "/ibdata1"), 2U);
-
-  fs::remove(datadir + "/shop");
   const Answer started = rig.call("n1", "start", fresh);
   EXPECT_EQ(started.code, 0) << started.err;
   EXPECT_TRUE(fs::exists(datadir + "/lost+found/state.tar"));
+  EXPECT_TRUE(fs::exists(datadir + "/shop"));
   EXPECT_EQ(rig.call("n1", "stop", fresh).code, 0);
 }
 
-TEST(MysqlCreation, leaves_partial_and_unfinished_databases_untouched) {
+TEST(MysqlCreation, leaves_a_partial_database_untouched) {
   Rig rig({"n1"});
   const std::string datadir = rig.folder("n1") + "/new";
   fs::create_directories(datadir);
@@ -317,11 +315,6 @@ TEST(MysqlCreation, leaves_partial_and_unfinished_databases_untouched) {
   EXPECT_EQ(part.code, 1);
   EXPECT_NE(part.err.find("ibdata1"), std::string::npos) << part.err;
   EXPECT_EQ(fs::file_size(datadir + "/ibdata1"), 18U);
-
-  append(rig.folder("n1") + "/data/systole_unfinished", "");
-  const Answer half = rig.call("n1", "start");
-  EXPECT_EQ(half.code, 1);
-  EXPECT_NE(half.err.find("systole_unfinished"), std::string::npos) << half.err;
 }
 
 // --- the server's own layout ---

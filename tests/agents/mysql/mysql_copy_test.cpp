@@ -19,6 +19,7 @@
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/jobs/donor.hpp"
 #include "agents/mysql/jobs/login_relay.hpp"
 #include "agents/mysql/jobs/reseed.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -89,7 +90,7 @@ pid_t give(Rig& rig, unsigned port, const net::PresharedKey& key, const CopyHead
   if (child != 0) return child;
   auto channel = connect_for_copy(rig.address("n2"), port, key, Deadline::in(10s));
   if (!channel) ::_exit(2);
-  const auto given = give_copy(*channel, settings_on(rig, "n1"), head, scratch);
+  const auto given = send_copy(*channel, settings_on(rig, "n1"), head, scratch);
   if (!given) fmt::print(stderr, "give: {}\n", given.error().what);
   ::_exit(given ? 0 : 1);
 }
@@ -99,8 +100,8 @@ Result<std::uint64_t> take(
     const std::function<void(std::uint64_t)>& look = [](std::uint64_t) {}) {
   auto channel = accept_copy(listener, key, Deadline::in(10s));
   if (!channel) return channel.error();
-  return take_copy(*channel, settings, folder,
-                   {.begin = [](const CopyHead&) { return Result<void>(); }, .progress = look});
+  return receive_copy(*channel, settings, folder,
+                      {.begin = [](const CopyHead&) { return Result<void>(); }, .progress = look});
 }
 
 TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
@@ -215,7 +216,7 @@ Result<void> reseed(
       const bool answered = publish_answer(answer_text(request->half, half->shown())).has_value();
       auto channel = connect_for_copy(request->host, request->port,
                                       half->with(request->half, there.replication.password).value(), Deadline::in(5s));
-      ::_exit(answered && channel && give_copy(*channel, there, {.bytes = 1, .series = series}, scratch) ? 0 : 1);
+      ::_exit(answered && channel && send_copy(*channel, there, {.bytes = 1, .series = series}, scratch) ? 0 : 1);
     }
     Log silent;
     ::_exit(answer_copy_request(there, *request, scratch, publish_answer, silent) ? 0 : 1);
@@ -391,15 +392,14 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   rig.kill_server("n2");
 
   // Simulates a crash while the old database is moved out, and another one while the copy is moved in.
-  const std::string datadir = rig.folder("n2") + "/data", old = datadir + "/.systole-old";
+  const std::string datadir = rig.folder("n2") + "/data", old = datadir + "/.systole-outgoing";
   const Settings here = settings_on(rig, "n2");
   ASSERT_TRUE(Owner(here).provide_folder(old, 0700));
-  ASSERT_TRUE(write_file(datadir + "/systole_exchange", old + "\n", true));
   fs::rename(datadir + "/d", old + "/d");
-  ASSERT_TRUE(CopyPlaces(here).adopt());
+  fs::rename(CopyPlaces(here).adopt(Lock(nullptr)).value(), old);
   fs::create_directory(datadir + "/.systole-entering");
-  ASSERT_TRUE(write_file(datadir + "/systole_exchange", old + "\n", true));
   fs::rename(datadir + "/d", datadir + "/.systole-entering/d");
+  fs::rename(datadir + "/mysql", datadir + "/.systole-entering/mysql");
 
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
@@ -511,16 +511,19 @@ TEST(MysqlReseed, a_second_server_leaves_the_temporary_tables_alone) {
   EXPECT_TRUE(fs::remove(table));
 }
 
-TEST(MysqlFirstCopy, goes_into_no_datadir_that_was_not_prepared_for_it) {
+TEST(MysqlFirstCopy, never_replaces_the_database_by_itself) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const Answer running = rig.call("n2", "copy");
   EXPECT_EQ(running.code, 1) << running.err;
-  rig.kill_server("n2");
-  const Answer refused = rig.call("n2", "copy");
-  EXPECT_EQ(refused.code, 2) << refused.err;
-  EXPECT_NE(refused.err.find("'systole mysql join'"), std::string::npos) << refused.err;
-  EXPECT_EQ(rig.call("n2", "start", joining("n1")).code, 0) << "the database is as it was";
+  EXPECT_FALSE(CopyPlaces(settings_on(rig, "n2")).replace(Lock(nullptr), fresh_folder(rig, "other")));
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  const std::string identity = database_identity(settings_on(rig, "n2"));
+  const Answer copied = rig.call("n2", "copy", {{"CRM_meta_timeout", "120000"}});
+  EXPECT_EQ(copied.code, 0) << copied.err;
+  EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-incoming"});
+  EXPECT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_EQ(database_identity(settings_on(rig, "n2")), identity);
 }
 
 /// An attacker who sends a copy or replaces a plugin of the tool controls the database, but must not become root.

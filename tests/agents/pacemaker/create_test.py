@@ -104,7 +104,7 @@ class UnderPacemaker(Scenarios):
         code, said = self.pair.systole("n2", "join", "--yes")
         self.assertEqual(code, 0, said)
         self.assertIn("Every acknowledged write is on n1 and on n2", said)
-        self.assertEqual(list(self.pair.rig.disk("n2", "var/lib").glob("mysql.before-systole-*")), [])
+        self.assertEqual(list(self.pair.rig.disk("n2", "var/lib").glob("mysql.systole-*")), [])
         self.pair.switch_over(SYSTOLE, "n1", "n2")
         wait_until(lambda: self.pair.redundant() == "n2", 60, "n2 with n1 in sync", state=self.pair.summary)
         self.pair.end_children("writers")

@@ -383,13 +383,14 @@ class Story(Scenarios, Case):
     @given("dropped", leaves="restored")
     def test_restore_survives_a_kill_at_each_step(self):
         renames, staged = "/^rename", "/var/lib/mysql.systole-restore"
-        self.kill_at("n2", "fsync", f"{staged}/.new/data/demo/ledger.ibd")
-        self.kill_at("n2", "sync", None)
+        self.kill_at("n2", "fsync", f"{staged}/data/demo/ledger.ibd")
+        self.kill_at("n2", "syncfs", None)
         self.assertEqual(self.pair.redundant(), "n1", "clients must not notice the first steps")
         self.assertIn("stopping", self.kill_at("n2", "mkdir,mkdirat", os.path.dirname(JOURNAL)))
         self.assertIsNone(self.pair.file("n2", JOURNAL))
         self.kill_at("n2", renames, staged)
-        self.assertIn("continues", self.kill_at("n2", "renameat2", "/var/lib/mysql"))
+        for folder in ("outgoing", "entering"):
+            self.assertIn("continues", self.kill_at("n2", renames, f"/var/lib/mysql.systole-{folder}", 3))
         self.assertIn("is in", self.kill_at("n2", "unlink,unlinkat", "/var/lib/systole/records/db"))
         self.systole("n2", "restore", "--from", DIR, "--yes", code=1)
         self.kill_at("n2", "unlink,unlinkat", "/var/lib/systole/records/db.forced")
@@ -427,7 +428,7 @@ class Story(Scenarios, Case):
         self.pair.stop()
         self.new_pair("CREATE DATABASE demo;\n", mounted=True)
         subprocess.run(["tar", "-xpC", self.pair.rig.disk("n2", "var")], input=saved, check=True)
-        self.kill_at("n2", "/^rename", "/var/lib/mysql/.systole-copy")  # the datadir is empty at this moment
+        self.kill_at("n2", "/^rename", "/var/lib/mysql/.systole-entering")  # the datadir is empty at this moment
         self.assertIn("continues", self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes"))
         self.assert_restored("n2")
         self.systole("n2", "switch", "--yes")

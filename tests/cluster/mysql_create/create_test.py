@@ -24,7 +24,7 @@ CREDENTIALS = "etc/systole/mysql-db.cnf"
 SITE_CNF = "etc/mysql/mariadb.conf.d/60-site.cnf"
 DATADIR = "var/lib/mysql"
 CARD = "4111-1111-1111-2222"
-UNFINISHED = f"{DATADIR}/systole_unfinished"
+INCOMING = f"{DATADIR}.systole-incoming/data"
 CREATE = ("create", "--ip", f"{VIP}/24", "--yes")
 
 
@@ -157,6 +157,7 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertTrue(self.pair.service_begins_at_boot("n2"))
         self.assertEqual(self.pair.sql("n2", "SELECT a FROM mine.t"), [["42"]])
         self.assertIsNone(self.pair.file("n2", DROP_IN))
+        self.assertEqual(list(self.pair.rig.disk("n2", "var/lib").glob("mysql.systole-*")), [])
         self.assertNotIn("db-databases-n2", self.pair.cib())
         self.assertIn('name="clone-max" value="1"', self.pair.cib())
         return said
@@ -183,7 +184,7 @@ class CreateAndJoin(PairTest, Scenarios):
         """Starts `join` on n2 and waits until a part of the copy has arrived."""
         self.begin(name, "n2", "join", "--discard-data", "--yes")
         wait_until(lambda: "copying about" in self.output(name) and
-                   self.pair.rig.disk("n2", f"{DATADIR}/mysql").exists(), 60, "a part of the copy", 0.01)
+                   self.pair.rig.disk("n2", f"{INCOMING}/mysql").exists(), 60, "a part of the copy", 0.01)
 
     @given("one server")
     def test_ctrl_c_while_it_copies_undoes_everything(self):
@@ -202,14 +203,14 @@ class CreateAndJoin(PairTest, Scenarios):
         left = ("pgrep", "-x", "mysql|mbstream|mariadbd|mariadb-backup")
         wait_until(lambda: self.pair.at("n2", *left, check=False).returncode != 0, 5,
                    "the copy and its server to end when `join` is killed")
-        self.assertIsNotNone(self.pair.file("n2", UNFINISHED))
+        self.assertTrue(self.pair.rig.disk("n2", INCOMING).exists())
         self.assertIn('name="clone-max" value="1"', self.pair.cib())
-        # The agent must not start it by hand, either.
-        done = self.pair.at("n2", "env", "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=db",
-                            f"OCF_RESKEY_credentials=/{CREDENTIALS}", "/usr/lib/ocf/resource.d/systole/mysql", "start",
-                            check=False)
-        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("whose creation was interrupted", done.stderr)
+        # Even by hand, the agent starts only the former database.
+        agent = ("env", "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=db", f"OCF_RESKEY_credentials=/{CREDENTIALS}",
+                 "OCF_RESKEY_CRM_meta_timeout=120000", "/usr/lib/ocf/resource.d/systole/mysql")
+        self.pair.at("n2", *agent, "start")
+        self.assertEqual(self.pair.sql("n2", "SELECT a FROM mine.t"), [["42"]])
+        self.pair.at("n2", *agent, "stop")
 
     @given("half a copy", leaves="a pair")
     def test_once_more_and_both_have_every_write(self):
@@ -218,7 +219,7 @@ class CreateAndJoin(PairTest, Scenarios):
         self.pair.background("wire", "n1", "tcpdump", "-Uni", "any", "-w", "-",
                              "tcp and host 10.77.0.1 and host 10.77.0.2")
         self.pair.rig.disk("n2", SITE_CNF).write_text("[mysqld]\nmax-connections = 77\n")
-        self.begin("join", "n2", "join", "--yes")
+        self.begin("join", "n2", "join", "--discard-data", "--yes")
         wait_until(lambda: "copying about" in self.output("join"), 60, "the copy to begin", 0.01)
         code = self.end("join", signal.SIGHUP)  # closing the terminal must not stop `join`
         said = self.output("join")
@@ -238,8 +239,7 @@ class CreateAndJoin(PairTest, Scenarios):
         # Pacemaker's tools and many scripts read these properties.
         wait_until(lambda: 'name="dc-version" value="2.1.5' in self.pair.cib(), PATIENCE, "the leader's version")
         self.assertIn('name="cluster-infrastructure" value="systole"', self.pair.cib())
-        self.assertFalse(self.pair.rig.disk("n2", f"{DATADIR}/systole_seeded").exists())
-        aside = list(self.pair.rig.disk("n2", "var/lib").glob("mysql.before-systole-*"))
+        aside = list(self.pair.rig.disk("n2", "var/lib").glob("mysql.systole-*"))
         self.assertEqual([(folder / "mine").is_dir() for folder in aside], [True])
         code, said = self.systole("n2", "join", "--yes")
         self.assertEqual(code, 0, said)

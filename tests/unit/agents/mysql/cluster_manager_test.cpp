@@ -102,17 +102,15 @@ TEST_F(InTheCluster, of_a_removed_database_no_copy_of_the_record_remains) {
   EXPECT_TRUE(own.remove()) << "twice";
 }
 
-TEST_F(InTheCluster, removing_a_database_keeps_only_the_unfinished_mark) {
+TEST_F(InTheCluster, removing_a_database_removes_its_marks_but_no_schema) {
   Settings settings;
   settings.datadir = folder_;
   settings.user = ::getpwuid(::geteuid())->pw_name;
   std::filesystem::create_directory(folder_ + "/systole_shop");  // a user's database
-  for (const char* const name : {"identity", "compared", "unfinished"})
-    ASSERT_TRUE(DatadirMark(settings, name).set("x\n"));
+  for (const char* const name : {"identity", "compared"}) ASSERT_TRUE(DatadirMark(settings, name).set("x\n"));
   EXPECT_TRUE(remove_marks(settings));
   EXPECT_FALSE(DatadirMark(settings, "identity").is_set());
   EXPECT_FALSE(DatadirMark(settings, "compared").is_set());
-  EXPECT_TRUE(DatadirMark(settings, "unfinished").is_set());
   EXPECT_TRUE(std::filesystem::exists(folder_ + "/systole_shop"));
 }
 

@@ -8,7 +8,7 @@
 
 #include "agents/mysql/jobs/copy_channel.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/jobs/copy_taker.hpp"
+#include "agents/mysql/jobs/joiner.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 
 namespace systole::mysql {
@@ -40,8 +40,8 @@ TEST(MysqlCopy, place_is_a_log_an_offset_and_perhaps_gtids) {
 TEST(MysqlCopy, head_is_understood_or_refused) {
   const CopyHead head{.bytes = 123'456, .series = "10.11"};
   EXPECT_EQ(parse_copy_head(std::string_view(to_text(head)).substr(0, to_text(head).size() - 1)), head);
-  for (const char* const line : {"", "systole-copy 2 1 10.11 files", "systole-copy 1 -1 10.11 files",
-                                 "systole-copy 1 1 files", "systole-copy 1 1 10.11 dump", "GET /"})
+  for (const char* const line : {"", "systole-copy 2 1 10.11", "systole-copy 1 -1 10.11", "systole-copy 1 1",
+                                 "systole-copy 1 1 10.11 dump", "GET /"})
     EXPECT_FALSE(parse_copy_head(line)) << line;
 }
 
@@ -63,7 +63,7 @@ TEST(MysqlCopy, key_cannot_be_made_of_what_both_sides_publish) {
   EXPECT_FALSE(half_in_answer(answer_text("a", "b"), "c"));
 }
 
-TEST(CopyTaker, two_copies_at_once_share_one_port) {
+TEST(Joiner, two_copies_at_once_share_one_port) {
   const Settings here;
   const unsigned port = listen_for_copy("127.0.0.1", 0).value().port;
   Log log;
@@ -97,7 +97,7 @@ TEST(CopyTaker, two_copies_at_once_share_one_port) {
                             .notify = [&](const std::string& text) { waits.count_down(text.ends_with("in use")); },
                             .publish = publish,
                             .answers = [&] { return std::vector{answer}; }};
-    const auto taken = CopyTaker(here, source, "10.11", log).take_into(testing::TempDir(), Deadline::in(120s));
+    const auto taken = Joiner(here, source, "10.11", log).receive(testing::TempDir(), Deadline::in(120s));
     // Each donor announces a series of its own, which the refusal names.
     EXPECT_NE(taken.error().what.find("MariaDB " + name), std::string::npos) << taken.error().what;
   };

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what `systole mysql create` and `join` write, and how they interpret what already exists.
 #include <gtest/gtest.h>
+#include <pwd.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
@@ -215,6 +217,7 @@ TEST(MysqlDropIn, files_outside_of_the_datadir_are_named) {
 
 TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
   const std::string folder = scratch_path("old-logs");
+  const auto has_old_logs = [](const std::string& log) { return !old_logs({"--log-bin=" + log}).value().empty(); };
   std::filesystem::create_directories(folder);
   EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
   std::ofstream(folder + "/mysql-bin.index") << "x";
@@ -228,37 +231,29 @@ TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
   std::filesystem::remove_all(folder);
 }
 
-TEST(MysqlDataDir, what_is_moved_aside_comes_back_as_it_was) {
-  const std::string folder = scratch_path("aside");
-  std::filesystem::create_directories(folder + "/data/shop");
-  const auto aside = move_aside(folder + "/data", "T");
-  ASSERT_TRUE(aside) << aside.error().what;
-  EXPECT_EQ(*aside, folder + "/data.before-systole-T");
-  EXPECT_EQ(check_datadir(folder + "/data").state, State::missing);
-  std::ofstream(folder + "/data/half") << "x";
-  ASSERT_TRUE(move_back(folder + "/data", *aside));
-  EXPECT_EQ(check_datadir(folder + "/data").databases, std::vector<std::string>{"shop"});
-  EXPECT_FALSE(std::filesystem::exists(*aside));
-  std::filesystem::remove_all(folder);
-}
-
-TEST(MysqlDataDir, old_databases_are_found_beside_and_inside_it) {
+TEST(MysqlDataDir, old_databases_are_found_beside_it) {
   const std::string folder = std::filesystem::path(scratch_path("left")).lexically_normal();
-  const std::vector<std::string> old{folder + "/mysql.before-systole-20260101-120000", folder + "/mysql.systole-old",
-                                     folder + "/mysql/.systole-old-2"};
+  const std::vector<std::string> old{folder + "/mysql.systole-old", folder + "/mysql.systole-old-3"};
   for (const std::string& each : old) std::filesystem::create_directories(each);
   std::filesystem::create_directories(folder + "/mysql2.systole-old");
   EXPECT_EQ(old_databases(folder + "/mysql"), old);
   std::filesystem::remove_all(folder);
 }
 
-TEST(MysqlDataDir, the_agents_mark_beside_databases_does_not_make_them_ours) {
+TEST(MysqlDataDir, is_a_copy_only_until_its_first_start) {
   const std::string folder = scratch_path("marked");
-  std::filesystem::create_directories(folder + "/shop");
-  std::ofstream(unfinished_mark(folder)).flush();
-  EXPECT_EQ(check_datadir(folder).state, State::in_use);
-  std::ofstream(unfinished_mark(folder)) << "a copy that 'systole mysql join' began\n";
-  EXPECT_EQ(check_datadir(folder).state, State::unfinished);
+  mysql::Settings settings;
+  settings.user = ::getpwuid(::geteuid())->pw_name;
+  settings.datadir = folder + "/data";
+  std::filesystem::create_directories(settings.datadir + "/shop");
+  ASSERT_TRUE(mysql::mark_as_copied(settings, settings.datadir, {}));
+  EXPECT_EQ(check_datadir(settings).state, State::in_use) << "a restored backup";
+  ASSERT_TRUE(mysql::MustFollow(settings).set());
+  EXPECT_EQ(check_datadir(settings).state, State::copied);
+  ASSERT_TRUE(mysql::forget_copied(settings));
+  EXPECT_EQ(check_datadir(settings).state, State::in_use);
+  std::filesystem::create_directory(folder + "/data.systole-outgoing");
+  EXPECT_EQ(check_datadir(settings).state, State::moving);
   std::filesystem::remove_all(folder);
 }
 
@@ -300,13 +295,6 @@ TEST(MysqlDataDir, is_fresh_only_with_the_folders_of_packages_in_it) {
   EXPECT_EQ(state_of({"mysql", "shop"}, {"ibdata1"}), State::in_use);
   EXPECT_EQ(state_of({"shop"}, {}), State::in_use);
   EXPECT_EQ(state_of({}, {"ibdata1"}), State::strange);
-}
-
-TEST(MysqlDataDir, an_incomplete_copy_always_counts_as_unfinished) {
-  EXPECT_EQ(state_of({"mysql", "shop"}, {"systole_unfinished"}), State::unfinished);
-  EXPECT_EQ(state_of({"mysql", "shop"}, {"systole_unfinished", "systole_seeded"}), State::unfinished);
-  EXPECT_EQ(state_of({"mysql", "shop"}, {"systole_seeded"}), State::seeded);
-  EXPECT_EQ(state_of({"shop"}, {"systole_seeded"}), State::in_use);
 }
 
 TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/jobs/copy_taker.hpp"
+#include "agents/mysql/jobs/joiner.hpp"
 
 #include <fmt/format.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 
 #include "agents/mysql/jobs/clone.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -20,7 +19,7 @@ namespace {
 
 constexpr Duration check_for_answer_every = 200ms;
 constexpr Duration position_timeout = 10min;  // a copy that took hours is not discarded because of a short outage
-constexpr std::uint64_t room_to_spare = 64ULL << 20;
+constexpr Duration donor_timeout = 30s;       // its helper reads a request within seconds
 
 /// The databases of a node share the port. Each one needs it only until its donor has connected, which can take two
 /// timeouts: one for the answer, and one for the connection.
@@ -39,19 +38,33 @@ Result<CopyListener> listen_in_turn(const CopySource& from, Deadline deadline) {
 
 }  // namespace
 
-Result<void> check_room(std::uint64_t bytes, const std::string& folder) {
-  struct statvfs room {};
-  if (::statvfs(folder.c_str(), &room) != 0) return errno_error(fmt::format("looking at '{}'", folder));
-  const std::uint64_t free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
-  const std::uint64_t wanted = bytes + bytes / 10 + room_to_spare;
-  if (free >= wanted) return {};
-  return Error{Errc::refused, fmt::format("the copy needs {} in '{}', but only {} are free (a database that it "
-                                          "replaces is kept until the copy follows the primary)",
-                                          size_in_words(wanted), folder, size_in_words(free))};
+CopySource source_in_cluster(const agents::Call& call, const Settings& settings, std::string donor,
+                             PrimaryAddress primary, std::string address,
+                             std::function<void(const std::string&)> notify) {
+  const agents::Attributes attributes(call.environment());
+  const std::string resource = call.meta().resource();
+  const auto publish = [attributes, resource](const std::string& text) {
+    return attributes.set_private(copy_request_name(resource), text, {}, boot_time() + tool_timeout);
+  };
+  const auto answers = [attributes, resource]() -> Result<std::vector<std::string>> {
+    const auto all = attributes.everywhere(copy_answer_name(resource), boot_time() + tool_timeout);
+    if (!all) return all.error();
+    std::vector<std::string> texts;
+    for (const auto& [node, text] : *all) texts.push_back(text);
+    return texts;
+  };
+  return {.donor = std::move(donor),
+          .timeout = donor_timeout,
+          .primary = std::move(primary),
+          .address = std::move(address),
+          .port = settings.copy_port,
+          .notify = std::move(notify),
+          .publish = publish,
+          .answers = answers};
 }
 
 /// Checks the version and the disk space, when the donor has announced the size.
-Result<void> CopyTaker::admits(const CopyHead& head, const std::string& folder) const {
+Result<void> Joiner::admits(const CopyHead& head, const std::string& folder) const {
   if (head.series != series_)
     return Error{Errc::refused, fmt::format("{} runs MariaDB {}, this node {}, but a copy needs the same series: see "
                                             "'systole mysql upgrade'",
@@ -59,7 +72,7 @@ Result<void> CopyTaker::admits(const CopyHead& head, const std::string& folder) 
   return check_room(head.bytes, folder);
 }
 
-void CopyTaker::report_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const {
+void Joiner::report_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const {
   const double seconds = std::chrono::duration<double>(boot_time() - begin).count();
   const double rate = seconds > 0 ? static_cast<double>(bytes) / seconds : 0;
   const double left = rate > 0 && all > bytes ? static_cast<double>(all - bytes) / rate : 0;
@@ -73,11 +86,14 @@ void CopyTaker::report_progress(std::uint64_t bytes, std::uint64_t all, Time beg
 
 /// Waits until the donor has published its half of the key. The donor sends one copy at a time, so a busy one gets more
 /// time.
-Result<net::PresharedKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadline deadline) const {
+Result<net::PresharedKey> Joiner::agree_with_donor(const KeyHalf& half, Deadline deadline) const {
   Deadline limit = deadline.within(from_.timeout);
+  Result<std::vector<std::string>> answers = std::vector<std::string>{};
   do {
+    answers = from_.answers();
+    if (!answers) continue;
     bool busy = false;
-    for (const std::string& answer : from_.answers()) {
+    for (const std::string& answer : *answers) {
       if (const auto other = half_in_answer(answer, half.shown()))
         return half.with(*other, settings_.replication.password);
       busy = busy || !trim(answer).empty();
@@ -86,12 +102,13 @@ Result<net::PresharedKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadl
     from_.notify(fmt::format("waiting until {} has sent a copy to another node", from_.donor));
     limit = deadline.within(from_.timeout);
   } while (pause_for(check_for_answer_every, limit.at()));
+  if (!answers) return Error{Errc::io, "its answer cannot be read: " + answers.error().what};
   return Error{Errc::timeout, fmt::format("it did not answer the request within {} s: see its log, and install the "
                                           "same version of the agents on both nodes",
                                           to_ms(from_.timeout) / 1000)};
 }
 
-Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadline) {
+Result<void> Joiner::receive(const std::string& folder, Deadline deadline) const {
   if (!find_in_path("mbstream", process_environment()))
     return Error{Errc::not_found, "this node cannot receive a copy: install the package mariadb-backup"};
   auto listener = listen_in_turn(from_, deadline);
@@ -120,44 +137,42 @@ Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadli
     return admitted;
   };
   const auto progress = [&](std::uint64_t bytes) { report_progress(bytes, all, begin); };
-  return take_copy(*channel, settings_, folder, {.begin = admit, .progress = progress});
+  const auto bytes = receive_copy(*channel, settings_, folder, {.begin = admit, .progress = progress});
+  return bytes ? Result<void>() : bytes.error();
 }
 
-/// Completes the received database, so that a server can use it. Returns the position at which the copy was made.
-Result<GtidList> CopyTaker::finish(const std::string& folder, Deadline deadline) {
+Result<CopyPosition> Joiner::locate(const Coordinates& place, Deadline deadline) const {
   from_.notify("preparing the copy");
-  const auto place = place_of_backup(settings_, folder);
-  if (!place) return place.error();
-  // Ask before prepare_copy(), which may take long: the donor deletes old logs.
-  const Deadline until = deadline.within(position_timeout);
-  auto position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
-  while (!position && position.error().code != Errc::invalid && pause_for(1s, until.at()))
-    position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
-  if (!position) return position.error();
-  if (const auto ready = prepare_copy(settings_, folder, deadline.at()); !ready) return ready.error();
-  return position;
-}
-
-Result<Copied> CopyTaker::take_into(const std::string& folder, Deadline deadline) {
-  // The files inherit the folder's label.
-  if (const auto labelled = copy_label(settings_.datadir, folder); !labelled) return labelled.error();
-  if (settings_.traits().clones) {
-    const auto cloned = clone_into(folder, settings_, from_, deadline);
-    return cloned ? Result<Copied>(Copied{.bytes = *cloned}) : cloned.error();
+  for (;;) {
+    const auto position = ask_position_at(settings_, from_.primary, place, deadline.within(settings_.sql_timeout));
+    const auto donor =
+        position ? ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout)) : position.error();
+    if (donor) return CopyPosition{*position, state_up_to(*position, donor->state.list)};
+    if (donor.error().code == Errc::invalid || !pause_for(1s, deadline.at())) return donor.error();
   }
-  const auto taken = take(folder, deadline);
-  if (const auto withdrawn = from_.publish(""); !withdrawn) log_.info("{}", withdrawn.error().what);
-  const auto position = taken ? finish(folder, deadline) : taken.error();
-  if (!position) return position.error();
-  if (const auto labelled = copy_label(settings_.datadir, folder); !labelled) return labelled.error();
-  return Copied{.bytes = *taken, .position = *position};
 }
 
-Result<void> mark_copy(const Settings& settings, const std::string& folder, const GtidList& position,
-                       const std::optional<GtidList>& known) {
-  if (auto marked = mark_as_copied(settings, folder, known ? state_up_to(position, *known) : position); !marked)
-    return marked;
-  return MustFollow(settings, folder).set();
+Result<void> Joiner::fetch(const std::string& workspace, Deadline deadline) const {
+  const Time begin = boot_time();
+  const auto back_up = [&](const std::string& folder) {
+    auto received = receive(folder, deadline);
+    if (const auto withdrawn = from_.publish(""); !withdrawn) log_.info("{}", withdrawn.error().what);
+    return received;
+  };
+  const CopyTransport transport{
+      .clone = [&](const std::string& folder) { return clone_into(folder, settings_, from_, deadline); },
+      .back_up = back_up,
+      .locate = [&](const Coordinates& place) { return locate(place, deadline.within(position_timeout)); }};
+  const auto copied = make_copy(settings_, workspace, transport, deadline);
+  if (!copied) return copied.error();
+  Settings copy = settings_;
+  copy.datadir = database_in(workspace);
+  if (auto marked = mark_as_copied(copy, copy.datadir, copied->state); !marked) return marked;
+  if (auto marked = MustFollow(copy).set(); !marked) return marked;
+  if (auto flushed = flush_file_system(workspace); !flushed) return flushed;
+  log_.notice("a copy of {} is ready after {:.1f} s", size_in_words(size_of_database(copy)),
+              std::chrono::duration<double>(boot_time() - begin).count());
+  return {};
 }
 
 }  // namespace systole::mysql

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Replaces a database, and kills the process that does it at each step.
+#include "agents/mysql/jobs/copy_places.hpp"
+
+#include <gtest/gtest.h>
+#include <pwd.h>
+#include <signal.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <functional>
+
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+namespace {
+
+/// Runs `work` in a process that is killed before its rename or flush number `step`, counted from 0. Returns false if
+/// the process has finished before.
+bool dies_at(int step, const std::function<bool()>& work) {
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(::ptrace(PTRACE_TRACEME, 0, 0, 0) == 0 && ::raise(SIGSTOP) == 0 && work() ? 0 : 1);
+  int status = 0;
+  while (::waitpid(child, &status, 0) == child && WIFSTOPPED(status)) {
+    ::ptrace(PTRACE_SETOPTIONS, child, 0, PTRACE_O_TRACESYSGOOD);
+    __ptrace_syscall_info call{};
+    ::ptrace(PTRACE_GET_SYSCALL_INFO, child, sizeof call, &call);
+    const bool is_step =
+        call.op == PTRACE_SYSCALL_INFO_ENTRY && (call.entry.nr == SYS_renameat || call.entry.nr == SYS_fsync);
+    if (is_step && step-- == 0)
+      ::kill(child, SIGKILL);
+    else
+      ::ptrace(PTRACE_SYSCALL, child, 0, 0);
+  }
+  EXPECT_TRUE(WIFSIGNALED(status) || status == 0);
+  return WIFSIGNALED(status);
+}
+
+class Replacement : public testing::Test {
+ protected:
+  void SetUp() override {
+    settings_.user = ::getpwuid(::geteuid())->pw_name;
+    settings_.datadir = top_ + "/data";
+    std::filesystem::remove_all(top_);
+    make_database(settings_.datadir, "o");
+    make_database(new_, "n");
+  }
+  void TearDown() override { std::filesystem::remove_all(top_); }
+
+  static void make_database(const std::string& folder, const std::string& text) {
+    std::filesystem::create_directories(folder + "/mysql");
+    for (const std::string& name : {std::string("ibdata1"), std::string("mysql/db"), text})
+      std::ofstream(std::filesystem::path(folder) / name) << text;
+  }
+  /// Returns "ooo" for the whole old database, and "nnn" for the new one.
+  static std::string content(const std::string& folder) {
+    std::string all;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(folder))
+      if (entry.is_regular_file()) all += read_file(entry.path()).value();
+    return all;
+  }
+
+  const std::string top_ = testing::TempDir() + "systole-places-" + std::to_string(::getpid()), new_ = top_ + "/new";
+  const Lock lock_{nullptr};
+  Settings settings_;
+};
+
+TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
+  int step = 0;
+  for (bool died = true; died; ++step) {
+    SCOPED_TRACE(step);
+    SetUp();
+    const CopyPlaces places(settings_);
+    std::filesystem::rename(new_, places.ready());
+    died = dies_at(step, [&] { return places.adopt(lock_).has_value(); });
+    const std::string left = content(settings_.datadir);
+    EXPECT_TRUE(places.is_moving() || left == "ooo" || left == "nnn") << left;
+    ASSERT_TRUE(places.adopt(lock_));
+    EXPECT_EQ(content(settings_.datadir), "nnn");
+    ASSERT_EQ(places.replaced().size(), 1U);
+    EXPECT_EQ(content(places.replaced().front().path), "ooo");
+    EXPECT_FALSE(places.is_pending());
+  }
+  EXPECT_GT(step, 12);
+}
+
+TEST_F(Replacement, is_reverted_by_another_one) {
+  const CopyPlaces places(settings_);
+  const std::string old = places.replace(lock_, new_).value();
+  ASSERT_TRUE(places.discard(places.replace(lock_, old).value()));
+  EXPECT_EQ(content(settings_.datadir), "ooo");
+  EXPECT_EQ(content(top_), "ooo");
+}
+
+TEST_F(Replacement, that_supersedes_another_deletes_no_database) {
+  const CopyPlaces places(settings_);
+  make_database(top_ + "/first", "f");
+  ASSERT_TRUE(places.make_ready(lock_, top_ + "/first", "archives"));
+  const std::string old = places.replace(lock_, new_).value();
+  ASSERT_TRUE(places.remove_replaced());
+  EXPECT_EQ(content(settings_.datadir), "nnn");
+  EXPECT_EQ(content(old), "ooo");
+  EXPECT_EQ(content(places.replaced().front().path), "fff");
+}
+
+TEST_F(Replacement, keeps_a_database_with_a_damaged_manifest) {
+  std::ofstream(settings_.datadir + "/systole_manifest") << "{";
+  const CopyPlaces places(settings_);
+  ASSERT_TRUE(places.replace(lock_, new_));
+  EXPECT_EQ(content(settings_.datadir), "nnn");
+  EXPECT_FALSE(places.can_remove_replaced());
+}
+
+}  // namespace
+}  // namespace systole::mysql
