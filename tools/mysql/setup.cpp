@@ -39,11 +39,11 @@ Error no_manager(const Error& why) {
 }
 
 /// Returns the given address, or else the node's attribute, or else the address of its first link.
-std::string address_of_self(const SetupOptions& options, const SetupNames& names, const ClusterSeen& seen,
-                            const Environment& env) {
+Result<std::string> address_of_self(const SetupOptions& options, const SetupNames& names, const ClusterSeen& seen,
+                                    const Environment& env) {
   const auto set = agents::Attributes(env).permanent(names.address_attribute(), seen.self, boot_time() + tool_timeout);
   if (!options.address.empty()) return options.address;
-  if (set && !set->empty()) return *set;
+  if (set ? !set->empty() : set.error().code != Errc::not_found) return set;
   const std::string path = seen.crmd ? std::string(config::default_cluster_conf) : corosync_conf;
   const auto text = read_file(path);
   return text ? own_ring_address(*text, addresses_with_networks()) : std::string{};
@@ -86,13 +86,16 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
   }
   seen.view = std::move(*view);
   seen.self = seen.view.self;
-  seen.address = address_of_self(options, names, seen, env);
+  const auto address = address_of_self(options, names, seen, env);
+  if (address) seen.address = *address;
   if (!has(seen.cib.nodes, seen.self))
     seen.faults.push_back(
         fmt::format("the cluster's configuration lists no node '{}' (it lists: {}); wait until this "
                     "node has joined",
                     seen.self, systole::join(seen.cib.nodes, ", ")));
-  if (seen.address.empty())
+  if (!address)
+    seen.faults.push_back("the address of this node is unknown: " + address.error().what);
+  else if (address->empty())
     seen.faults.emplace_back(
         "the cluster's configuration does not show at which of this machine's addresses the other nodes reach its "
         "database: choose one with --address");
@@ -110,6 +113,7 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   const Environment env = process_environment();
   const agents::Attributes attributes(env);
   const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + tool_timeout);
+  if (!address && address.error().code != Errc::not_found) return address.error();
   Login login{.host = address && !address->empty() ? *address : node,
               .port = server.settings.replication_port,
               .user = std::string(replication_user),

@@ -261,17 +261,15 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
                     .server_id = server_id,
                     .names_needed = server_.names_needed,
                     .product = server_.settings.product};
-  // Our own options do not count as the administrator's.
-  facts.log_bin_set = !seen.ours && mysql::sets_option(server_.options, "log-bin");
-  facts.relay_log_set = !seen.ours && mysql::sets_option(server_.options, "relay-log");
-  if (!seen.ours && !mysql::sets_option(server_.options, "log-error") && has_log_folder())
+  facts.log_bin_set = mysql::sets_option(server_.options, "log-bin");
+  facts.relay_log_set = mysql::sets_option(server_.options, "relay-log");
+  if (!mysql::sets_option(server_.options, "log-error") && has_log_folder())
     facts.error_log = fmt::format("{}/error.log", log_folder);
   for (const OwnService& each : before) facts.services.push_back(describe(each));
-  std::string text = drop_in_text(facts);
-  if (seen.ours)
-    if (const auto old = read_file(seen.path)) text = *old;
-  if (seen.ours) undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
-  if (const auto done = put_file(seen.path, text, public_mode, undo_); !done) return done;
+  if (seen.ours)  // it stays as it is, because its options now look like the administrator's
+    undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
+  else if (const auto done = put_file(seen.path, drop_in_text(facts), public_mode, undo_); !done)
+    return done;
   const auto obeyed = mysql::configured_options(server_.settings, process_environment(), Deadline::in(tool_timeout));
   if (!obeyed) return obeyed.error();
   for (const auto& [option, value] :
