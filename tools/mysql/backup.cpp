@@ -310,10 +310,8 @@ int mysql_backup(const BackupOptions& options, const MysqlView& view) {
     server.faults.push_back(fmt::format("'{}' is inside the datadir: use another directory", folder));
   if (!server.faults.empty()) return refuse("backup", server.faults);
   // The servers that test the backups of a database have the same socket.
-  const auto alone = LockFile::take(fmt::format("/run/systole-mysql-backup-{}.lock", view.resource));
-  if (!alone)
-    return refuse("backup", {alone.error().code == Errc::exists ? "another backup of this database is running here"
-                                                                : alone.error().what});
+  const auto alone = lock_command("backup-" + view.resource, "backup of this database");
+  if (!alone) return refuse("backup", {alone.error().what});
   const auto done = BackupRun(options, view, server, folder).run();
   if (done) return exit_code::ok;
   complain(fmt::format("systole mysql backup: {}\n", done.error().what));

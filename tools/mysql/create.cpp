@@ -319,12 +319,8 @@ std::vector<std::string> plan_of(const Creation& it) {
 }
 
 Result<void> make_account(const Creation& it, Undo& undo) {
-  // The agent creates a certificate, unless the administrator has configured TLS.
-  const bool tls = !mysql::configures_tls(it.server.options);
   const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(it.pattern));
-  const std::string statements = fmt::format(
-      "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}", account,
-      sql_literal(it.passwords.front()), tls ? " REQUIRE SSL" : "", rights_for(account, it.server.dialect));
+  const std::string statements = account_statements(account, it.passwords.front(), it.server);
   const auto known =
       fmt::format("SELECT COUNT(*) FROM {} WHERE User = {} AND Host = {}", it.server.dialect[mysql::Phrase::accounts],
                   sql_literal(replication_user), sql_literal(it.pattern));

@@ -13,7 +13,6 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -274,15 +273,12 @@ class RestoreRun {
       present = Rows{};  // the server may be damaged
     if (!hosts || !present) return (hosts ? present : hosts).error();
     hosts->insert(hosts->end(), present->begin(), present->end());
-    std::string statements = "SET SESSION sql_mode='';\n";
+    std::string statements;
     for (const auto& row : *hosts) {
       const std::string name = fmt::format("{}@{}", sql_literal(account.user), sql_literal(row.front()));
-      statements +=
-          fmt::format("CREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}",
-                      name, sql_literal(account.password), mysql::configures_tls(server_.options) ? "" : " REQUIRE SSL",
-                      rights_for(name, server_.dialect));
+      statements += account_statements(name, account.password, server_);
     }
-    return restored.run(statements, 6 * tool_timeout);
+    return statements.empty() ? Result<void>() : restored.run(statements, 6 * tool_timeout);
   }
 
   Result<void> await_stopped() {
@@ -394,10 +390,8 @@ class RestoreRun {
   // --- --beside
 
   int run_beside() {
-    const auto alone = LockFile::take("/run/systole-mysql-beside.lock");
-    if (!alone)
-      return refuse("restore", {alone.error().code == Errc::exists ? "another 'restore --beside' is running here"
-                                                                   : alone.error().what});
+    const auto alone = lock_command("beside", "'restore --beside'");
+    if (!alone) return refuse("restore", {alone.error().what});
     if (const auto planned = plan(); !planned) return refuse("restore", {planned.error().what});
     const InterruptMark mark;
     const std::string home = folder_ + "/beside";

@@ -7,6 +7,7 @@
 #include <ctime>
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/exit_codes.hpp"
@@ -130,18 +131,24 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   return login;
 }
 
-std::string rights_for(std::string_view account, const mysql::Dialect& dialect) {
-  return fmt::format("{};\nDROP TABLE IF EXISTS {};\n", join(mysql::replication_rights(account, dialect), ";\n"),
-                     mysql::password_table);
+std::string account_statements(std::string_view account, std::string_view password, const OwnServer& server) {
+  // The agent creates a certificate, unless the administrator has configured TLS.
+  return fmt::format(
+      "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\n"
+      "ALTER USER {0} IDENTIFIED BY {1}{2};\n{3};\nDROP TABLE IF EXISTS {4};\n",
+      account, sql_literal(password), mysql::configures_tls(server.options) ? "" : " REQUIRE SSL",
+      join(mysql::replication_rights(account, server.dialect), ";\n"), mysql::password_table);
+}
+
+Result<LockFile> lock_command(std::string_view name, std::string_view description) {
+  // Not in /run/lock, where every user can create files.
+  auto lock = LockFile::take(fmt::format("/run/systole-mysql-{}.lock", name));
+  if (lock || lock.error().code != Errc::exists) return lock;
+  return Error{Errc::refused, fmt::format("another {} is running on this machine", description)};
 }
 
 Result<LockFile> lock_setup() {
-  // Not in /run/lock, where every user can create files.
-  auto lock = LockFile::take("/run/systole-mysql-setup.lock");
-  if (!lock && lock.error().code == Errc::exists)
-    return Error{Errc::refused,
-                 "another 'systole mysql create', 'join', 'leave', 'upgrade' or 'restore' is running on this machine"};
-  return lock;
+  return lock_command("setup", "'systole mysql create', 'join', 'leave', 'upgrade' or 'restore'");
 }
 
 std::string numbered(const std::vector<std::string>& lines) {

@@ -56,8 +56,8 @@ void say(std::string_view text);
 void complain(std::string_view text);
 
 inline constexpr std::string_view replication_user = "systole_replication";
-/// Returns the statements that follow when a command has set the password of that account.
-std::string rights_for(std::string_view account, const mysql::Dialect& dialect);
+/// Returns the statements that create or update such an account, which is quoted as 'user'@'host'.
+std::string account_statements(std::string_view account, std::string_view password, const OwnServer& server);
 
 /// The local node, its cluster and the database in it.
 struct ClusterSeen {
@@ -77,7 +77,9 @@ unsigned server_id_of(const CibFacts& cib, const std::string& self);
 /// the client says nothing to a server without it.
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server);
 
-/// Only one such command may run on a machine. The lock ends with the process.
+/// Returns Errc::refused if another process on this machine has the lock of that name. The lock ends with the process.
+Result<LockFile> lock_command(std::string_view name, std::string_view description);
+/// Only one command that sets a server up may run on a machine.
 Result<LockFile> lock_setup();
 
 /// Formats a numbered list: "\n  1. …\n  2. …\n".
