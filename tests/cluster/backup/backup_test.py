@@ -42,6 +42,7 @@ class SmallPair(DebianPair):
         (etc / "init.d/mariadb").unlink()
         small = f"basedir = {mysql.prefix()}\n{mysql.SMALL}" if self.is_mysql else "innodb-log-file-size = 16M\n"
         (etc / "mysql/mariadb.conf.d/50-server.cnf").write_text(
+            "[client]\nsocket = /run/mysqld/mysqld.sock\n"
             f"[mysqld]\npid-file = /run/mysqld/mysqld.pid\ndatadir = /var/lib/mysql\n"
             f"socket = /run/mysqld/mysqld.sock\n{small}")
 
