@@ -84,7 +84,7 @@ DatabaseVerdict verdict_on_copies(const mysql::Overview& view) {
                         record.primary, obstacles(view))};
   const Health health =
       mysql::obstacle_to_takeover(facts, view.resource, record.in_sync) ? Health::no_redundancy : Health::well;
-  const auto has_lost = [](const auto& reported) { return reported.second.receipts == mysql::Receipts::lost; };
+  const auto has_lost = [](const auto& reported) { return reported.second.archives == mysql::Archives::lost; };
   if (std::ranges::any_of(view.reports, has_lost))
     return {health,
             fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view))};

@@ -420,10 +420,10 @@ If the database on this node is not the one that the record refers to, for examp
 *--yes*
 	Apply the confirmation.
 
-## systole mysql receipts [RESOURCE]
+## systole mysql archives [RESOURCE]
 
 Lists the errant transactions that were rolled back and archived on this node, so that its database could follow the primary again. Each
-receipt contains the command that applies them again. Default: all databases.
+archive contains the command that applies them again. Default: all databases.
 
 ## systole mysql reseed [RESOURCE]
 

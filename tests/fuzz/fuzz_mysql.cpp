@@ -4,9 +4,9 @@
 #include <span>
 #include <sstream>
 
+#include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/gtid_set.hpp"
-#include "agents/mysql/binlog/receipt.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
 #include "agents/mysql/instance/cluster.hpp"
 #include "agents/mysql/server/credentials.hpp"
@@ -100,7 +100,7 @@ void check_logs(const std::string& text) {
     if (!statement || !*statement) break;
     ensure((*statement)->starts_with("BINLOG '") && (*statement)->ends_with("'"));
   }
-  ensure(receipt_headline(text).size() <= text.size());
+  ensure(summary_headline(text).size() <= text.size());
 }
 
 /// Remembered times must not be in the future, and what was read can be written and read back.

@@ -163,9 +163,9 @@ class PairTest(unittest.TestCase):
         return {row[0] for row in self.pair.sql(node, "SHOW DATABASES") or []}
 
     def cluster_status(self, node="n2"):
-        """Reads the receipts, because new ones are a warning, and returns exit code and text of `systole status`."""
+        """Reads the archives, because new ones are a warning, and returns exit code and text of `systole status`."""
         for each in self.pair.names:
-            self.pair.at(each, "systole", "mysql", "receipts", check=False)
+            self.pair.at(each, "systole", "mysql", "archives", check=False)
         done = self.pair.at(node, "systole", "status", check=False)
         return done.returncode, done.stdout + done.stderr
 

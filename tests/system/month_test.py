@@ -217,7 +217,7 @@ class Month(ShopCase, Scenarios):
         for name in (other, primary):
             self.at(name, "systole mysql leave --yes")
             self.at(name, "apt-get purge -y '*systole*'")
-            self.at(name, "test ! -e /var/lib/systole || ls -d /var/lib/systole/rejoin/*/receipt")
+            self.at(name, "test ! -e /var/lib/systole || ls -d /var/lib/systole/rejoin/*/summary")
             self.at(name, "systemctl is-active mariadb")
         self.nothing_lost(primary)
 

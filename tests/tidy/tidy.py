@@ -86,6 +86,7 @@ PHRASES = [
 # The same for identifiers.
 DIALECT = [(r"\w*patience\w*", "timeout or deadline"),
            (r"tell(?:_\w+)?|\w*_told_?|told\w*", "notify, publish or report"),
+           (r"\w*[Rr]eceipt\w*|\w*[Ll]ineage\w*", "archive or record"),
            (r"look_at\w*|see_to_\w+", "check or handle")]
 VAGUE_ACTORS = [(r"(?<!user )(?<![\"`])nobody|somebody|whoever", "name the actor, such as the leader or an operator")]
 TEST_NAME = re.compile(r"(?:\bTEST\w*\(\w+, |\bdef test_)(\w+)")

@@ -10,12 +10,12 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
-#include "agents/mysql/store/receipts.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/result.hpp"
@@ -46,19 +46,19 @@ Result<std::vector<std::string>> configured_databases() {
   return found.error();
 }
 
-// `systole mysql receipts` lists errant transactions that were removed from this node's databases, so that they could
+// `systole mysql archives` lists errant transactions that were removed from this node's databases, so that they could
 // follow their primary again.
 
-/// Returns the text for the receipts below `folder`, oldest first; "" is all resources.
-std::string receipts_text(const std::string& folder, const std::string& resource) {
+/// Returns the text for the archives below `folder`, oldest first; "" is all resources.
+std::string archives_text(const std::string& folder, const std::string& resource) {
   std::string text;
-  for (const std::string& name : mysql::receipts_in(folder, resource)) {
-    const auto receipt = read_file(fmt::format("{}/{}/receipt", folder, name));
-    const std::string headline = receipt ? mysql::receipt_headline(*receipt) : std::string{};
-    text += fmt::format("{}\n  {}\n", name, headline.empty() ? "its receipt cannot be read" : headline);
+  for (const std::string& name : mysql::archives_in(folder, resource)) {
+    const auto summary = read_file(fmt::format("{}/{}/summary", folder, name));
+    const std::string headline = summary ? mysql::summary_headline(*summary) : std::string{};
+    text += fmt::format("{}\n  {}\n", name, headline.empty() ? "its summary cannot be read" : headline);
   }
   if (text.empty()) return "No transactions were ever rolled back on this node.\n";
-  return text + fmt::format("\nComplete receipts, with the rows and the commands that apply them again: {}/\n", folder);
+  return text + fmt::format("\nComplete archives, with the rows and the commands that apply them again: {}/\n", folder);
 }
 
 constexpr std::string_view mysql_tool = "systole mysql";
@@ -271,7 +271,7 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   view.repair = stored.repairs.progress;
   if (view.helper && view.record.primary != view.self && !stored.comparison.empty())
     view.comparison = mysql::parse_comparison(stored.comparison);
-  view.receipts = mysql::receipts_in(mysql::receipts_folder(paths), resource);
+  view.archives = mysql::archives_in(mysql::archives_folder(paths), resource);
   return view;
 }
 
@@ -307,9 +307,9 @@ std::string mysql_status_text(const MysqlView& view) {
                         : view.repair.is_under_way() ? "rejoins"
                                                      : "CANNOT FOLLOW the primary",
                         view.repair.text, view.repair.since);
-  if (!view.receipts.empty())
-    text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql receipts' lists what was rolled back\n",
-                        "receipts", view.receipts.size(), view.receipts.rbegin()->substr(0, 20));
+  if (!view.archives.empty())
+    text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql archives' lists what was rolled back\n",
+                        "archives", view.archives.size(), view.archives.rbegin()->substr(0, 20));
   text += "\n" + health::verdict_on(view).text + "\n";
   for (const std::string& each : mysql::warnings_of(facts_of(view), view.resource)) text += each + "\n";
   for (const std::string& each : mysql::uncompared_tables(facts_of(view))) text += each + "\n";
@@ -361,9 +361,9 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   password->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   for (auto* const each : {status, check, force, change, restart, upgrade, password})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");
-  auto* const receipts = verb->add_subcommand(
-      "receipts", "list the transactions that were rolled back when this node rejoined as a replica");
-  receipts->add_option("resource", options.resource, "the database's resource (default: all)");
+  auto* const archives = verb->add_subcommand(
+      "archives", "list the transactions that were rolled back when this node rejoined as a replica");
+  archives->add_option("resource", options.resource, "the database's resource (default: all)");
   auto* const reseed =
       verb->add_subcommand("reseed", "replace the database of a replica by a new copy of the primary's");
   reseed->add_option("--node", options.node, "the replica's node (default: this one)");
@@ -378,7 +378,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
 
 int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options) {
   const std::string name = verb.get_subcommands().front()->get_name();
-  const bool only_shows = name == "status" || name == "receipts" || name == "endpoint";
+  const bool only_shows = name == "status" || name == "archives" || name == "endpoint";
   if (const std::string refusal = only_shows ? "" : refusal_of_witness(here); !refusal.empty())
     return fail(here, mysql_tool, {Errc::refused, refusal});
   if (name == "create") return mysql_create(options.setup);
@@ -388,11 +388,11 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "endpoint")  // systole-web has the database's client library
     return become_program(here, "systole mysql endpoint", "systole-web", endpoint::words_of(options.endpoint));
   const Environment env = process_environment();
-  if (name == "receipts") {
-    const std::string folder = mysql::receipts_folder(agents::paths_from(env));
-    here.out += receipts_text(folder, options.resource);
+  if (name == "archives") {
+    const std::string folder = mysql::archives_folder(agents::paths_from(env));
+    here.out += archives_text(folder, options.resource);
     if (options.resource.empty())
-      if (const auto marked = mysql::mark_receipts_as_read(folder); !marked)
+      if (const auto marked = mysql::mark_archives_as_read(folder); !marked)
         return fail(here, mysql_tool, marked.error());
     return 0;
   }

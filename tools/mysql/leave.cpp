@@ -11,8 +11,8 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
-#include "agents/mysql/store/receipts.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -193,8 +193,8 @@ Result<void> forget_replication(const Leaving& it) {
 
 std::vector<std::string> left_behind(const Leaving& it) {
   std::vector<std::string> all = old_databases(it.server.settings.datadir);
-  const std::string receipts = mysql::receipts_folder(agents::paths_from(process_environment()));
-  if (!mysql::receipts_in(receipts, "").empty()) all.push_back(receipts);
+  const std::string archives = mysql::archives_folder(agents::paths_from(process_environment()));
+  if (!mysql::archives_in(archives, "").empty()) all.push_back(archives);
   return all;
 }
 

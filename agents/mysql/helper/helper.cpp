@@ -22,7 +22,7 @@
 #include "agents/mysql/jobs/warm_up.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/store/receipts.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
@@ -120,7 +120,7 @@ class Helper {
     sessions_.add_findings(seen);
     seen.release = releases_.sample(process_, seen);
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
-    seen.receipts = receipts_;
+    seen.archives = archives_;
     seen.compared = compared_;
     seen.omitted = omitted_;
     seen.disk_nearly_full = faults_.disk_is_scarce();
@@ -135,7 +135,7 @@ class Helper {
 
   void read_files(const SeenServer& seen) {
     refresh_accounts(settings_, call_.params());
-    receipts_ = unread_receipts(instance_.cluster.receipts().folder, call_.meta().resource());
+    archives_ = unread_archives(instance_.cluster.archives().folder, call_.meta().resource());
     if (seen.writable || !results_.is_due()) return;
     const ComparisonState comparison = ComparedMark(settings_).state();
     if (comparison.finished != compared_) omitted_ = named(comparison.left_out);  // a round adds to it until its end
@@ -255,12 +255,12 @@ class Helper {
   ClientView clients_{instance_};
   WarmUp warm_up_{call_, settings_};
   ReplicationProbe probe_{instance_, supervisor_};
-  FaultNotice faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
+  FaultReporter faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
   Publisher publisher_{call_, instance_.server.sampler()};
 
   Interval files_{1s}, results_{5s}, comparison_{5s}, removal_{5s}, silence_{1min};
   std::vector<std::string> members_, joiners_;  // of the cluster; and those that wait for a copy
-  Receipts receipts_ = Receipts::none;
+  Archives archives_ = Archives::none;
   std::int64_t compared_ = 0;
   std::string omitted_;
 };

@@ -42,7 +42,8 @@ void Publisher::step(const SeenServer& seen, const Record& record, std::optional
 
 // Each change is a message to all nodes, so a problem that ends within a moment is not published.
 
-FaultNotice::FaultNotice(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource)
+FaultReporter::FaultReporter(const ClusterManager& shared, const Settings& settings, std::string self,
+                             std::string resource)
     : shared_(shared),
       self_(std::move(self)),
       resource_(std::move(resource)),
@@ -50,7 +51,7 @@ FaultNotice::FaultNotice(const ClusterManager& shared, const Settings& settings,
   if (!is_full(settings.datadir)) gives_way_ = false;  // valid until the first check ends, which takes longer
 }
 
-void FaultNotice::step(const Seen& seen) {
+void FaultReporter::step(const Seen& seen) {
   const Time now = boot_time();
   disk_.add(seen.log_folder);
   disk_.step(now);
@@ -67,7 +68,7 @@ void FaultNotice::step(const Seen& seen) {
   }
 }
 
-void FaultNotice::notify(const std::optional<Fault>& fault, Time now) {
+void FaultReporter::notify(const std::optional<Fault>& fault, Time now) {
   if (std::exchange(present_, fault) != fault) since_ = now;
   const bool may_pass = fault && !disk_.fault();  // a full disk was confirmed by a test
   if (shown_ == fault || now < next_change_ || (may_pass && now - since_ < lasts)) return;
@@ -77,7 +78,7 @@ void FaultNotice::notify(const std::optional<Fault>& fault, Time now) {
 
 /// Only a server that has every acknowledged write may take over, and only if it has no fault itself. If it is
 /// behind, this server may be only busy; otherwise it catches up, because nothing more is written.
-bool FaultNotice::can_give_way(const Seen& seen) const {
+bool FaultReporter::can_give_way(const Seen& seen) const {
   const Record& record = seen.record;
   if (record.primary != self_ || record.in_sync.empty()) return false;
   const Time deadline = boot_time() + tool_timeout;

@@ -37,10 +37,10 @@ class Publisher {
 // Selects the problem of the resident helper's server, and decides whether a disk that cannot be written requires
 // another primary.
 
-class FaultNotice {
+class FaultReporter {
  public:
   /// `shared` must outlive this object.
-  FaultNotice(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource);
+  FaultReporter(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource);
 
   struct Seen {
     std::optional<Fault> replication = {};  // of this server, or of the one that is to be brought in sync

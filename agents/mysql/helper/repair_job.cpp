@@ -39,14 +39,14 @@ Result<std::string> LocalRepairPort::roll_back(const Lock&, const std::string& p
   const auto address = instance_.cluster.server_of(primary);
   if (!address) return address.error();
   const auto outcome = flavor_of(settings_.product)
-                           .rejoin(settings_, *address, {.place = instance_.cluster.receipts(), .notify = progress},
+                           .rejoin(settings_, *address, {.place = instance_.cluster.archives(), .notify = progress},
                                    Deadline::in(step_timeout), instance_.call.log());
   return outcome ? Result<std::string>(outcome->needs_copy) : outcome.error();
 }
 
 CopyFacts LocalRepairPort::copy_facts() {
   const std::vector<CopyPlaces::Replaced> replaced = CopyPlaces(settings_).replaced();
-  return {.series = instance_.cluster.memo().copies,
+  return {.series = instance_.cluster.last_known().copies,
           .now_s = boot_seconds(),
           .set_aside = static_cast<std::size_t>(std::ranges::count(replaced, false, &CopyPlaces::Replaced::kept)),
           .policy = settings_.reseed,
@@ -72,7 +72,7 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
     return Error{Errc::refused, std::move(why)};
   CopySource source = source_in_cluster(call, settings_, donor, *primary, *address, progress);
   source.begins = begins;
-  return reseed_.emplace(settings_, source, instance_.cluster.receipts(), call.log()).fetch(Deadline::in(step_timeout));
+  return reseed_.emplace(settings_, source, instance_.cluster.archives(), call.log()).fetch(Deadline::in(step_timeout));
 }
 
 Result<void> LocalRepairPort::adopt_copy(const Lock& lock, bool disposable) {

@@ -62,13 +62,13 @@ Cluster::Cluster(agents::Call& call, const Settings& settings)
       settings_(settings),
       attributes_(call.environment()),
       resource_(call.meta().resource()),
-      memo_(state_file(call).read_or_empty().memo) {}
+      last_known_(state_file(call).read_or_empty().last_known) {}
 
-void Cluster::remember(const std::function<void(Memo&)>& change) {
-  change(memo_);  // for this process, even if it cannot be saved
+void Cluster::remember(const std::function<void(LastKnown&)>& change) {
+  change(last_known_);  // for this process, even if it cannot be saved
   change_state(call_, [&](State& state) {
-    change(state.memo);
-    memo_ = state.memo;
+    change(state.last_known);
+    last_known_ = state.last_known;
   });
 }
 
@@ -83,12 +83,12 @@ std::string identity_of(const ServerProcess& process) {
 
 void Cluster::note_role(const ServerProcess& process, bool promoted) {
   const std::string writable = promoted ? identity_of(process) : std::string{};
-  if (writable == memo_.writable) return;
-  remember([&](Memo& memo) { memo.writable = writable; });
+  if (writable == last_known_.writable) return;
+  remember([&](LastKnown& last_known) { last_known.writable = writable; });
 }
 
 bool Cluster::was_promoted(const ServerProcess& process) const {
-  return !memo_.writable.empty() && memo_.writable == identity_of(process);
+  return !last_known_.writable.empty() && last_known_.writable == identity_of(process);
 }
 
 Time Cluster::tool_deadline() const {
@@ -96,45 +96,45 @@ Time Cluster::tool_deadline() const {
 }
 
 bool Cluster::is_time_to_repeat() const {
-  return boot_seconds() - memo_.sent_s > memo_is_old_s;
+  return boot_seconds() - last_known_.sent_s > memo_is_old_s;
 }
 
 void Cluster::note_primary(const std::string& node, const std::string& host) {
-  remember([&](Memo& memo) {
-    memo.primary = node;
-    memo.primary_host = host;
-    memo.published.clear();
+  remember([&](LastKnown& last_known) {
+    last_known.primary = node;
+    last_known.primary_host = host;
+    last_known.published.clear();
   });
 }
 
 void Cluster::publish_readable(bool may_read, bool insist) {
   const bool again = insist || is_time_to_repeat();
-  if (again) remember([](Memo& memo) { memo.sent_s = boot_seconds(); });
+  if (again) remember([](LastKnown& last_known) { last_known.sent_s = boot_seconds(); });
   const std::string readable = may_read ? "1" : "0";
-  if (readable == memo_.readable && !again) return;
+  if (readable == last_known_.readable && !again) return;
   if (const auto sent = attributes_.set_transient(settings_.reader_attribute, readable, {}, tool_deadline()); sent) {
-    remember([&](Memo& memo) { memo.readable = readable; });
+    remember([&](LastKnown& last_known) { last_known.readable = readable; });
   } else {
     call_.log().warning("{} could not be set: {}", settings_.reader_attribute, sent.error().what);
   }
 }
 
 void Cluster::publish_primary() {
-  if (!memo_.published.empty()) return;
+  if (!last_known_.published.empty()) return;
   const auto address = address_of(self());
   if (!address) return call_.log().warning("{}", address.error().what);
   const std::string name = primary_property(resource_);
   if (const auto sent = attributes_.set_property(name, *address, std::string(replication_properties), tool_deadline());
       sent) {
-    remember([&](Memo& memo) { memo.published = *address; });
+    remember([&](LastKnown& last_known) { last_known.published = *address; });
   } else {
     call_.log().warning("{} could not be set: {}", name, sent.error().what);
   }
 }
 
 void Cluster::withdraw() {
-  if (memo_.readable == "1") publish_readable(false);
-  remember([](Memo& memo) { memo = {.copies = memo.copies}; });  // each copy stops the server
+  if (last_known_.readable == "1") publish_readable(false);
+  remember([](LastKnown& last_known) { last_known = {.copies = last_known.copies}; });  // each copy stops the server
 }
 
 Result<void> Cluster::publish_tls(const TlsOffer& offer) {

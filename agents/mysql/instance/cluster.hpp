@@ -14,25 +14,25 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/protocol/record.hpp"
-#include "agents/mysql/server/receipt_folder.hpp"
+#include "agents/mysql/server/archive_folder.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/store/state_file.hpp"
 
 namespace systole::mysql {
 
-/// Returns the present time as the memo stores it.
+/// Returns the present time as LastKnown stores it.
 std::int64_t boot_seconds();
 
 class Cluster {
  public:
   Cluster(agents::Call& call, const Settings& settings);
 
-  /// Returns the memo as it was when this object was made, or when it last changed the memo.
-  const Memo& memo() const { return memo_; }
-  /// Applies the change to the current memo. Background processes, such as a rejoin, change it at the same time as
-  /// operations do, so it is read again under a lock.
-  void remember(const std::function<void(Memo&)>& change);
+  /// Returns the values as they were when this object was made, or when it last changed them.
+  const LastKnown& last_known() const { return last_known_; }
+  /// Applies the change to the stored value. Background processes, such as a rejoin, change it at the same time
+  /// as operations do, so it is read again under a lock.
+  void remember(const std::function<void(LastKnown&)>& change);
   /// Notes the role of this server process, for monitors whose account the server refuses.
   void note_role(const ServerProcess& process, bool promoted);
   /// Whether note_role() last noted this process as promoted. This is reliable, because only the agent changes a
@@ -41,7 +41,7 @@ class Cluster {
 
   /// Whether the server is known to have been launched with other parameters than the present ones.
   bool has_old_parameters() const {
-    return !memo_.parameters.empty() && memo_.parameters != settings_.launch_parameters();
+    return !last_known_.parameters.empty() && last_known_.parameters != settings_.launch_parameters();
   }
 
   void note_primary(const std::string& node, const std::string& host);
@@ -49,7 +49,7 @@ class Cluster {
   void publish_readable(bool may_read, bool insist = false);
   /// Publishes this node's address as that of the primary, for the shell agents.
   void publish_primary();
-  /// Withdraws the reader attribute of a stopped server, and clears the memo.
+  /// Withdraws the reader attribute of a stopped server, and clears LastKnown.
   void withdraw();
   /// Publishes how this node's server proves its identity to the others, see peer_tls.hpp.
   Result<void> publish_tls(const TlsOffer& offer);
@@ -61,7 +61,7 @@ class Cluster {
   /// Whether the values were last sent so long ago that they should be sent again.
   bool is_time_to_repeat() const;
   /// Where errant transactions of this database are archived.
-  ReceiptPlace receipts() const { return receipt_place(call_); }
+  ArchivePlace archives() const { return archive_place(call_); }
   /// This node's copy of the primary record; an empty record if there is none.
   Result<Record> own_copy() const;
   /// The other nodes that run an instance and are not being stopped, according to the cluster manager.
@@ -93,7 +93,7 @@ class Cluster {
   const Settings& settings_;
   agents::Attributes attributes_;
   std::string resource_, self_;
-  Memo memo_;
+  LastKnown last_known_;
   std::map<std::string, std::string> addresses_;  // by node, as last reported by the cluster
 };
 

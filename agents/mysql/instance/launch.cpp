@@ -210,10 +210,11 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     old_tables_ = *outdated;
   }
   // Keep what the stop after a failed start must withdraw.
-  cluster_.remember([&](Memo& memo) {
-    memo = {.readable = memo.readable,
-            .parameters = settings_.launch_parameters(),
-            .copies = old->empty() ? memo.copies : after_copy(memo.copies, boot_seconds(), record.epoch)};
+  cluster_.remember([&](LastKnown& last_known) {
+    last_known = {
+        .readable = last_known.readable,
+        .parameters = settings_.launch_parameters(),
+        .copies = old->empty() ? last_known.copies : after_copy(last_known.copies, boot_seconds(), record.epoch)};
   });
   return {};
 }
@@ -248,7 +249,7 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
       .product = settings_.product,
       .certificate = settings_.promotable ? certificate_for(call_, settings_, configured, cluster_) : std::string{}};
   const auto primary = [&] { return cluster_.server_of(launch.primary); };
-  const Preparation what{settings_, options, configured, primary, cluster_.receipts()};
+  const Preparation what{settings_, options, configured, primary, cluster_.archives()};
   if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;
   return run_server(settings_, options, call_, Deadline(deadline));
 }

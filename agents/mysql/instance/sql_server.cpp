@@ -96,7 +96,7 @@ Result<History> SqlServer::follow(const Lock&, const std::string& node, const Ma
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
     const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
-    return mysql::follow(server, settings_, {*primary, route, cluster_.receipts()}, acknowledges, end, call_.log());
+    return mysql::follow(server, settings_, {*primary, route, cluster_.archives()}, acknowledges, end, call_.log());
   });
 }
 
@@ -131,7 +131,7 @@ Result<Server::Abandoned> SqlServer::abandon_received(const Lock&, Time deadline
     const auto own = server.variables(end);
     if (!own) return own.error();
     const auto kept = keep_received(server, settings_, {.state = {own->history(), own->executed}}, cluster_.self(),
-                                    cluster_.receipts(), end.within(end.left() / 2), Fate::abandoned);
+                                    cluster_.archives(), end.within(end.left() / 2), Fate::abandoned);
     return Abandoned{own->position(), kept ? Result<void>() : kept.error()};
   });
 }
@@ -157,7 +157,7 @@ Result<void> SqlServer::flush_relay_log(const Lock&, bool on, Time deadline) {
 
 Result<void> SqlServer::end_replication(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    Rejoin rejoin(settings_, {cluster_.receipts(), [](const std::string&) {}}, call_.log());
+    Rejoin rejoin(settings_, {cluster_.archives(), [](const std::string&) {}}, call_.log());
     if (const auto completed = rejoin.complete_alone(end); !completed) return completed;
     const auto stopped = flavor_.stop_replication(server, end);
     const auto forgotten = stopped ? server.run(Phrase::forget_replication, end) : stopped;
@@ -243,14 +243,16 @@ void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
 /// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.
 void SqlServer::take_over_events(Time deadline) {
   // The cluster still has the address of another node. The monitor publishes ours.
-  cluster_.remember([](Memo& memo) { memo.primary = memo.primary_host = memo.events = memo.published = ""; });
+  cluster_.remember([](LastKnown& last_known) {
+    last_known.primary = last_known.primary_host = last_known.events = last_known.published = "";
+  });
   const auto server = connection(deadline);
   if (!server) return call_.log().warning("scheduled events: {}", server.error().what);
   keep_event_states(**server, settings_, Deadline(deadline).within(events_timeout), call_.log());
   if (!program_.wants_events) return;
   if (const auto wanted = cluster_.kept_events(true); !wanted || !*wanted) return;
   start_events(**server, Deadline(deadline), call_.log());
-  cluster_.remember([](Memo& memo) { memo.events = "on"; });
+  cluster_.remember([](LastKnown& last_known) { last_known.events = "on"; });
 }
 
 /// Turns the scheduler off, and saves a setting by hand that no monitor has seen yet.
@@ -259,10 +261,10 @@ void SqlServer::hand_over_events(Time deadline) {
     const auto variables = server.variables(end);
     if (!variables) return variables.error();
     const bool runs = variables->events;
-    if (cluster_.memo().events == (runs ? "off" : "on"))
+    if (cluster_.last_known().events == (runs ? "off" : "on"))
       if (const auto kept = cluster_.keep_events(runs); !kept)
         call_.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
-    cluster_.remember([](Memo& memo) { memo.events.clear(); });
+    cluster_.remember([](LastKnown& last_known) { last_known.events.clear(); });
     return runs ? stop_events(server, end) : Result<void>();
   });
   if (!done) call_.log().warning("the event scheduler may stay on: {}", done.error().what);

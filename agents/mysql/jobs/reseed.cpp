@@ -63,7 +63,7 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
     return Error{Errc::not_found, fmt::format("no binary log has the transactions {}", to_string(missing))};
   std::string kept;
   if (errant->begin) {
-    const auto folder = archive_errant_once(receipts_,
+    const auto folder = archive_errant_once(archives_,
                                             {.settings = settings_,
                                              .errant = *errant,
                                              .files = logs->files,
@@ -73,7 +73,7 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
     if (!folder) return folder.error();
     kept += *folder + "\n";
   }
-  const auto received = keep_received(*server, settings_, peer, from_.primary.host, receipts_, deadline);
+  const auto received = keep_received(*server, settings_, peer, from_.primary.host, archives_, deadline);
   if (!received) return received.error();
   if (*received) kept += **received + "\n";
   if (!kept.empty())

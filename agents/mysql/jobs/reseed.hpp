@@ -18,8 +18,8 @@ namespace systole::mysql {
 
 class Reseed {
  public:
-  Reseed(const Settings& settings, CopySource source, ReceiptPlace receipts, Log& log)
-      : settings_(settings), places_(settings), from_(std::move(source)), receipts_(std::move(receipts)), log_(log) {}
+  Reseed(const Settings& settings, CopySource source, ArchivePlace archives, Log& log)
+      : settings_(settings), places_(settings), from_(std::move(source)), archives_(std::move(archives)), log_(log) {}
 
   /// Returns when the copy is complete and on the disk. Errc::refused: impossible as things are (too little space,
   /// another server series). After any other error, try again.
@@ -37,7 +37,7 @@ class Reseed {
   const Settings& settings_;
   CopyPlaces places_;
   CopySource from_;
-  ReceiptPlace receipts_;
+  ArchivePlace archives_;
   Log& log_;
   std::string series_;
   std::optional<LocalServer> locker_;  // the session that shuts the writers out

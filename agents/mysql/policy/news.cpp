@@ -59,11 +59,11 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
     all.emplace_back("it is not a complete copy: " + server.why_incomplete, "it is a complete copy again");
   if (!server.held_up_by.empty())
     all.emplace_back(server.held_up_by + " keeps it from applying writes", "it applies writes again");
-  if (server.receipts == Receipts::lost)
-    all.emplace_back("ACKNOWLEDGED WRITES ARE LOST: the new primary lacks them; see 'systole mysql receipts'",
+  if (server.archives == Archives::lost)
+    all.emplace_back("ACKNOWLEDGED WRITES ARE LOST: the new primary lacks them; see 'systole mysql archives'",
                      "the lost writes were reviewed");
-  if (server.receipts == Receipts::errant)
-    all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql receipts'",
+  if (server.archives == Archives::errant)
+    all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql archives'",
                      "the removed writes were reviewed");
   return all;
 }

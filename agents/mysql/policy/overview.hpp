@@ -42,7 +42,7 @@ struct Overview {
   std::optional<HelperState> helper = {};  // of this node
   RepairProgress repair = {};              // of this node
   std::optional<ComparisonState> comparison = {};  // of this node's replica
-  std::set<std::string> receipts = {};             // names of the receipts on this node
+  std::set<std::string> archives = {};             // names of the archives on this node
   bool maintenance = false;                        // of the cluster; only known without a primary
   bool cut_off = false;                            // set by `status`: knowledge of other nodes may be outdated
 

@@ -233,16 +233,16 @@ class NodeState {
   virtual std::optional<Record> operator_confirmed(const std::string& identity) const = 0;
   virtual void clear_override() const = 0;
 
-  struct Sighting {
+  struct SeenMember {
     std::int64_t member_s = 0;  // when the node was last a member, by Manager::wall_seconds()
     bool fenced = false;        // since then, and it has published nothing since
-    bool operator==(const Sighting&) const = default;
+    bool operator==(const SeenMember&) const = default;
   };
-  using Sightings = std::map<std::string, Sighting>;  // by node
+  using SeenMembers = std::map<std::string, SeenMember>;  // by node
   /// Returns the nodes that were members since this node booted.
-  virtual Result<Sightings> seen_members() const = 0;
+  virtual Result<SeenMembers> seen_members() const = 0;
   /// If this fails, nodes count as never seen, which proves nothing.
-  virtual void keep_members(const Sightings& all) const = 0;
+  virtual void keep_members(const SeenMembers& all) const = 0;
 
   /// These last until the node is rebooted.
   virtual Result<Repairs> repairs() const = 0;

@@ -197,7 +197,7 @@ class Promotion {
     if (!rest) return Error{Errc::io, fmt::format("{}; {}", why.what, rest.error().what)};
     instance_.host.report_loss(fmt::format(
         "{} is promoted by force, and gives up writes that it has received: {}; {}", instance_.self(), why.what,
-        rest->archived ? "see 'systole mysql receipts'" : "they cannot be archived: " + rest->archived.error().what));
+        rest->archived ? "see 'systole mysql archives'" : "they cannot be archived: " + rest->archived.error().what));
     return rest->position;
   }
 
@@ -323,7 +323,7 @@ Result<History> history_for_election(const Instance& instance, Time deadline) {
 }
 
 /// The manager reports a node as fenced only until it joins again. If it joins before this call, it is probed before
-/// the promotion. If it joins later, its probe waits for the promotion, which then has only this sighting.
+/// the promotion. If it joins later, its probe waits for the promotion, which then has only this member.
 void note_fencing(const Instance& instance, const Request& request) {
   const auto own = instance.state.read();
   const std::string other = own ? other_node(*own, instance.self()) : std::string{};

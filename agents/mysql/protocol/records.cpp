@@ -12,10 +12,10 @@
 namespace systole::mysql {
 namespace {
 
-/// Updates the sighting of a member. It counts as seen only once it has published that it knows no newer record: after
+/// Updates the member of a member. It counts as seen only once it has published that it knows no newer record: after
 /// a partition it may. A fenced node that has joined again stays out until it publishes anything, because the agent has
 /// not run there since. Its probe has to wait for a promotion that is under way, so the promotion cannot wait for it.
-void note_member(NodeState::Sightings& all, const std::string& node, const SeenCluster& seen, std::int64_t now_s) {
+void note_member(NodeState::SeenMembers& all, const std::string& node, const SeenCluster& seen, std::int64_t now_s) {
   const OtherNode other = what_is_known_of(node, seen, seen.shared ? newer(*seen.shared, seen.own) : seen.own);
   if (!other.agrees && !all.contains(node)) return;
   all[node] = {.member_s = now_s, .fenced = all[node].fenced && !seen.reports.contains(node)};
@@ -71,22 +71,22 @@ SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time d
   seen.majority = guards && guards->majority;
   seen.unguarded = guards && !guards->any();
   seen.partial = !guards;
-  NodeState::Sightings sightings = *before;
-  for (const std::string& node : seen.members) note_member(sightings, node, seen, manager.wall_seconds());
+  NodeState::SeenMembers members_seen = *before;
+  for (const std::string& node : seen.members) note_member(members_seen, node, seen, manager.wall_seconds());
   // Only nodes that one of the copies names matter. During a promotion the copies differ.
   const Record& shared_one = seen.shared ? *seen.shared : seen.own;
   const std::set named{shared_one.primary, shared_one.in_sync, seen.own.primary, seen.own.in_sync};
-  for (auto& [node, sighting] : sightings) {
+  for (auto& [node, member] : members_seen) {
     seen.seen.push_back(node);
     if (!has(seen.members, node)) {
       const Result<bool> fenced =
-          guards && named.contains(node) ? manager.fenced(node, sighting.member_s, deadline) : false;
+          guards && named.contains(node) ? manager.fenced(node, member.member_s, deadline) : false;
       seen.partial = seen.partial || !fenced;
-      sighting.fenced = fenced && *fenced;
+      member.fenced = fenced && *fenced;
     }
-    if (sighting.fenced) seen.fenced.push_back(node);
+    if (member.fenced) seen.fenced.push_back(node);
   }
-  if (asker == Asker::agent && sightings != *before) state.keep_members(sightings);
+  if (asker == Asker::agent && members_seen != *before) state.keep_members(members_seen);
   return seen;
 }
 
@@ -192,8 +192,8 @@ void publish_down(const Instance& instance, Time deadline) {
     instance.inform(reported.error().what);
 }
 
-void give_up_place(const Instance& instance, WhenToLeave when, Time deadline,
-                   const std::function<bool(const std::string& primary)>& confirms) {
+void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
+                const std::function<bool(const std::string& primary)>& confirms) {
   const auto record = instance.manager.record(deadline);
   if (!record || record->in_sync != instance.self()) return;
   const auto primary = serving_primary(instance.manager, *record, deadline);

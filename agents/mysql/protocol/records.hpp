@@ -55,7 +55,7 @@ enum class WhenToLeave {
 };
 /// Removes this node as the in-sync replica from the record. It stays there without a serving primary, because it may
 /// have to take over. `confirms` is asked last whether the primary really serves.
-void give_up_place(const Instance& instance, WhenToLeave when, Time deadline,
-                   const std::function<bool(const std::string& primary)>& confirms = {});
+void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
+                const std::function<bool(const std::string& primary)>& confirms = {});
 
 }  // namespace systole::mysql

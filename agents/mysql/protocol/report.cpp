@@ -33,7 +33,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("receiving", report.receiving);
   field("progress", report.progress);
   field("stalled", report.stalled);
-  field("doubts", report.doubts);
+  field("sync-unproven", report.doubts);
   field("outsiders", report.outsiders);
   field("invites", report.invites);
   field("copy", report.wants_copy);
@@ -128,7 +128,7 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
     else
       field = std::max(parse_int<T>(value).value_or(0), T{0});
   });
-  if (key == "receipts") report.receipts = value == "lost" ? Receipts::lost : Receipts::errant;
+  if (key == "archives") report.archives = value == "lost" ? Archives::lost : Archives::errant;
   if (const auto durability = parse_durability(key)) report.durability = durability;
   if (key == "request") report.tasks.request = parse_admin_request(value);
   if (key == "password") report.tasks.password = parse_password_round(value).value_or(PasswordRound{});
@@ -177,7 +177,7 @@ std::string to_string(const Report& report) {
     if constexpr (!std::is_same_v<T, bool>) text += "=" + as_word(fmt::to_string(value));
   };
   for_plain_fields(report, add);
-  if (report.receipts != Receipts::none) text += report.receipts == Receipts::lost ? " receipts=lost" : " receipts";
+  if (report.archives != Archives::none) text += report.archives == Archives::lost ? " archives=lost" : " archives";
   if (report.durability) add(to_string(*report.durability), true);
   if (report.tasks.request) add("request", to_string(*report.tasks.request));
   add("password", to_string(report.tasks.password));

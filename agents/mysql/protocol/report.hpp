@@ -18,7 +18,7 @@ namespace systole::mysql {
 
 /// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged by a
 /// primary; `lost` ones were.
-enum class Receipts { none, errant, lost };
+enum class Archives { none, errant, lost };
 
 /// What the canary of a node has found out (canary.hpp).
 struct CanaryReport {
@@ -103,7 +103,7 @@ struct Report {
   std::string why_incomplete = {};  // replica: why it is not a complete copy of its primary; "": it is
   std::int64_t compared = 0;        // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
   std::string omitted = {};         // replica: the tables that were not compared, with reasons
-  Receipts receipts = Receipts::none;
+  Archives archives = Archives::none;
   bool disk_nearly_full = false;    // the disk with the database is nearly full
   bool at_max_connections = false;  // primary: it refuses clients, because max_connections are open
   bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup

@@ -46,7 +46,7 @@ void announce(const Instance& instance, const StartPlan& plan) {
   else if (plan.replaced)
     instance.host.report_loss(fmt::format(
         "{0} became the primary although this node was the primary alone: acknowledged writes that {0} lacks are lost, "
-        "and will be saved here; see 'systole mysql receipts'",
+        "and will be saved here; see 'systole mysql archives'",
         plan.record.primary));
 }
 

@@ -89,8 +89,8 @@ Reply stop(const Instance& instance, const Request& request) {
   bool kills = false;
   if (const auto runs = instance.server.is_running(); !runs || *runs) {
     const Time soon = early(instance, tool_timeout, deadline);
-    give_up_place(instance, WhenToLeave::primary_serves, soon,
-                  [&](const std::string& primary) { return is_serving(instance, primary, soon); });
+    leave_sync(instance, WhenToLeave::primary_serves, soon,
+               [&](const std::string& primary) { return is_serving(instance, primary, soon); });
     kills = may_have_waiting_commits(instance, deadline) || may_acknowledge_alone(instance, deadline);
     if (!kills) withdraw_role(instance, early(instance, 1s, deadline));
   }
@@ -116,7 +116,7 @@ void probe_stopped(const Instance& instance, Time deadline) {
     instance.warn_unless(instance.manager.set_score(score_never, instance.within(tool_timeout, deadline)),
                          "the promotion score could not be set");
   publish_down(instance, instance.within(tool_timeout, deadline));
-  give_up_place(instance, WhenToLeave::commits_wait, instance.within(tool_timeout, deadline));
+  leave_sync(instance, WhenToLeave::commits_wait, instance.within(tool_timeout, deadline));
 }
 
 /// This decides only where the database runs next. Whether that node has every acknowledged write is checked again when

@@ -222,7 +222,7 @@ Report SyncCoordinator::report() const {
   else
     replica_.describe(report, published_ && published_->behind_s > 0);
   report.checks = server.checks;
-  report.receipts = server.receipts;
+  report.archives = server.archives;
   report.durability = view_.durability();
   report.disk_nearly_full = server.disk_nearly_full;
   report.closed_ports = server.closed_ports;

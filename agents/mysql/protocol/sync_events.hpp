@@ -47,7 +47,7 @@ struct SeenServer {
   // These are only passed on in the report.
   std::string uncovered = {};
   CheckReport checks = {};
-  Receipts receipts = Receipts::none;
+  Archives archives = Archives::none;
   bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
   std::string closed_ports = {};
   CanaryReport canary = {};

@@ -66,10 +66,10 @@ void ReplicaSync::decide(Time now, SyncEffects& out) {
     view_.set_source(false, out);
   }
   const Report* const primary = view_.report_of(now_true.primary);
-  if (in_sync) return hold_place(now, primary, out);
+  if (in_sync) return stay_in_sync(now, primary, out);
   const bool replaced = now_true.in_sync == view_.rules.self;
   if (replaced && primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(now_true.primary))
-    return give_up_place("the primary record refers to another database than the one on this node", out);
+    return leave_sync("the primary record refers to another database than the one on this node", out);
   const bool wanted = primary != nullptr && primary->kind == Report::Kind::primary &&
                       primary->epoch == now_true.epoch && primary->invites == view_.rules.self;
   // Another restart would only interrupt a receiver that is still connecting.
@@ -87,22 +87,22 @@ void ReplicaSync::acknowledge(Time now, bool wanted, SyncEffects& out) {
   view_.next_read = std::min(view_.next_read, now);
 }
 
-void ReplicaSync::hold_place(Time now, const Report* primary, SyncEffects& out) {
-  if (!view_.server.why_incomplete.empty()) return give_up_place(view_.server.why_incomplete, out);
-  if (primary != nullptr && casts_doubt(*primary, view_.record())) return give_up_place(doubted_by_primary, out);
+void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out) {
+  if (!view_.server.why_incomplete.empty()) return leave_sync(view_.server.why_incomplete, out);
+  if (primary != nullptr && casts_doubt(*primary, view_.record())) return leave_sync(doubted_by_primary, out);
   if (view_.server.answers && !contains(view_.server.received, received_))
-    return give_up_place("a restart or reset of replication has discarded transactions that it had received", out);
+    return leave_sync("a restart or reset of replication has discarded transactions that it had received", out);
   if (view_.server.streams) acknowledge(now, true, out);
   const bool primary_lives =
       primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(view_.record().primary);
   const bool waits = primary_lives && primary->stalled && primary->epoch == view_.record().epoch &&
                      primary->sequence == view_.record().sequence;
   check_whether_heard(waits && !broken_since_ && view_.server.acknowledges, out);
-  if (primary_lives && view_.server.delays) return give_up_place("MASTER_DELAY would delay a failover", out);
+  if (primary_lives && view_.server.delays) return leave_sync("MASTER_DELAY would delay a failover", out);
   if (!primary_lives || !broken_since_) return restarted_at_.reset();
   // A replica keeps its place if its primary is gone, because it is the one to be promoted.
-  if (!view_.server.alive) return give_up_place("its server has exited", out);
-  if (view_.server.applier_failed) return give_up_place("its applier stopped with an error", out);
+  if (!view_.server.alive) return leave_sync("its server has exited", out);
+  if (view_.server.applier_failed) return leave_sync("its applier stopped with an error", out);
   if (!waits || now - *broken_since_ < view_.rules.ack_timeout) return;
   if (!restarted_at_) {
     restarted_at_ = now;
@@ -110,7 +110,7 @@ void ReplicaSync::hold_place(Time now, const Report* primary, SyncEffects& out) 
     out.push_back(Say{.text = "the primary is waiting for this replica: restarting the receiver"});
     return out.push_back(Acknowledge{.on = true});
   }
-  if (now - *restarted_at_ >= view_.rules.ack_timeout) give_up_place("it receives no transactions", out);
+  if (now - *restarted_at_ >= view_.rules.ack_timeout) leave_sync("it receives no transactions", out);
 }
 
 /// Detects acknowledgements that were lost with their connection. They are not sent again, and two commits that wait
@@ -119,10 +119,10 @@ void ReplicaSync::check_whether_heard(bool waits_in_vain, SyncEffects& out) {
   if (!waits_in_vain || !view_.read_at) return unheard_since_.reset();
   if (!unheard_since_) unheard_since_ = *view_.read_at;
   if (*view_.read_at - *unheard_since_ >= 2 * view_.rules.ack_timeout)
-    give_up_place("the primary is waiting for acknowledgements that were lost with their connection", out);
+    leave_sync("the primary is waiting for acknowledgements that were lost with their connection", out);
 }
 
-void ReplicaSync::give_up_place(std::string_view why, SyncEffects& out) {
+void ReplicaSync::leave_sync(std::string_view why, SyncEffects& out) {
   if (view_.writing || !view_.cluster.shared || !view_.read_at) return;
   out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("this replica is no longer in sync: {}", why)});
   view_.write(with_in_sync(view_.record(), ""), true, out);

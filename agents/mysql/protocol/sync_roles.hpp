@@ -213,9 +213,9 @@ class ReplicaSync {
 
  private:
   void acknowledge(Time now, bool wanted, SyncEffects& out);
-  void hold_place(Time now, const Report* primary, SyncEffects& out);
+  void stay_in_sync(Time now, const Report* primary, SyncEffects& out);
   void check_whether_heard(bool waits_in_vain, SyncEffects& out);
-  void give_up_place(std::string_view why, SyncEffects& out);
+  void leave_sync(std::string_view why, SyncEffects& out);
   void note_received();
   void note_backlog(Time now);
   unsigned behind_in_steps(bool was) const;

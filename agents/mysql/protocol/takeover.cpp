@@ -317,15 +317,15 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
         fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
                     "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
                     node, report.events_off));
-  if (report.receipts == Receipts::lost)
+  if (report.archives == Archives::lost)
     all.push_back(fmt::format(
         "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
-        "are saved: run 'systole mysql receipts' on {0} to see how to apply them again",
+        "are saved: run 'systole mysql archives' on {0} to see how to apply them again",
         node));
-  if (report.receipts == Receipts::errant)
+  if (report.archives == Archives::errant)
     all.push_back(
         fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "
-                    "receipts' on {0} to see them",
+                    "archives' on {0} to see them",
                     node));
 }
 

@@ -154,10 +154,10 @@ Result<std::string> give_identity(const Settings& settings) {
   return identity_mark(settings).set(made + "\n") ? made : std::string(no_database);
 }
 
-Result<std::string> RejoinMark::set_once(const std::string& receipt) const {
+Result<std::string> RejoinMark::set_once(const std::string& archive) const {
   if (auto present = text(); present && !present->empty()) return *present;
-  if (const auto written = set(receipt + "\n"); !written) return written.error();
-  return receipt;
+  if (const auto written = set(archive + "\n"); !written) return written.error();
+  return archive;
 }
 
 Result<std::string> IncompleteMark::reason() const {

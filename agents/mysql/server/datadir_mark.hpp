@@ -71,8 +71,8 @@ Result<std::string> give_identity(const Settings& settings);
 class RejoinMark : public DatadirMark {
  public:
   explicit RejoinMark(const Settings& settings) : DatadirMark(settings, "rejoin") {}
-  /// Returns the name of the receipt's folder, which is that of the first call.
-  Result<std::string> set_once(const std::string& receipt) const;
+  /// Returns the name of the archive's folder, which is that of the first call.
+  Result<std::string> set_once(const std::string& archive) const;
 };
 
 /// The database was created empty although there is a primary, and needs a copy: if it followed from an empty position,

@@ -19,7 +19,7 @@ struct Preparation {
   const std::vector<std::string>& configured;  // the options of its configuration
   /// For Role::replica: the server that has every acknowledged transaction. It is called only if it is needed.
   std::function<Result<PrimaryAddress>()> primary;
-  ReceiptPlace receipts;
+  ArchivePlace archives;
 };
 
 class Flavor {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Makes a server that has errant transactions equal to the primary again: saves these transactions (receipt.hpp),
-// undoes them row by row in one transaction, sets the server's positions to the last common one, and removes what keeps
-// the server from following. Each step can be interrupted, and the whole can be repeated:
+// Makes a server that has errant transactions equal to the primary again: saves these transactions
+// (archive_summary.hpp), undoes them row by row in one transaction, sets the server's positions to the last common one,
+// and removes what keeps the server from following. Each step can be interrupted, and the whole can be repeated:
 //
 //   mark        "rejoin" in the manifest: while it is set, this server follows no primary and is not promoted
 //   save        into a folder that gets its name only when it is complete
@@ -17,7 +17,7 @@
 #include <string>
 
 #include "agents/mysql/binlog/errant.hpp"
-#include "agents/mysql/server/receipt_folder.hpp"
+#include "agents/mysql/server/archive_folder.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/os/clock.hpp"
 
@@ -38,7 +38,7 @@ struct RejoinOutcome {
 class Rejoin {
  public:
   struct Outputs {
-    ReceiptPlace place;
+    ArchivePlace place;
     std::function<void(const std::string&)> notify;  // reports the progress
   };
   Rejoin(const Settings& settings, Outputs outputs, Log& log)

@@ -117,7 +117,7 @@ Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings
 }
 
 Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
-                                                 const std::string& primary, const ReceiptPlace& receipts,
+                                                 const std::string& primary, const ArchivePlace& archives,
                                                  Deadline deadline, Fate fate) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
@@ -128,7 +128,7 @@ Result<std::optional<std::string>> keep_received(LocalServer& server, const Sett
   if (!errant) return errant.error();
   if (!errant->begin) return std::optional<std::string>{};
   const auto folder = archive_errant_once(
-      receipts, {.settings = settings, .errant = *errant, .files = logs->files, .primary = primary, .fate = fate},
+      archives, {.settings = settings, .errant = *errant, .files = logs->files, .primary = primary, .fate = fate},
       deadline);
   if (!folder) return folder.error();
   return std::optional<std::string>{*folder};
@@ -173,7 +173,7 @@ class SqlFollowSteps final : public FollowSteps {
   Result<void> stop_replication() override { return flavor_.stop_replication(server_, deadline_); }
   Result<History> drain() override { return flavor_.drain(server_, settings_, deadline_.within(deadline_.left() / 2)); }
   Result<std::optional<std::string>> archive_received(const PeerHistory& peer) override {
-    return keep_received(server_, settings_, peer, primary_.host, upstream_.receipts, deadline_);
+    return keep_received(server_, settings_, peer, primary_.host, upstream_.archives, deadline_);
   }
 
   Result<void> change_primary(const Variables& own) override {

@@ -8,7 +8,7 @@
 #include <vector>
 #include "agents/mysql/protocol/follow.hpp"
 #include "agents/mysql/protocol/ports.hpp"
-#include "agents/mysql/server/receipt_folder.hpp"
+#include "agents/mysql/server/archive_folder.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/os/clock.hpp"
 
@@ -57,16 +57,16 @@ Result<std::string> find_outdated_table(LocalServer& server, std::string_view ty
 struct Upstream {
   PrimaryAddress primary;
   Route route;
-  ReceiptPlace receipts;
+  ArchivePlace archives;
 };
 /// See follow_primary().
 Result<History> follow(LocalServer& server, const Settings& settings, const Upstream& upstream,
                        const MayAcknowledge& acknowledges, Deadline deadline, Log& log);
 
-/// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt
-/// if there are none.
+/// Saves the transactions in the relay log that the primary does not have in an archive, and returns its folder;
+/// nullopt if there are none.
 Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
-                                                 const std::string& primary, const ReceiptPlace& receipts,
+                                                 const std::string& primary, const ArchivePlace& archives,
                                                  Deadline deadline, Fate fate = Fate::dropped);
 
 /// Returns the statement CHANGE MASTER TO, or its equivalent on this server, with the replication account. `position`

@@ -222,7 +222,7 @@ std::vector<Param> return_params() {
        .about =
            "A server that rejoins may have transactions that the primary never received. They were not acknowledged, "
            "except where the durability setting allows such losses. auto: they are archived below "
-           "/var/lib/systole/rejoin, as binary log, as text and with a receipt ('systole mysql receipts'), and rolled "
+           "/var/lib/systole/rejoin, as binary log, as text and with a summary ('systole mysql archives'), and rolled "
            "back, and the server follows the primary again; in the meantime its monitor returns 190. Transactions that "
            "cannot be rolled back row by row, such as CREATE TABLE, are not touched, and the monitor reports that the "
            "node needs a new copy. never: start and monitor fail, and an administrator must decide.",

@@ -73,12 +73,12 @@ void OwnCopy::clear_override() const {
   ::unlink(override_path_.c_str());
 }
 
-Result<OwnCopy::Sightings> OwnCopy::seen_members() const {
+Result<OwnCopy::SeenMembers> OwnCopy::seen_members() const {
   const auto state = state_.read();
-  return state ? Result<Sightings>(state->members) : state.error();
+  return state ? Result<SeenMembers>(state->members) : state.error();
 }
 
-void OwnCopy::keep_members(const Sightings& all) const {
+void OwnCopy::keep_members(const SeenMembers& all) const {
   [[maybe_unused]] const auto kept = state_.change([&](State& state) { state.members = all; });
 }
 

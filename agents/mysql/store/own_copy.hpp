@@ -21,8 +21,8 @@ class OwnCopy : public NodeState {
   Result<void> keep(const Record& record) const override;
   std::optional<Record> operator_confirmed(const std::string& identity) const override;
   void clear_override() const override;
-  Result<Sightings> seen_members() const override;
-  void keep_members(const Sightings& all) const override;
+  Result<SeenMembers> seen_members() const override;
+  void keep_members(const SeenMembers& all) const override;
   Result<Repairs> repairs() const override;
   Result<void> change_repairs(const std::function<void(Repairs&)>& change) const override;
 

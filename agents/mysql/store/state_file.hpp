@@ -21,7 +21,7 @@ namespace systole::mysql {
 inline constexpr int helper_version = 6;
 
 /// The values that were sent to the cluster last, and the address of the primary.
-struct Memo {
+struct LastKnown {
   std::string readable = {};
   std::string published = {};                   // this node's address, as sent in primary_property()
   std::int64_t sent_s = 0;                      // when all values were last sent, in seconds since boot
@@ -41,9 +41,9 @@ struct Layout {
 struct State {
   HelperState helper = {};
   Repairs repairs = {};
-  Memo memo = {};
+  LastKnown last_known = {};
   Layout layout = {};
-  NodeState::Sightings members = {};
+  NodeState::SeenMembers members = {};
   std::string comparison = {};  // a copy of the manifest's, for commands that do not know the datadir
   std::string failure = {};     // of a start or a promotion that has continued in the background
   bool port_is_closed = false;  // to clients, as another node has last found it

@@ -44,8 +44,8 @@ void find_primary(Facts& facts, LocalInstance& local) {
   if (connects) [[maybe_unused]]
     const auto learned = cluster.learn_tls(facts.replication->host);
   if (const auto own = cluster.own_copy();
-      !connects && own && own->exists() && own->primary == cluster.memo().primary) {
-    facts.primary_host = cluster.memo().primary_host;
+      !connects && own && own->exists() && own->primary == cluster.last_known().primary) {
+    facts.primary_host = cluster.last_known().primary_host;
     return;
   }
   const Instance& instance = local.ports();
@@ -154,7 +154,7 @@ void end_events(LocalServer& server, Deadline deadline, Log& log) {
 /// setting of a primary, so that events do not stop silently after a failover.
 Result<void> handle_events(LocalServer& server, Cluster& cluster, bool run, bool configured, Deadline deadline,
                            Log& log) {
-  std::string known = cluster.memo().events;
+  std::string known = cluster.last_known().events;
   if (known == (run ? "on" : "off")) return {};
   if (!run && known.empty()) {  // this server was just promoted
     const auto kept = cluster.kept_events(configured);
@@ -168,7 +168,7 @@ Result<void> handle_events(LocalServer& server, Cluster& cluster, bool run, bool
     log.notice("the event scheduler was turned {0} by hand; it will be {0} on each new primary", run ? "on" : "off");
     known = run ? "on" : "off";
   }
-  cluster.remember([&](Memo& memo) { memo.events = known; });
+  cluster.remember([&](LastKnown& last_known) { last_known.events = known; });
   return {};
 }
 
@@ -213,8 +213,8 @@ std::optional<OcfCode> routine_result(LocalInstance& local, const ServerProcess&
     return std::nullopt;
   if (!facts.variables || !server.refusal().empty() || !facts.gap().empty()) return std::nullopt;
 
-  const Memo& memo = local.cluster.memo();
-  facts.primary_host = memo.primary_host;
+  const LastKnown& last_known = local.cluster.last_known();
+  facts.primary_host = last_known.primary_host;
   facts.primary_port = settings.peer_port();
   const Verdict verdict = judge(facts, limits_of(call, settings));
   if (!verdict.readable || !verdict.reason.empty() || verdict.repair != Repair::none || verdict.may_have_diverged)
@@ -224,9 +224,10 @@ std::optional<OcfCode> routine_result(LocalInstance& local, const ServerProcess&
   const auto own = local.cluster.own_copy();
   const bool is_published =
       facts.variables->read_only
-          ? memo.writable.empty() && !events && own && own->exists() && own->primary == memo.primary
-          : local.cluster.was_promoted(process) && !memo.published.empty() && memo.events == (events ? "on" : "off");
-  if (!is_published || memo.readable != "1" || local.cluster.is_time_to_repeat()) return std::nullopt;
+          ? last_known.writable.empty() && !events && own && own->exists() && own->primary == last_known.primary
+          : local.cluster.was_promoted(process) && !last_known.published.empty() &&
+                last_known.events == (events ? "on" : "off");
+  if (!is_published || last_known.readable != "1" || local.cluster.is_time_to_repeat()) return std::nullopt;
 
   const auto helper = state_file(call).helper();
   if (!helper || helper->version != helper_version || !helper->complaint.empty() ||

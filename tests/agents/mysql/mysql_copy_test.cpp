@@ -179,7 +179,7 @@ TEST(MysqlCopy, whose_tool_fails_says_why) {
   EXPECT_NE(status, 0);
 }
 
-ReceiptPlace receipts_on(Rig& rig) {
+ArchivePlace archives_on(Rig& rig) {
   return {.folder = rig.folder("n2") + "/kept/rejoin",
           .resource = "db",
           .node = [] { return std::string("n2"); },
@@ -225,8 +225,8 @@ Result<void> reseed(
     const auto text = read_file(answer);
     return text ? std::vector{*text} : std::vector<std::string>{};
   };
-  ReceiptPlace receipts = receipts_on(rig);
-  receipts.between_steps = at_step;
+  ArchivePlace archives = archives_on(rig);
+  archives.between_steps = at_step;
   Reseed copy(here,
               {.donor = "n1",
                .timeout = 10s,
@@ -239,7 +239,7 @@ Result<void> reseed(
                    },
                .publish = publish,
                .answers = answers},
-              receipts, log);
+              archives, log);
   auto done = copy.fetch(Deadline::in(60s));
   if (done) done = copy.make_ready(Lock(nullptr), false, Deadline::in(60s));
   if (done) when_ready();
@@ -284,10 +284,10 @@ TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
   EXPECT_TRUE(becomes_equal(rig, "@@gtid_binlog_state")) << "it knows by whom all of it was written";
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }))
       << "the copy follows";
-  ASSERT_EQ(receipts(rig, "n2").size(), 1U);
-  const std::string receipt = text_of(receipts(rig, "n2").front() / "receipt");
+  ASSERT_EQ(archives(rig, "n2").size(), 1U);
+  const std::string summary = text_of(archives(rig, "n2").front() / "summary");
   for (const char* const part : {"lost with the old database", "CREATE TABLE d.mine", "It could not be undone"})
-    EXPECT_NE(receipt.find(part), std::string::npos) << part << " in\n" << receipt;
+    EXPECT_NE(summary.find(part), std::string::npos) << part << " in\n" << summary;
 }
 
 TEST(MysqlReseed, shuts_privileged_writers_out_before_it_archives) {
@@ -343,7 +343,7 @@ TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archiv
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
   ASSERT_EQ(rig.call("n2", "monitor").code, 0);
   EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-old"}) << "no other server has its data";
-  EXPECT_TRUE(receipts(rig, "n2").empty());
+  EXPECT_TRUE(archives(rig, "n2").empty());
 
   // The old database must survive a second copy as well.
   ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
@@ -405,7 +405,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN d LIKE 'mine'"), "");
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && hidden_in_datadir(rig).empty(); }));
-  EXPECT_EQ(receipts(rig, "n2").size(), 1U);
+  EXPECT_EQ(archives(rig, "n2").size(), 1U);
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
   ASSERT_EQ(::umount(datadir.c_str()), 0);
 }
@@ -440,7 +440,7 @@ TEST(MysqlReseed, may_die_at_any_step_and_is_retried) {
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }));
-  EXPECT_EQ(receipts(rig, "n2").size(), 1U);
+  EXPECT_EQ(archives(rig, "n2").size(), 1U);
 }
 
 TEST(MysqlReseed, takes_nothing_from_a_server_of_another_series) {
@@ -471,7 +471,7 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
                       return {};
                     },
                     .answers = [] { return std::vector<std::string>{}; }};
-  const auto done = Reseed(here, source, receipts_on(rig), log).fetch(Deadline::in(60s));
+  const auto done = Reseed(here, source, archives_on(rig), log).fetch(Deadline::in(60s));
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, Errc::timeout);
   EXPECT_NE(done.error().what.find("1 s"), std::string::npos) << done.error().what;
@@ -481,7 +481,7 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
   // While the donor serves another node, `timeout` does not expire.
   source.answers = [] { return std::vector{answer_text("another", "half")}; };
   const Time begin = boot_time();
-  EXPECT_FALSE(Reseed(here, source, receipts_on(rig), log).fetch(Deadline::in(3s)));
+  EXPECT_FALSE(Reseed(here, source, archives_on(rig), log).fetch(Deadline::in(3s)));
   EXPECT_GE(boot_time() - begin, 3s);
   EXPECT_NE(reported.find("to another node"), std::string::npos) << reported;
 }

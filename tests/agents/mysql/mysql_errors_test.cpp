@@ -272,7 +272,7 @@ TEST(EachCall, of_sql_may_fail_in_a_rejoin) {
   Settings settings = settings_of(call);
   settings.socket = proxy.as_socket()["socket"];
   Log log;
-  Rejoin rejoin(settings, {.place = receipt_place(call), .notify = [](const std::string&) {}}, log);
+  Rejoin rejoin(settings, {.place = archive_place(call), .notify = [](const std::string&) {}}, log);
   Result<RejoinOutcome> done = Error{};
   for (int attempts = 0; !done && attempts < 100; ++attempts)
     done = rejoin.run({.host = rig.address("n1"), .port = rig.port()}, Deadline::in(60s));

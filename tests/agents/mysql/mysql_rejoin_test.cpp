@@ -39,12 +39,12 @@ TEST(MysqlRejoin, rolls_back_and_archives_errant_transactions) {
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "1");
   EXPECT_EQ(rig.sql("n1", "SHOW TABLES IN systole LIKE 'rejoin'"), "");
 
-  ASSERT_EQ(receipts(rig, "n1").size(), 1U);
-  const std::filesystem::path folder = receipts(rig, "n1").front();
-  const std::string receipt = text_of(folder / "receipt");
-  EXPECT_NE(receipt.find("9 transactions"), std::string::npos) << receipt;
-  EXPECT_NE(receipt.find("`d`.`t`  3 rows inserted, 3 updated, 1 deleted"), std::string::npos) << receipt;
-  EXPECT_NE(receipt.find("UPDATE d.keyless SET a = 7"), std::string::npos) << receipt;
+  ASSERT_EQ(archives(rig, "n1").size(), 1U);
+  const std::filesystem::path folder = archives(rig, "n1").front();
+  const std::string summary = text_of(folder / "summary");
+  EXPECT_NE(summary.find("9 transactions"), std::string::npos) << summary;
+  EXPECT_NE(summary.find("`d`.`t`  3 rows inserted, 3 updated, 1 deleted"), std::string::npos) << summary;
+  EXPECT_NE(summary.find("UPDATE d.keyless SET a = 7"), std::string::npos) << summary;
 
   // An administrator can apply the archived changes to the primary.
   ASSERT_EQ(rig.sql("n2", "DELETE FROM d.t WHERE k = 500"), "");
@@ -187,7 +187,7 @@ TEST(MysqlRejoin, of_a_replica_that_was_written_to_while_it_replicates) {
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Last_SQL_Errno") == "1950"; }));
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
-  EXPECT_EQ(receipts(rig, "n2").size(), 1U);
+  EXPECT_EQ(archives(rig, "n2").size(), 1U);
 }
 
 TEST(MysqlRejoin, archives_received_transactions_that_the_new_primary_never_had) {
@@ -206,10 +206,10 @@ TEST(MysqlRejoin, archives_received_transactions_that_the_new_primary_never_had)
   ASSERT_EQ(rig.sql("n3", "INSERT INTO d.t VALUES (800)"), "");
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n3", "n2 n3")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n2") == checksums(rig, "n3"); }));
-  ASSERT_EQ(receipts(rig, "n2").size(), 1U);
-  const std::string receipt = text_of(receipts(rig, "n2").front() / "receipt");
+  ASSERT_EQ(archives(rig, "n2").size(), 1U);
+  const std::string summary = text_of(archives(rig, "n2").front() / "summary");
   for (const char* const part : {"2 transactions", "received, but never applied", "`d`.`t`  2 rows inserted", "d.late"})
-    EXPECT_NE(receipt.find(part), std::string::npos) << part << " in\n" << receipt;
+    EXPECT_NE(summary.find(part), std::string::npos) << part << " in\n" << summary;
 }
 
 TEST(MysqlRejoin, of_a_replica_with_local_writes_needs_no_restart) {
@@ -236,7 +236,7 @@ TEST(MysqlRejoin, of_a_replica_made_writable_needs_no_restart) {
   EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "1");
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }))
       << "the primary never had this row";
-  EXPECT_EQ(receipts(rig, "n2").size(), 1U);
+  EXPECT_EQ(archives(rig, "n2").size(), 1U);
   EXPECT_TRUE(
       eventually([&] { return rig.call("n2", "monitor").code == 0 && rig.attribute("n2", "master-db") == "100"; }));
   EXPECT_EQ(rig.server("n2")->pid(), before);

@@ -9,7 +9,7 @@
 
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/protocol/report.hpp"
-#include "agents/mysql/store/receipts.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -157,9 +157,9 @@ TEST_P(Slow, force_archives_what_the_drain_cannot_apply) {
   const Answer forced = rig->call("n2", "promote", Rig::promotion("n2", "n2"));
   ASSERT_EQ(forced.code, 0) << forced.err;
   EXPECT_TRUE(as("app", "n2", {"INSERT INTO d.t VALUES (3)"}));
-  const std::string folder = receipts_folder(agents::paths_from(rig->environment("n2", "promote")));
-  ASSERT_EQ(unread_receipts(folder, "db"), Receipts::lost) << forced.err;
-  const auto saved = read_file(folder + "/" + *receipts_in(folder, "db").begin() + "/tail.binlog");
+  const std::string folder = archives_folder(agents::paths_from(rig->environment("n2", "promote")));
+  ASSERT_EQ(unread_archives(folder, "db"), Archives::lost) << forced.err;
+  const auto saved = read_file(folder + "/" + *archives_in(folder, "db").begin() + "/tail.binlog");
   EXPECT_NE(saved.value().find("INSERT INTO d.t VALUES (2)"), std::string::npos);
 }
 

@@ -110,8 +110,8 @@ class OnMysql : public ::testing::Test {
   }
 
   bool was_copied(const std::string& node) { return rig().log(node).find("a copy of") != std::string::npos; }
-  /// Returns the texts of all files with this name in the node's receipts.
-  std::string receipts(const std::string& node, const std::string& name) {
+  /// Returns the texts of all files with this name in the node's archives.
+  std::string archives(const std::string& node, const std::string& name) {
     std::string all;
     for (const auto& entry : fs::recursive_directory_iterator(rig().folder(node) + "/kept"))
       if (entry.path().filename() == name) all += read_file(entry.path()).value();
@@ -129,8 +129,8 @@ TEST_F(OnMysql, a_former_primary_rejoins_without_a_copy) {
   run("n2", "INSERT INTO d.t VALUES (2)");
   EXPECT_TRUE(shows("n1", "SELECT k FROM d.t ORDER BY k", "1 2"));
   EXPECT_FALSE(was_copied("n1"));
-  EXPECT_TRUE(has_facts(receipts("n1", "receipt"), {"d.t", "mysqlbinlog"}));
-  EXPECT_TRUE(has_facts(receipts("n1", "tail.sql"), {"4711"}));
+  EXPECT_TRUE(has_facts(archives("n1", "summary"), {"d.t", "mysqlbinlog"}));
+  EXPECT_TRUE(has_facts(archives("n1", "tail.sql"), {"4711"}));
 }
 
 TEST_F(OnMysql, an_unacknowledged_definition_is_undone) {
@@ -173,7 +173,7 @@ TEST_F(OnMysql, a_statement_without_data_on_the_replica_is_forgotten) {
   EXPECT_FALSE(was_copied("n2"));
 }
 
-TEST_F(OnMysql, a_changed_replica_gets_a_copy_and_a_receipt) {
+TEST_F(OnMysql, a_changed_replica_gets_a_copy_and_an_archive) {
   run("n1", "INSERT INTO d.t VALUES (1)");
   ASSERT_TRUE(eventually([&] {  // the helper closes it again within a moment
     return rig().sql("n2", "SET GLOBAL super_read_only=OFF").empty() &&
@@ -182,7 +182,7 @@ TEST_F(OnMysql, a_changed_replica_gets_a_copy_and_a_receipt) {
   ASSERT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT k FROM d.t") == "1"; }));
   EXPECT_TRUE(follows("n2"));
   EXPECT_EQ(rig().sql("n2", "SELECT @@super_read_only"), "1");
-  EXPECT_TRUE(has_facts(receipts("n2", "tail.sql"), {"4711"}));
+  EXPECT_TRUE(has_facts(archives("n2", "tail.sql"), {"4711"}));
 }
 
 const std::vector<std::string> dump{"SET sql_log_bin=0",

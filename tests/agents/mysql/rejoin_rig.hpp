@@ -59,8 +59,8 @@ inline const std::vector<std::string> changes{
     "INSERT INTO d.wide (v) VALUES (77)",
 };
 
-/// Returns the folders that contain the node's receipts.
-inline std::vector<std::filesystem::path> receipts(Rig& rig, const std::string& node) {
+/// Returns the folders that contain the node's archives.
+inline std::vector<std::filesystem::path> archives(Rig& rig, const std::string& node) {
   std::vector<std::filesystem::path> found;
   std::error_code none;
   for (const auto& entry : std::filesystem::directory_iterator(rig.folder(node) + "/kept/rejoin", none))

@@ -96,7 +96,7 @@ class Slow(unittest.TestCase):
         self.pair.at(self.replica, "systole", "mysql", "force", "--yes")
         self.wait(self.pair.primary, "the promotion")
         self.assertEqual(self.through_address("INSERT INTO demo.ledger VALUES (2, 2, 3, 3)").returncode, 0)
-        self.assertIn("-lost-", self.pair.at(self.replica, "systole", "mysql", "receipts", check=False).stdout)
+        self.assertIn("-lost-", self.pair.at(self.replica, "systole", "mysql", "archives", check=False).stdout)
         self.pair.rig.poweron(self.primary)
         self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.replica)
 

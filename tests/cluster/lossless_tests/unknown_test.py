@@ -184,7 +184,7 @@ class UnknownTest(Scenarios):
         self.run_at(self.replica, "systole mysql force --yes")
         self.wait_for_primary(self.replica)
         self.restore()
-        for command in ("systole status", "systole mysql status", "systole mysql receipts"):
+        for command in ("systole status", "systole mysql status", "systole mysql archives"):
             self.wait_for(self.primary, command, "ACKNOWLEDGED WRITES ARE LOST")
 
     def write_alone_and_forget(self, survivor):

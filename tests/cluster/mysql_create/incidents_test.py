@@ -89,7 +89,7 @@ class Shop(DebianPair):
     def until_well(self):
         def is_well():
             for node in self.names:
-                self.at(node, "systole", "mysql", "receipts", check=False)
+                self.at(node, "systole", "mysql", "archives", check=False)
             return self.redundant() and all("All is well." in self.said(node)[1] for node in self.names)
         wait_until(is_well, PATIENCE, "all to be well", 0.3, lambda: self.said("n1")[1])
 

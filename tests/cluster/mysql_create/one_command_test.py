@@ -434,7 +434,7 @@ class Interrupted(Case):
         self.assertEqual(passwords() & old_passwords, set())
 
     @given("n2 is the primary", leaves=SPENT)
-    def test_a_dead_member_that_holds_a_change_up_can_be_removed(self):
+    def test_removing_a_dead_member_lets_a_change_finish(self):
         self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
         change = Stepped(self.pair, "n1", "config", "set", "initdead=45000", "--yes")
         change.run_to("changing the settings of n3")

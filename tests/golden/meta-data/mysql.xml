@@ -192,7 +192,7 @@
 </content>
 </parameter>
 <parameter name="rejoin" unique="0" required="0" reloadable="1">
-<longdesc lang="en">A server that rejoins may have transactions that the primary never received. They were not acknowledged, except where the durability setting allows such losses. auto: they are archived below /var/lib/systole/rejoin, as binary log, as text and with a receipt ('systole mysql receipts'), and rolled back, and the server follows the primary again; in the meantime its monitor returns 190. Transactions that cannot be rolled back row by row, such as CREATE TABLE, are not touched, and the monitor reports that the node needs a new copy. never: start and monitor fail, and an administrator must decide.</longdesc>
+<longdesc lang="en">A server that rejoins may have transactions that the primary never received. They were not acknowledged, except where the durability setting allows such losses. auto: they are archived below /var/lib/systole/rejoin, as binary log, as text and with a summary ('systole mysql archives'), and rolled back, and the server follows the primary again; in the meantime its monitor returns 190. Transactions that cannot be rolled back row by row, such as CREATE TABLE, are not touched, and the monitor reports that the node needs a new copy. never: start and monitor fail, and an administrator must decide.</longdesc>
 <shortdesc lang="en">Roll back errant transactions of a former primary: auto or never</shortdesc>
 <content type="select" default="auto">
 <option value="auto"/>

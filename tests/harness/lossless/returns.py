@@ -12,30 +12,30 @@ from harness.waiting import Failure, wait_until
 
 NOTICED_LIMIT = 40.0  # s until the replica's applier stops at an errant transaction
 REMOVED_LIMIT = 30.0  # s
-RECEIPTS = "/var/lib/systole/rejoin"
+ARCHIVES = "/var/lib/systole/rejoin"
 TABLE = ["CREATE TABLE demo.mine (a INT PRIMARY KEY) SELECT 1 AS a"]
 GIVERS = ("mariadb-backup",)
 
 
 def errant_rows(trial):
     """A user with all privileges writes rows to the replica. They can be rolled back."""
-    before = receipts(trial)
+    before = archives(trial)
     write_to_replica(trial, ["INSERT INTO demo.ledger (writer, seq, mark) SELECT 990, seq, 0 FROM demo.ledger LIMIT 5",
                              "UPDATE demo.ledger SET seq = seq + 1000000 WHERE writer = 990",
                              "DELETE FROM demo.ledger WHERE writer <> 990 ORDER BY id LIMIT 3"])
-    one_receipt(trial, before)
+    one_archive(trial, before)
 
 
 def errant_table(trial):
     """A user creates a table on the replica. That cannot be rolled back, so the replica needs a new copy."""
-    before = receipts(trial)
+    before = archives(trial)
     write_to_replica(trial, TABLE)
     copied(trial, before)
 
 
 def donor_dies(trial):
     """The same, but the sender of the first copy is killed, and during the second copy its machine loses power."""
-    before = receipts(trial)
+    before = archives(trial)
     trial.harm()
     trial.force(trial.replica, "; ".join(TABLE))
     if trial.cluster.is_mysql:
@@ -90,22 +90,22 @@ def empty_disk(trial):
 
 
 def copied(trial, before):
-    """Checks that the replica has only the primary's tables, and one receipt for its errant transactions."""
+    """Checks that the replica has only the primary's tables, and one archive for its errant transactions."""
     if trial.ask(trial.replica, "SHOW TABLES IN demo LIKE 'mine'"):
         trial.wrong(f"{trial.replica} still has the table that the primary never had")
-    one_receipt(trial, before)
+    one_archive(trial, before)
     nothing_beside(trial)
 
 
-def receipts(trial):
-    return trial.cluster.at(trial.replica, "ls", RECEIPTS, check=False).stdout.split()
+def archives(trial):
+    return trial.cluster.at(trial.replica, "ls", ARCHIVES, check=False).stdout.split()
 
 
-def one_receipt(trial, before):
-    new = sorted(set(receipts(trial)) - set(before))
-    trial.note(f"{trial.replica} has the receipt {', '.join(new)}")
+def one_archive(trial, before):
+    new = sorted(set(archives(trial)) - set(before))
+    trial.note(f"{trial.replica} has the archive {', '.join(new)}")
     if len(new) != 1:
-        trial.wrong(f"{trial.replica} has {len(new)} new receipts, not one")
+        trial.wrong(f"{trial.replica} has {len(new)} new archives, not one")
 
 
 def nothing_beside(trial):

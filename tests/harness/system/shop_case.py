@@ -74,7 +74,7 @@ class ShopCase(unittest.TestCase):
         """The last writes may have stayed on the former primary. They were never acknowledged, and are removed."""
         removed = f"writes on {former} that the primary never had"
         if removed in self.until_status(primary, 0, rf"All is well\.|{removed}"):
-            self.at(former, "systole mysql receipts")
+            self.at(former, "systole mysql archives")
         self.until_well(primary)
 
     def until_ordered(self):

@@ -186,7 +186,7 @@ void World::lose_power(int n) {
   lost.up = false;
   lost.power += 1;
   lost.operator_confirmed.reset();
-  lost.sightings.clear();
+  lost.members_seen.clear();
   lost.repairs = {};
 }
 

@@ -211,12 +211,12 @@ Result<void> Process::keep(const Record& record) const {
   });
 }
 
-Result<mysql::NodeState::Sightings> Process::seen_members() const {
-  return call(Port::disk, "seen_members", never, [&] { return Result<Sightings>(here().sightings); });
+Result<mysql::NodeState::SeenMembers> Process::seen_members() const {
+  return call(Port::disk, "seen_members", never, [&] { return Result<SeenMembers>(here().members_seen); });
 }
 
-void Process::keep_members(const Sightings& all) const {
-  [[maybe_unused]] const auto kept = perform(Port::disk, "keep_members", never, [&] { here().sightings = all; });
+void Process::keep_members(const SeenMembers& all) const {
+  [[maybe_unused]] const auto kept = perform(Port::disk, "keep_members", never, [&] { here().members_seen = all; });
 }
 
 Result<mysql::Repairs> Process::repairs() const {

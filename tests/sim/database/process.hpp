@@ -161,8 +161,8 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> keep(const Record& record) const override;
   std::optional<Record> operator_confirmed(const std::string&) const override { return here().operator_confirmed; }
   void clear_override() const override { here().operator_confirmed.reset(); }
-  Result<Sightings> seen_members() const override;
-  void keep_members(const Sightings& all) const override;
+  Result<SeenMembers> seen_members() const override;
+  void keep_members(const SeenMembers& all) const override;
   Result<mysql::Repairs> repairs() const override;
   Result<void> change_repairs(const std::function<void(mysql::Repairs&)>& change) const override;
 

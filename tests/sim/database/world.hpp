@@ -156,7 +156,7 @@ struct Node {
     int checks;
   };
   std::optional<Rewind> rewind;  // the last RESET MASTER under this helper
-  mysql::NodeState::Sightings sightings;
+  mysql::NodeState::SeenMembers members_seen;
   bool is_promoted = false, is_stopped = false;  // by the result of the last action
   bool is_blocked = false;                       // the last action was a stop that has failed
   std::optional<Record> operator_confirmed;      // the operator's confirmation, valid only for this record

@@ -71,7 +71,7 @@ inline const std::vector<Scenario>& scenarios_of_replication() {
        [](Shop& shop) {
          shop.record("n2");
          shop.notify("n1", "primary 3.7 scarce");
-         shop.notify("n2", "replica 3.7 streams receipts");
+         shop.notify("n2", "replica 3.7 streams archives");
        }},
       {"the replica is catching up", 1,
        [](Shop& shop) {
@@ -285,7 +285,7 @@ inline const std::vector<Scenario>& scenarios_of_membership() {
        [](Shop& shop) {
          shop.record("n2");
          shop.notify("n1", "primary 3.7 crash-safe");
-         shop.notify("n2", "replica 3.7 streams receipts=lost lossless");
+         shop.notify("n2", "replica 3.7 streams archives=lost lossless");
        }},
       {"the cluster has an older record than the primary", 1,
        [](Shop& shop) {

@@ -8,13 +8,13 @@
 #include <ctime>
 #include <fstream>
 
-#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/server/sessions.hpp"
-#include "agents/mysql/store/receipts.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -232,7 +232,7 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   if (!obstacle) return obstacle.error();
   if (!obstacle->empty()) return RejoinOutcome{*obstacle};
   const auto name = RejoinMark(settings_).set_once(
-      receipt_name(utc(std::time(nullptr)), at_.place.resource, at_.place.was_primary_alone()));
+      archive_name(utc(std::time(nullptr)), at_.place.resource, at_.place.was_primary_alone()));
   if (!name) return name.error();
   at_.notify(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
                          primary.host));

@@ -98,7 +98,7 @@ Result<void> cut_tail(const Preparation& what, Deadline deadline, Log& log) {
   if (!errant->obstacle.empty()) return Error{Errc::refused, errant->obstacle};
   if (!errant->is_only_maintenance()) {
     const auto folder = archive_errant_once(
-        what.receipts,
+        what.archives,
         {.settings = settings, .errant = *errant, .files = last, .primary = primary->host, .fate = Fate::cut},
         deadline);
     if (!folder) return folder.error();

@@ -53,7 +53,7 @@ class Action : public InTheCluster {
         [](const Instance& it, const Request& asked) { return promotion_facts_now(it, asked.promoted, soon()); });
   }
   void leave(WhenToLeave when) {
-    with_ports([&](const Instance& it, const Request&) { give_up_place(it, when, soon()); });
+    with_ports([&](const Instance& it, const Request&) { leave_sync(it, when, soon()); });
   }
   void report_down() {
     with_ports([](const Instance& it, const Request&) { publish_down(it, soon()); });
@@ -83,7 +83,7 @@ class Action : public InTheCluster {
   }
 };
 
-/// Otherwise the memo would claim that the cluster has the value, and monitors would not send it again.
+/// Otherwise the state file would claim that the cluster has the value, and monitors would not send it again.
 TEST_F(Action, keeps_its_memo_when_a_background_process_saves_later) {
   agents::Call now = call();
   const Settings settings = settings_of(now);
@@ -91,8 +91,8 @@ TEST_F(Action, keeps_its_memo_when_a_background_process_saves_later) {
   Cluster rejoin(now, settings);
   Cluster(now, settings).publish_readable(false);
   rejoin.note_primary("n2", "192.0.2.2");
-  EXPECT_EQ(Cluster(now, settings).memo().readable, "0");
-  EXPECT_EQ(Cluster(now, settings).memo().primary, "n2");
+  EXPECT_EQ(Cluster(now, settings).last_known().readable, "0");
+  EXPECT_EQ(Cluster(now, settings).last_known().primary, "n2");
 }
 
 TEST_F(Action, learns_about_the_other_node_from_manager_and_helper) {
@@ -280,15 +280,15 @@ TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
     report_down();
     return calls();
   };
-  for (const auto& [last, doubts] : {std::pair{"primary 3.7 doubts", true},
-                                     {"down 3.7 doubts", true},
-                                     {"primary 3.8 doubts", true},
-                                     {"primary 3.6 doubts", false},
+  for (const auto& [last, doubts] : {std::pair{"primary 3.7 sync-unproven", true},
+                                     {"down 3.7 sync-unproven", true},
+                                     {"primary 3.8 sync-unproven", true},
+                                     {"primary 3.6 sync-unproven", false},
                                      {"primary 3.7", false}}) {
     notices_are(last, "replica 3.7 streams");
     const std::string reported = published();
     EXPECT_NE(reported.find("down 3.7"), std::string::npos) << last;
-    EXPECT_EQ(reported.find("doubts") != std::string::npos, doubts) << last;
+    EXPECT_EQ(reported.find("sync-unproven") != std::string::npos, doubts) << last;
   }
   fake("attrd_updater", "exit 102");
   EXPECT_EQ(published().find("down"), std::string::npos) << "the last notice may have a doubt";

@@ -39,7 +39,7 @@ TEST(ErrantTransactions, begin_with_the_first_transaction_that_the_primary_lacks
   EXPECT_EQ(found.obstacle, "");
 }
 
-TEST(ErrantTransactions, of_the_canary_alone_are_not_worth_a_receipt) {
+TEST(ErrantTransactions, of_the_canary_alone_are_not_worth_an_archive) {
   LogMaker log;
   log.before(list("")).gtid(7, 1, false).table("systole", "canary").rows(24, 3, whole + whole).xid();
   EXPECT_TRUE(errant({log.file("b")}, "0-8-1").is_only_maintenance());

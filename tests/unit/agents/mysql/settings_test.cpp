@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests how parameters become settings, and that a damaged memo on /run does no harm.
+// Tests how parameters become settings, and that a damaged state file on /run does no harm.
 #include "agents/mysql/server/settings.hpp"
 
 #include <gtest/gtest.h>

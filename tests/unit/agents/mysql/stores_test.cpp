@@ -31,11 +31,11 @@ TEST_F(Stores, lose_no_change_of_concurrent_writers) {
     writers.push_back(::fork());
     if (writers.back() != 0) continue;
     for (int i = 0; i < 50; ++i)
-      while (!state().change([](State& all) { all.memo.sent_s += 1; })) continue;
+      while (!state().change([](State& all) { all.last_known.sent_s += 1; })) continue;
     ::_exit(0);
   }
   for (const pid_t writer : writers) ::waitpid(writer, nullptr, 0);
-  EXPECT_EQ(state().read().value().memo.sent_s, 200);
+  EXPECT_EQ(state().read().value().last_known.sent_s, 200);
 }
 
 TEST_F(Stores, give_up_on_a_writer_that_hangs) {
@@ -61,7 +61,8 @@ TEST_F(Stores, take_an_invalid_state_for_an_empty_one) {
   EXPECT_EQ(parse_state(to_text(all)).helper, all.helper);
   EXPECT_EQ(parse_state(to_text(all)).members, all.members);
   EXPECT_TRUE(parse_state(R"({"version": 1, "port_is_closed": true, "new": 2})").port_is_closed);
-  for (const char* const text : {"", "[]", R"({"version": 1, "memo": 3})", R"({"version": 2, "port_is_closed": true})"})
+  for (const char* const text :
+       {"", "[]", R"({"version": 1, "last_known": 3})", R"({"version": 2, "port_is_closed": true})"})
     EXPECT_EQ(to_text(parse_state(text)), to_text(State{})) << text;
 }
 

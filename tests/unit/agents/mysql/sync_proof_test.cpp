@@ -215,7 +215,7 @@ TEST_F(ProofStory, a_new_helper_keeps_the_doubt_of_the_last_one) {
 }
 
 TEST_F(ProofStory, a_new_helper_ignores_a_doubt_about_an_earlier_record) {
-  cluster_.reports["n1"] = *parse_report("primary 1.0 doubts");
+  cluster_.reports["n1"] = *parse_report("primary 1.0 sync-unproven");
   lead_in_sync();
   EXPECT_EQ(report_.kind, Report::Kind::primary);
   EXPECT_FALSE(report_.doubts);

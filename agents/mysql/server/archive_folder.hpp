@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Saves the transactions that a database gives up in a folder of their own (receipt.hpp). The folder gets its final
-// name once it is complete and on the disk.
+// Saves the transactions that a database gives up in a folder of their own (archive_summary.hpp). The folder gets its
+// final name once it is complete and on the disk.
 #pragma once
 
 #include <functional>
@@ -8,15 +8,15 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
 
-struct ReceiptPlace {
-  std::string folder;  // the parent folder of all receipts
+struct ArchivePlace {
+  std::string folder;  // the parent folder of all archives
   std::string resource;
   std::function<std::string()> node;            // called only when something is written, because it may run a program
   Environment env;                              // for the PATH of mariadb-binlog
@@ -24,8 +24,8 @@ struct ReceiptPlace {
   std::function<bool()> was_primary_alone = [] { return false; };  // see OwnCopy
 };
 
-/// Returns the place for receipts of the call's resource. `call` must outlive the result.
-ReceiptPlace receipt_place(const agents::Call& call);
+/// Returns the place for archives of the call's resource. `call` must outlive the result.
+ArchivePlace archive_place(const agents::Call& call);
 
 struct ErrantToArchive {
   const Settings& settings;          // of the server that wrote the logs
@@ -37,10 +37,10 @@ struct ErrantToArchive {
 
 /// Saves the tail and returns the path of its folder. undo.sql is created only for Fate::undone, and only then is it an
 /// error if mariadb-binlog cannot be run.
-Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
+Result<std::string> archive_errant(const ArchivePlace& at, const std::string& name, const ErrantToArchive& what,
                                    Deadline deadline);
 
-/// Calls archive_errant() with a name that is always the same for the same tail, unless the receipt exists already.
-Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline);
+/// Calls archive_errant() with a name that is always the same for the same tail, unless the archive exists already.
+Result<std::string> archive_errant_once(const ArchivePlace& at, const ErrantToArchive& what, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/server/receipt_folder.hpp"
+#include "agents/mysql/server/archive_folder.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -11,8 +11,8 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/own_copy.hpp"
-#include "agents/mysql/store/receipts.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -65,7 +65,7 @@ Result<void> write_tail(const std::string& path, const ErrantTransactions& erran
 
 /// Runs as the server's user, because it reads what the server wrote. That user cannot enter the folder, hence the
 /// descriptors.
-Result<void> run_binlog_tool(const ReceiptPlace& at, const Settings& settings, const std::string& folder,
+Result<void> run_binlog_tool(const ArchivePlace& at, const Settings& settings, const std::string& folder,
                              std::vector<std::string> options, std::string_view result, Deadline deadline) {
   const std::string name = program_of(settings.product, Tool::binlog);
   auto program = find_in_path(name, at.env);
@@ -95,7 +95,7 @@ Result<void> run_binlog_tool(const ReceiptPlace& at, const Settings& settings, c
   return {};
 }
 
-Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what,
+Result<void> write_readable(const ArchivePlace& at, const std::string& folder, const ErrantToArchive& what,
                             Deadline deadline) {
   auto readable = run_binlog_tool(at, what.settings, folder, {"--verbose", "--verbose", "--base64-output=decode-rows"},
                                   "tail.sql", deadline);
@@ -105,49 +105,49 @@ Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, c
                          deadline);
 }
 
-bool was_acknowledged(const ReceiptPlace& at, const ErrantToArchive& what) {
+bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
   return what.fate == Fate::abandoned || (what.fate != Fate::dropped && at.was_primary_alone());
 }
 
 /// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
-std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what) {
+std::string name_of_kept(const ArchivePlace& at, const ErrantToArchive& what) {
   const ErrantTransaction& last = what.errant.transactions.back();
-  return receipt_name(
+  return archive_name(
       fmt::format("{}-{}{}", utc(last.time_s), last.name(), what.fate == Fate::dropped ? "-received" : ""), at.resource,
       was_acknowledged(at, what));
 }
 
-Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what) {
+Result<void> write_summary(const ArchivePlace& at, const std::string& folder, const ErrantToArchive& what) {
   std::ifstream readable(folder + "/tail.sql");
-  const Receipt receipt{.resource = at.resource,
-                        .node = at.node(),
-                        .primary = what.primary,
-                        .when = utc(std::time(nullptr)),
-                        .fate = what.fate,
-                        .acknowledged = was_acknowledged(at, what),
-                        .why = what.errant.obstacle,
-                        .base = what.errant.base,
-                        .transactions = what.errant.transactions,
-                        .rows = count_rows(readable),
-                        .mysql_gtids = what.errant.gtids};
-  return write_file(folder + "/receipt", to_text(receipt), true, 0600);
+  const ArchiveSummary archive{.resource = at.resource,
+                               .node = at.node(),
+                               .primary = what.primary,
+                               .when = utc(std::time(nullptr)),
+                               .fate = what.fate,
+                               .acknowledged = was_acknowledged(at, what),
+                               .why = what.errant.obstacle,
+                               .base = what.errant.base,
+                               .transactions = what.errant.transactions,
+                               .rows = count_rows(readable),
+                               .mysql_gtids = what.errant.gtids};
+  return write_file(folder + "/summary", to_text(archive), true, 0600);
 }
 
-Result<void> fill(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what, Deadline deadline) {
+Result<void> fill(const ArchivePlace& at, const std::string& folder, const ErrantToArchive& what, Deadline deadline) {
   if (const auto made = make_folder(folder); !made) return made;
   if (const auto done = write_tail(folder + "/tail.binlog", what.errant, what.files); !done) return done;
   at.between_steps();
   if (const auto done = write_readable(at, folder, what, deadline); !done) return done;
   at.between_steps();
-  if (const auto done = write_receipt(at, folder, what); !done) return done;
+  if (const auto done = write_summary(at, folder, what); !done) return done;
   return flush_folder(folder);
 }
 
 }  // namespace
 
-ReceiptPlace receipt_place(const agents::Call& call) {
+ArchivePlace archive_place(const agents::Call& call) {
   const auto node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_timeout); };
-  return {.folder = receipts_folder(call.paths()),
+  return {.folder = archives_folder(call.paths()),
           .resource = call.meta().resource(),
           .node = node,
           .env = call.environment(),
@@ -156,7 +156,7 @@ ReceiptPlace receipt_place(const agents::Call& call) {
           }};
 }
 
-Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
+Result<std::string> archive_errant(const ArchivePlace& at, const std::string& name, const ErrantToArchive& what,
                                    Deadline deadline) {
   const std::string folder = fmt::format("{}/{}", at.folder, name);
   const std::string unfinished = fmt::format("{}/unfinished-{}", at.folder, at.resource);
@@ -176,9 +176,9 @@ Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& na
   return folder;
 }
 
-Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline) {
+Result<std::string> archive_errant_once(const ArchivePlace& at, const ErrantToArchive& what, Deadline deadline) {
   const std::string name = name_of_kept(at, what);
-  if (::access(fmt::format("{}/{}/receipt", at.folder, name).c_str(), F_OK) == 0)
+  if (::access(fmt::format("{}/{}/summary", at.folder, name).c_str(), F_OK) == 0)
     return fmt::format("{}/{}", at.folder, name);
   return archive_errant(at, name, what, deadline);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the description of transactions that were removed from a database, and how the statements that undo them are
 // read.
-#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/binlog/archive_summary.hpp"
 
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@ namespace {
 
 using tests::has_facts;
 
-TEST(Receipt, counts_rows_by_table_and_kind) {
+TEST(ArchiveSummary, counts_rows_by_table_and_kind) {
   std::istringstream text(
       "# at 4\n### INSERT INTO `d`.`t`\n### SET\n###   @1=4\n### UPDATE `d`.`t`\n### WHERE\n### DELETE FROM `d`.`u`\n"
       "#Q> INSERT INTO `d`.`t`\n");
@@ -23,45 +23,45 @@ TEST(Receipt, counts_rows_by_table_and_kind) {
   EXPECT_EQ(counts.at("`d`.`u`"), (RowCount{.inserted = 0, .updated = 0, .deleted = 1}));
 }
 
-TEST(Receipt, says_who_what_and_when_and_has_a_headline) {
-  const Receipt receipt{.resource = "db",
-                        .node = "n1",
-                        .primary = "192.0.2.2",
-                        .when = utc(0),
-                        .base = {{.domain = 0, .server = 7, .sequence = 1}},
-                        .transactions = {{.gtid = {.domain = 0, .server = 9, .sequence = 2},
-                                          .time_s = 60,
-                                          .thread = 0,
-                                          .tables = {{"d", "t"}},
-                                          .sql = {"INSERT INTO d.t VALUES (1)"}}},
-                        .rows = {{"`d`.`t`", {.inserted = 1, .updated = 0, .deleted = 0}}}};
-  const std::string text = to_text(receipt);
+TEST(ArchiveSummary, says_who_what_and_when_and_has_a_headline) {
+  const ArchiveSummary summary{.resource = "db",
+                               .node = "n1",
+                               .primary = "192.0.2.2",
+                               .when = utc(0),
+                               .base = {{.domain = 0, .server = 7, .sequence = 1}},
+                               .transactions = {{.gtid = {.domain = 0, .server = 9, .sequence = 2},
+                                                 .time_s = 60,
+                                                 .thread = 0,
+                                                 .tables = {{"d", "t"}},
+                                                 .sql = {"INSERT INTO d.t VALUES (1)"}}},
+                               .rows = {{"`d`.`t`", {.inserted = 1, .updated = 0, .deleted = 0}}}};
+  const std::string text = to_text(summary);
   for (const char* const part : {"1970-01-01T00:00:00Z", "0-7-1", "0-9-2", "1970-01-01T00:01:00Z", "thread unknown",
                                  "INSERT INTO d.t VALUES (1)", "1 row inserted, 0 updated, 0 deleted"})
     EXPECT_NE(text.find(part), std::string::npos) << part << " in\n" << text;
   EXPECT_TRUE(has_facts(text, {"tail.binlog", "\n  mariadb-binlog"}));
-  EXPECT_TRUE(has_facts(receipt_headline(text), {"1 transaction", "db on n1", "taken out", "192.0.2.2"}));
-  EXPECT_EQ(receipt_headline("something else\n"), "");
-  EXPECT_EQ(receipt_headline(""), "");
+  EXPECT_TRUE(has_facts(summary_headline(text), {"1 transaction", "db on n1", "taken out", "192.0.2.2"}));
+  EXPECT_EQ(summary_headline("something else\n"), "");
+  EXPECT_EQ(summary_headline(""), "");
 }
 
-TEST(Receipt, says_what_became_of_the_transactions_and_why) {
-  Receipt receipt{.resource = "db",
-                  .node = "n1",
-                  .primary = "p",
-                  .when = utc(0),
-                  .fate = Fate::replaced,
-                  .why = "it drops a table",
-                  .base = {},
-                  .transactions = {{.gtid = {.domain = 0, .server = 9, .sequence = 2}},
-                                   {.gtid = {.domain = 0, .server = 9, .sequence = 3}}},
-                  .rows = {}};
-  const std::string replaced = to_text(receipt);
-  EXPECT_TRUE(has_facts(receipt_headline(replaced), {"2 transactions", "db on n1", "replaces"}));
+TEST(ArchiveSummary, says_what_became_of_the_transactions_and_why) {
+  ArchiveSummary summary{.resource = "db",
+                         .node = "n1",
+                         .primary = "p",
+                         .when = utc(0),
+                         .fate = Fate::replaced,
+                         .why = "it drops a table",
+                         .base = {},
+                         .transactions = {{.gtid = {.domain = 0, .server = 9, .sequence = 2}},
+                                          {.gtid = {.domain = 0, .server = 9, .sequence = 3}}},
+                         .rows = {}};
+  const std::string replaced = to_text(summary);
+  EXPECT_TRUE(has_facts(summary_headline(replaced), {"2 transactions", "db on n1", "replaces"}));
   EXPECT_NE(replaced.find("it drops a table"), std::string::npos) << replaced;
   EXPECT_NE(replaced.find("mariadb-binlog -vv tail.binlog"), std::string::npos) << replaced;
-  receipt.fate = Fate::dropped;
-  EXPECT_NE(receipt_headline(to_text(receipt)).find("never applied"), std::string::npos);
+  summary.fate = Fate::dropped;
+  EXPECT_NE(summary_headline(to_text(summary)).find("never applied"), std::string::npos);
 }
 
 std::vector<std::string> statements(const std::string& text) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/binlog/archive_summary.hpp"
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>
@@ -71,40 +71,40 @@ RowCounts count_rows(std::istream& readable_tail) {
   return counts;
 }
 
-std::string to_text(const Receipt& receipt) {
-  const bool has_sets = !receipt.mysql_gtids.empty();
+std::string to_text(const ArchiveSummary& summary) {
+  const bool has_sets = !summary.mysql_gtids.empty();
   std::string text = fmt::format(
       "{}{}{} of database {} on {} {}: the primary {} does not have {}\n"
       "          {}\n{}\n"
       "when      {}\nresource  {}\nnode      {}\nprimary   {}\n{}\n\n",
-      headline_mark, receipt.acknowledged ? "ACKNOWLEDGED WRITES ARE LOST. " : "",
-      plural(receipt.transactions.size(), "transaction"), receipt.resource, receipt.node, words_of(receipt.fate),
-      receipt.primary, receipt.transactions.size() == 1 ? "it" : "them",
-      receipt.rows.empty() ? "no changed rows are known" : changes(total(receipt.rows)),
-      receipt.why.empty() ? "" : fmt::format("          It could not be undone: {}\n", receipt.why), receipt.when,
-      receipt.resource, receipt.node, receipt.primary,
-      has_sets ? "GTIDs     " + to_string(receipt.mysql_gtids)
-               : "common    " + (receipt.base.empty() ? "nothing" : to_string(receipt.base)));
+      headline_mark, summary.acknowledged ? "ACKNOWLEDGED WRITES ARE LOST. " : "",
+      plural(summary.transactions.size(), "transaction"), summary.resource, summary.node, words_of(summary.fate),
+      summary.primary, summary.transactions.size() == 1 ? "it" : "them",
+      summary.rows.empty() ? "no changed rows are known" : changes(total(summary.rows)),
+      summary.why.empty() ? "" : fmt::format("          It could not be undone: {}\n", summary.why), summary.when,
+      summary.resource, summary.node, summary.primary,
+      has_sets ? "GTIDs     " + to_string(summary.mysql_gtids)
+               : "common    " + (summary.base.empty() ? "nothing" : to_string(summary.base)));
   text += "Tables\n";
-  for (const auto& [table, count] : receipt.rows) text += fmt::format("  {}  {}\n", table, changes(count));
+  for (const auto& [table, count] : summary.rows) text += fmt::format("  {}  {}\n", table, changes(count));
   text += "\nTransactions, in their order (a client's thread is known where the log tells it)\n";
-  for (const ErrantTransaction& each : receipt.transactions) {
+  for (const ErrantTransaction& each : summary.transactions) {
     text += fmt::format("  {}  {}  thread {}  {}\n", each.name(), utc(each.time_s),
                         each.thread == 0 ? "unknown" : std::to_string(each.thread), tables_of(each));
     for (const std::string& sql : each.sql) text += fmt::format("      {}\n", sql);
   }
-  if (receipt.rows.empty())
+  if (summary.rows.empty())
     text += fmt::format(
         "\ntail.sql could not be created or shows no rows: run {} -vv tail.binlog to see the transactions\n",
         has_sets ? "mysqlbinlog" : "mariadb-binlog");
   text += fmt::format(
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",
-      receipt.node);
+      summary.node);
   text +=
       has_sets
           ? fmt::format("  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode\n",
-                        to_string(receipt.mysql_gtids))
+                        to_string(summary.mysql_gtids))
           : "  mariadb-binlog tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb --binary-mode\n";
   text +=
       "If that ends with error 1062 (duplicate entry), the primary has given the same number to another row since, as "
@@ -112,7 +112,7 @@ std::string to_text(const Receipt& receipt) {
   return text;
 }
 
-std::string receipt_headline(std::string_view text) {
+std::string summary_headline(std::string_view text) {
   const std::string first = split(text, '\n').front();
   return first.starts_with(headline_mark) ? first.substr(headline_mark.size()) : std::string{};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Describes transactions that a database gave up so that it could follow the primary again. Each receipt is a folder
+// Describes transactions that a database gave up so that it could follow the primary again. Each archive is a folder
 // /var/lib/systole/rejoin/<UTC time>[-…]-<resource>/ with these files:
-//   receipt       the description, as to_text() returns it
+//   summary       the description, as to_text() returns it
 //   tail.binlog   the transactions as a binary log
 //   tail.sql      the same in readable form: each changed row before and after
 //   undo.sql      the statements that undid them, if they were undone
@@ -36,7 +36,7 @@ enum class Fate {
   abandoned,  // the same by `force`, although this node may have acknowledged them
 };
 
-struct Receipt {
+struct ArchiveSummary {
   std::string resource, node, primary;
   std::string when;  // UTC
   Fate fate = Fate::undone;
@@ -47,10 +47,10 @@ struct Receipt {
   RowCounts rows;
   GtidSet mysql_gtids = {};  // of the transactions, which need no `base` then
 };
-std::string to_text(const Receipt& receipt);
+std::string to_text(const ArchiveSummary& summary);
 
-/// Returns the summary in the first line of a receipt; "" if there is none.
-std::string receipt_headline(std::string_view text);
+/// Returns the first line of a summary; "" if there is none.
+std::string summary_headline(std::string_view text);
 
 /// Formats seconds since 1970 as 2026-11-29T14:05:59Z.
 std::string utc(std::int64_t seconds);

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Names of archives begin with the time.
+#include "agents/mysql/store/archives.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "common/base/text.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+namespace {
+
+std::string read_mark(const std::string& folder) {
+  return folder + "/.read";
+}
+
+}  // namespace
+
+std::string archives_folder(const agents::Paths& paths) {
+  return paths.kept + "/rejoin";
+}
+
+std::set<std::string> archives_in(const std::string& folder, const std::string& resource) {
+  std::set<std::string> names;
+  std::error_code none;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, none)) {
+    const std::string name = entry.path().filename().string();
+    const bool is_archive = !name.starts_with("unfinished-") && !name.starts_with('.');
+    if (is_archive && (resource.empty() || name.ends_with("-" + resource))) names.insert(name);
+  }
+  return names;
+}
+
+std::string archive_name(std::string_view start, std::string_view resource, bool lost) {
+  return std::string(start) + (lost ? "-lost-" : "-") + std::string(resource);
+}
+
+Archives unread_archives(const std::string& folder, const std::string& resource) {
+  std::set<std::string> names = archives_in(folder, resource);
+  if (names.empty()) return Archives::none;
+  if (const auto read = read_file(read_mark(folder)))
+    names.erase(names.begin(), names.upper_bound(std::string(trim(*read))));
+  const auto is_lost = [&](const std::string& name) { return name.ends_with(archive_name("", resource, true)); };
+  return names.empty() ? Archives::none : std::ranges::any_of(names, is_lost) ? Archives::lost : Archives::errant;
+}
+
+Result<void> mark_archives_as_read(const std::string& folder) {
+  const std::set<std::string> names = archives_in(folder, "");
+  return names.empty() ? Result<void>() : write_file(read_mark(folder), *names.rbegin() + "\n", true);
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Lists the archives that archive_folder.hpp has saved on this node, and remembers which ones the administrator has
+// seen.
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "agents/kit/values.hpp"
+#include "agents/mysql/protocol/report.hpp"
+#include "common/base/result.hpp"
+
+namespace systole::mysql {
+
+/// Returns the folder of all archives on this node.
+std::string archives_folder(const agents::Paths& paths);
+/// Returns the names of the archives below `folder`, oldest first; "" is all resources.
+std::set<std::string> archives_in(const std::string& folder, const std::string& resource);
+/// Returns the name of an archive. `start` begins with the time. `lost`: clients got an acknowledgement for its writes.
+std::string archive_name(std::string_view start, std::string_view resource, bool lost);
+/// Returns the worst kind of archive that was saved since the administrator listed them.
+Archives unread_archives(const std::string& folder, const std::string& resource);
+Result<void> mark_archives_as_read(const std::string& folder);
+
+}  // namespace systole::mysql
