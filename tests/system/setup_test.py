@@ -67,6 +67,11 @@ class Readme(Case):
         self.assertNotIn("WARNING", said)
         self.shop.write("db1")
         self.at("db2", "systole keygen --rotate")  # the witness's unit must let it write
+        key, request = self.at("db1", "cat /etc/systole/authkey"), "/etc/systole/cluster.conf.request"
+        self.at("db2", f"systole keygen --rotate & until [ -e {request} ]; do sleep 0.01; done; kill -9 $!")
+        self.at("db2", f"while [ -e {request} ]; do sleep 0.2; done")  # the unit of crmd must let it finish
+        self.assertNotEqual(self.at("db1", "cat /etc/systole/authkey"), key)
+        self.assertNotIn("still the old one", self.at("db2", "systole events"))
         self.shop.pull_plugs(MEMBERS)
         self.shop.plug_in(MEMBERS)
         self.survives_a_power_off()
