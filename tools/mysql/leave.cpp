@@ -10,6 +10,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
@@ -167,6 +168,9 @@ std::vector<std::string> plan_of(const Leaving& it) {
 
 /// Removes the replication setup. Otherwise the server would follow its former primary when its service starts it.
 Result<void> forget_replication(const Leaving& it) {
+  const auto lock = mysql::StateFile(agents::paths_from(process_environment()), it.names.resource).lock_instance();
+  if (!lock) return lock.error();
+  if (const auto whole = mysql::CopyPlaces(it.server.settings).settle(*lock); !whole) return whole;
   const mysql::Dialect& dialect = it.server.dialect;
   const auto forget = [&](const MysqlClient& client) -> Result<void> {
     const auto accounts = client.ask(fmt::format("SELECT Host FROM {} WHERE User = {}",

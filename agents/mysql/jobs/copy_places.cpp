@@ -188,10 +188,30 @@ Result<void> CopyPlaces::settle(const Lock& lock) const {
   return name ? rename_to(ready(), *name) : name.error();
 }
 
+Result<void> CopyPlaces::check_movable(const std::string& database) const {
+  std::error_code failed;
+  struct statx about {};
+  for (fs::directory_iterator entry(datadir_, failed), end; !failed && entry != end; entry.increment(failed))
+    if (::statx(AT_FDCWD, entry->path().c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) == 0 &&
+        (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+      return Error{Errc::refused, fmt::format("'{}' cannot be moved: unmount it", entry->path().string())};
+  if (failed) return errno_error(fmt::format("reading '{}'", datadir_), failed.value());
+  // Only an attempt shows a project quota or an encryption policy.
+  constexpr const char* name = ".systole-move-test";
+  const Fd from = open_folder(database), to = open_folder(datadir_);
+  if (from && to && (::mknodat(from.get(), name, S_IFREG | 0600, 0) == 0 || errno == EEXIST) &&
+      ::renameat(from.get(), name, to.get(), name) == 0 && ::renameat(to.get(), name, from.get(), name) == 0 &&
+      ::unlinkat(from.get(), name, 0) == 0)
+    return {};
+  const char* const advice = errno == EXDEV ? " (make it a mount point; a bind mount is enough)" : "";
+  return errno_error(fmt::format("moving a file from '{}' to '{}'{}", database, datadir_, advice));
+}
+
 Result<void> CopyPlaces::make_ready(const Lock& lock, const std::string& database,
                                     const std::optional<std::string>& archives) const {
   if (auto settled = settle(lock); !settled) return settled;
   if (const auto name = free_name(); !name) return name.error();
+  if (auto movable = check_movable(database); !movable) return movable;
   // An earlier attempt may have left the mark. A damaged manifest never counts as having it.
   const DatadirMark kept = mark_of_kept(settings_, datadir_);
   if (auto marked = archives ? kept.set(*archives) : kept.remove(); !marked && marked.error().code != Errc::corrupt)

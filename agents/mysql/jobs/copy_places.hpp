@@ -51,6 +51,8 @@ class CopyPlaces {
   /// Names in the datadir that the server must not treat as databases.
   std::vector<std::string> hidden_folders() const;
 
+  /// Fails if files could not be moved between the datadir and the database in this folder.
+  Result<void> check_movable(const std::string& database) const;
   /// Decides that the complete database in the folder replaces the present one, whose server may still run. The present
   /// one is deleted later only if `archives` is given, which names the archives of all its errant transactions.
   Result<void> make_ready(const Lock& lock, const std::string& database,

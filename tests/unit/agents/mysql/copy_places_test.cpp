@@ -4,7 +4,9 @@
 
 #include <gtest/gtest.h>
 #include <pwd.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -86,6 +88,24 @@ TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
     EXPECT_FALSE(places.is_pending());
   }
   EXPECT_GT(step, 12);
+}
+
+TEST_F(Replacement, does_not_begin_if_files_cannot_be_moved) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can mount";
+  ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
+  ASSERT_EQ(::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
+  const std::string schema = settings_.datadir + "/mysql";
+  ASSERT_EQ(::mount(schema.c_str(), schema.c_str(), nullptr, MS_BIND, nullptr), 0);
+  const CopyPlaces places(settings_);
+  EXPECT_FALSE(places.replace(lock_, new_));
+  EXPECT_FALSE(places.is_pending());
+  EXPECT_EQ(content(settings_.datadir), "ooo");
+  ASSERT_EQ(::umount(schema.c_str()), 0);
+
+  ASSERT_EQ(::mount(new_.c_str(), new_.c_str(), nullptr, MS_BIND, nullptr), 0);
+  EXPECT_FALSE(places.check_movable(new_));
+  ASSERT_EQ(::umount(new_.c_str()), 0);
+  EXPECT_TRUE(places.check_movable(new_));
 }
 
 TEST_F(Replacement, is_reverted_by_another_one) {
