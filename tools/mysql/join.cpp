@@ -376,6 +376,11 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
   const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
   const std::vector<std::function<Result<void>()>> all{
       [&] { return take_out(it); },
+      [&]() -> Result<void> {  // before a rollback could start the service on a part of a database
+        if (it.data.state != State::moving) return {};
+        const auto lock = lock_instance(it);
+        return lock ? mysql::CopyPlaces(it.server.settings).settle(*lock) : lock.error();
+      },
       [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },
 
       [&] { return steps.write_credentials(it.primary.password, it.password_round); },
@@ -460,8 +465,8 @@ int mysql_join(const SetupOptions& options) {
   if (!it.differences.empty())
     say(
         fmt::format("Note: the servers have different settings, which clients will notice after a failover: {}. Change "
-                    "the configuration here or there, then run 'systole mysql restart' on {}\n",
-                    join(it.differences, "; "), it.cluster.view.record.primary));
+                    "the configuration here or there, then run 'systole mysql restart'\n",
+                    join(it.differences, "; ")));
   if (!it.joined && !it.primary.tls.required)
     say(fmt::format("Note: the database on {} does not offer TLS: replication between the nodes is not encrypted\n",
                     it.cluster.view.record.primary));

@@ -65,6 +65,12 @@ class Continuation {
     return failed ? errno_error("cannot remove " + path_, failed.value()) : Result<void>();
   }
 
+  /// Says what follows an interruption.
+  std::string advice() const {
+    if (std::error_code unknown; !std::filesystem::exists(path_, unknown)) return "Run the command again to continue";
+    return fmt::format("If this node is out already, systemd continues: see 'journalctl -u {}'", unit_.name);
+  }
+
  private:
   const std::string resource_;
   const OwnService unit_{.kind = OwnService::Kind::unit, .name = fmt::format("systole-leave-{}.service", resource_)};
@@ -276,7 +282,12 @@ Result<void> leave(const Leaving& it, Log& log) {
 }
 
 /// A command that had not taken this node out yet is withdrawn, because its checks are out of date.
-int finish(const Leaving& it) {
+int finish(const SetupOptions& options, Log& log) {
+  // After a boot, this node's copy of the configuration may lack the command's change, but not after a later one.
+  if (const auto bumped = run_tool({"cibadmin", "--bump"}); !bumped) return refuse("leave", {bumped.error().what});
+  const Leaving it = prepare_leaving(options, log);
+  if (!it.faults.empty()) return refuse("leave", it.faults);
+  if (!it.listed && !it.drop_in.fault.empty()) return refuse("leave", {it.drop_in.fault});
   auto done = !it.listed && it.drop_in.ours ? act(it) : Result<void>();
   if (done) done = Continuation(it.names.resource).remove(true);
   if (!done) complain(fmt::format("systole mysql leave: {}\n", done.error().what));
@@ -297,17 +308,17 @@ int mysql_leave(const SetupOptions& options) {
   if (!lock) return refuse("leave", {lock.error().what});
   Log log;
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
+  if (options.finishes) return finish(options, log);
   const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
-  if (options.finishes) return finish(it);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                   it.server.settings.datadir, numbered(plan_of(it))));
   if (!options.yes) return end_dry_run("leave");
   const InterruptMark mark;
   const TerminalMayGo terminal;
   if (const auto done = leave(it, log); !done) {
-    complain(fmt::format("systole mysql leave: {}\nThe completed steps remain. Run the command again to continue.\n",
-                         done.error().what));
+    complain(fmt::format("systole mysql leave: {}\nThe completed steps remain. {}.\n", done.error().what,
+                         Continuation(options.resource).advice()));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code_of(done.error());
   }
   return exit_code::ok;

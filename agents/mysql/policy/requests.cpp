@@ -149,7 +149,7 @@ class RequestSteps {
       }
       if (report.release.old_tables) return enter(Stage::upgrading, node);
       const bool can_follow = report.why_incomplete.empty() && !is_older(releases_, node, facts_.self);
-      if (can_follow && !has_caught_up(node)) return enter(Stage::following, node);
+      if (can_follow && (!has_caught_up(node) || report.behind_s > 0)) return enter(Stage::following, node);
     }
     if (needs_restart(facts_.self)) return restart_primary();
     return releases_.at(facts_.self).old_tables ? enter(Stage::upgrading, facts_.self) : enter(Stage::done);
@@ -204,7 +204,7 @@ class RequestSteps {
     if (report.release.old_tables) return enter(Stage::upgrading, node);
     if (!report.why_incomplete.empty())
       return fail(fmt::format("{} needs a new copy: {}", node, report.why_incomplete));
-    return has_caught_up(node) ? finish(node) : wait(node + " has not caught up");
+    return has_caught_up(node) && report.behind_s == 0 ? finish(node) : wait(node + " has not caught up");
   }
 
   AdminRequest await_tables() {

@@ -124,7 +124,9 @@ TEST_F(SmallDisk, is_not_judged_by_a_killed_or_frozen_test) {
     const Time begin = boot_time();
     disk.step(begin);
     pid_t child = 0;
-    ASSERT_TRUE(std::ifstream("/proc/thread-self/children") >> child);
+    std::ifstream children("/proc/thread-self/children");
+    for (pid_t each = 0; children >> each;) child = each;  // the newest
+    ASSERT_GT(child, 0);
     ASSERT_EQ(::kill(child, signal), 0);
     siginfo_t ended{};
     ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(child), &ended, WEXITED | WSTOPPED | WNOWAIT), 0);

@@ -88,6 +88,15 @@ TEST_F(AdminRequests, for_an_upgrade_end_with_the_jobs_failure) {
   EXPECT_TRUE(request.why.ends_with("broken"));
 }
 
+TEST_F(AdminRequests, for_an_upgrade_wait_for_a_replica_that_lags) {
+  request.kind = AdminRequest::Kind::upgrade;
+  request.restarted = {"n1", "n2"};
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  for (int steps = 0; steps < 2; ++steps)
+    EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 streams behind=5"), Stage::following);
+  advance_to(Stage::done);
+}
+
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
