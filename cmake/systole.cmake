@@ -187,6 +187,11 @@ function(systole_library name)
   endif()
 endfunction()
 
+# systole_replaceable(FILES…): tests/sim/agent links its own definitions in place of these files, so each must be an object of its own.
+function(systole_replaceable)
+  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+
 # Launcher for tests that start servers: it kills them when the test ends or times out.
 set(contained ${CMAKE_SOURCE_DIR}/tests/contained)
 # Launcher for tests that run the built programs as another user.

@@ -2,3 +2,4 @@ systole_library(kit KIND outer
   SOURCES agent.cpp attributes.cpp logging.cpp manager.cpp rehearsal.cpp requests.cpp resident.cpp rights.cpp
           shared_file.cpp table.cpp values.cpp
   USES os log base)
+systole_replaceable(resident.cpp)

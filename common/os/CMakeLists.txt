@@ -8,3 +8,4 @@ elseif(Boost_VERSION VERSION_GREATER_EQUAL 1.86)  # Boost.Process is no longer o
   find_package(Boost REQUIRED CONFIG COMPONENTS process)
   target_link_libraries(subprocess PRIVATE Boost::process)
 endif()
+systole_replaceable(capabilities.cpp child.cpp)

@@ -198,7 +198,7 @@ class Helper {
     const CopyPlaces places(settings_);
     const bool has_incoming = state_ == InstanceState::primary && is_folder(places.incoming());
     if (!has_incoming && !places.can_remove_replaced()) return;
-    const auto child = instance_.jobs.start(Job::removal, settings_, [&](agents::Call& own) {
+    const auto child = instance_.jobs.start(Job::removal, settings_, [=](agents::Call& own, Settings&) {
       own.log().notice("removing {}",
                        has_incoming ? "an incomplete copy" : "the database that a new copy has replaced");
       const auto removed = has_incoming ? places.remove_incoming() : places.remove_replaced();
@@ -275,11 +275,11 @@ Result<void> launch_helper(LocalInstance& instance) {
   const auto record = instance.cluster.own_copy();
   if (!record) return record.error();
   change_state(instance.call, [](State& state) { state.helper = {.version = helper_version}; });
-  const auto child = instance.jobs.start(Job::helper, instance.settings, [&](agents::Call& own) {
-    Settings settings = instance.settings;
+  const Program program{.routine_monitor = instance.server.program().routine_monitor};
+  const auto child = instance.jobs.start(Job::helper, instance.settings, [=](agents::Call& own, Settings& settings) {
     auto process = ServerProcess::find(settings.place());
     if (!process) return 0;
-    LocalInstance own_instance(own, settings, {.routine_monitor = instance.server.program().routine_monitor});
+    LocalInstance own_instance(own, settings, program);
     return Helper(own_instance, settings, std::move(*process), *identity, *record).run();
   });
   return child ? Result<void>() : child.error();

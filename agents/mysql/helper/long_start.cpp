@@ -55,9 +55,10 @@ Result<void> LongStart::end() const {
 
 Reply LongStart::launch(LocalInstance& local, const Attempt& attempt) const {
   const Request request = local.request();
-  const auto child = jobs_.start(Job::start, local.settings, [&](agents::Call& own) {
-    const Reply reply = repeat_start(own, local.settings, local.server.program(), request, attempt);
-    if (reply.is_ok()) return jobs_.forget(Job::start) ? 0 : 1;
+  const Program program = local.server.program();
+  const auto child = jobs_.start(Job::start, local.settings, [=](agents::Call& own, Settings& settings) {
+    const Reply reply = repeat_start(own, settings, program, request, attempt);
+    if (reply.is_ok()) return JobRunner(own).forget(Job::start) ? 0 : 1;
     own.log().error("the start has failed: {}", reply.reason);
     change_state(own, [&](State& state) { state.failure = reply.reason; });
     return 1;

@@ -18,9 +18,9 @@ constexpr Duration step_timeout = 24h;
 }  // namespace
 
 Result<void> LocalRepairPort::start_job(RepairCause cause) {
-  const auto child = instance_.jobs.start(Job::repair, settings_, [&](agents::Call& own) {
-    LocalInstance instance(own, settings_);
-    LocalRepairPort port(instance, settings_);
+  const auto child = instance_.jobs.start(Job::repair, settings_, [cause](agents::Call& own, Settings& settings) {
+    LocalInstance instance(own, settings);
+    LocalRepairPort port(instance, settings);
     repair(instance.ports(), port, cause);
     return 0;
   });

@@ -203,7 +203,8 @@ std::optional<std::string> LocalRequestPort::poll_check(const std::string& targe
   if (!worker_.is_busy()) {
     const auto server = instance_.cluster.server_of(target);
     if (!server) return server.error().what;
-    worker_.run([&] { return objection_to_switchover(instance_.settings, server->host, Deadline::in(30s)); });
+    worker_.run(
+        [this, server] { return objection_to_switchover(instance_.settings, server->host, Deadline::in(30s)); });
   }
   const auto answer = worker_.answer();
   if (!answer) return std::nullopt;
@@ -211,16 +212,17 @@ std::optional<std::string> LocalRequestPort::poll_check(const std::string& targe
 }
 
 Result<void> LocalRequestPort::start_upgrade(const std::string& by) {
-  const auto child = instance_.jobs.start(Job::upgrade, instance_.settings, [&](agents::Call& own) {
-    const auto done = upgrade_all_tables(own, instance_.settings, Deadline::in(spec_of(Job::upgrade).timeout));
-    if (done) return 0;
-    own.log().warning("the tables were not upgraded: {}", done.error().what);
-    change_state(own, [&](State& state) {
-      state.repairs.request.by = by;
-      state.repairs.request.refusal = done.error().what;
-    });
-    return 1;
-  });
+  const auto child =
+      instance_.jobs.start(Job::upgrade, instance_.settings, [by](agents::Call& own, Settings& settings) {
+        const auto done = upgrade_all_tables(own, settings, Deadline::in(spec_of(Job::upgrade).timeout));
+        if (done) return 0;
+        own.log().warning("the tables were not upgraded: {}", done.error().what);
+        change_state(own, [&](State& state) {
+          state.repairs.request.by = by;
+          state.repairs.request.refusal = done.error().what;
+        });
+        return 1;
+      });
   return child ? Result<void>() : child.error();
 }
 

@@ -341,8 +341,8 @@ ComparisonState ComparedMark::state() const {
 Result<void> handle_comparison(agents::Call& call, const Settings& settings) {
   const JobRunner jobs(call);
   if (jobs.may_be_alive(Job::comparison)) return {};
-  const auto child =
-      jobs.start(Job::comparison, settings, [&](agents::Call& own) { return Comparer(own, settings).run(); });
+  const auto child = jobs.start(Job::comparison, settings,
+                                [](agents::Call& own, Settings& copy) { return Comparer(own, copy).run(); });
   return child ? Result<void>{} : child.error();
 }
 

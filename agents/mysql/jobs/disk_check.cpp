@@ -30,13 +30,13 @@ constexpr std::uint64_t enough_percent = 5;
 int write_to(const std::string& folder) {
   static constexpr std::array<char, test_bytes> zeros{};
   const std::string path = folder + "/.systole-write-test";
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return errno;
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (!file) return errno;
   ::unlink(path.c_str());
-  const ssize_t written = ::write(fd, zeros.data(), zeros.size());
+  const ssize_t written = ::write(file.get(), zeros.data(), zeros.size());
   if (written < 0) return errno;
   if (static_cast<std::size_t>(written) < zeros.size()) return ENOSPC;
-  return ::fdatasync(fd) == 0 ? 0 : errno;
+  return ::fdatasync(file.get()) == 0 ? 0 : errno;
 }
 
 bool has_enough(const std::string& folder) {
@@ -92,7 +92,7 @@ void DiskCheck::step(Time now) {
   begun_ = now;
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
-  worker_.run([&] { return std::to_string(check(folders_, writes)); });
+  worker_.run([this, writes] { return std::to_string(check(folders_, writes)); });
 }
 
 Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {

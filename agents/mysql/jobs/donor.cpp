@@ -78,8 +78,9 @@ void Donor::see(const std::string& node) {
   const auto request = parse_copy_request(*text);
   if (!request || request->donor != self_ || request->half == answered_) return;
   answered_ = request->half;
-  const auto child = JobRunner(call_).start(
-      Job::donor, settings_, [&](agents::Call& own) { return serve_joiner(own, settings_, node, *request); });
+  const auto child = JobRunner(call_).start(Job::donor, settings_, [=](agents::Call& own, Settings& settings) {
+    return serve_joiner(own, settings, node, *request);
+  });
   if (!child) call_.log().warning("{} requests a copy, but: {}", node, child.error().what);
 }
 

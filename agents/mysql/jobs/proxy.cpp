@@ -226,8 +226,8 @@ Result<unsigned> launch(agents::Call& call, const Settings& settings, const Prox
   if (const auto pem = read_file(tls.ca); tls.verifies_host && (!pem || !certifies(*pem, proxy_host)))
     return Error{Errc::refused, fmt::format("the primary's certificate is not valid for {}", proxy_host)};
   if (!relay_log.starts_with('/')) return Error{Errc::refused, "the server does not say where its relay log is"};
-  const auto child = JobRunner(call).start(Job::proxy, settings,
-                                           [&](agents::Call& own) -> int { serve(own, settings, route, relay_log); });
+  const auto child = JobRunner(call).start(
+      Job::proxy, settings, [=](agents::Call& own, Settings& copy) -> int { serve(own, copy, route, relay_log); });
   if (!child) return child.error();
   do {
     const auto added = ProxyRoutes(settings.state_folder).of(route.resource);

@@ -49,15 +49,15 @@ std::string JobRunner::pid_file(Job job) const {
   return state_file(call_).beside(fmt::format("{}.pid", spec_of(job).name));
 }
 
-Result<ProcessId> JobRunner::start(Job job, const Settings& settings,
-                                   const std::function<int(agents::Call&)>& work) const {
+Result<ProcessId> JobRunner::start(Job job, const Settings& settings, const Work& work) const {
   if (const auto made = provide_folder(call_.paths().state); !made) return made.error();
   if (const auto killed = kill(job); !killed) return killed.error();
   const JobSpec& spec = spec_of(job);
-  const auto child = agents::launch_resident(call_, std::string(spec.name), pid_file(job), [&](agents::Call& own) {
-    if (!spec.keeps_capabilities) drop_capabilities(own, settings);
-    return work(own);
-  });
+  const auto child = agents::launch_resident(call_, std::string(spec.name), pid_file(job),
+                                             [&spec, copy = settings, work](agents::Call& own) mutable {
+                                               if (!spec.keeps_capabilities) drop_capabilities(own, copy);
+                                               return work(own, copy);
+                                             });
   if (child) reap(child->pid);
   return child;
 }

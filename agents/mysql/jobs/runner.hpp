@@ -25,8 +25,11 @@ class JobRunner {
   /// `call` must outlive this object.
   explicit JobRunner(const agents::Call& call) : call_(call) {}
 
+  /// Gets the job's own call and settings. It must capture by value, because the simulator's processes share their
+  /// memory.
+  using Work = std::function<int(agents::Call&, Settings&)>;
   /// Runs `work` in a new process, which exits with its result. It replaces an earlier process of this job.
-  Result<ProcessId> start(Job job, const Settings& settings, const std::function<int(agents::Call&)>& work) const;
+  Result<ProcessId> start(Job job, const Settings& settings, const Work& work) const;
   /// Succeeds if the job is not running. Its status is `none` afterwards.
   Result<void> kill(Job job) const;
   /// For the job itself: makes its status `none` instead of `exited`.

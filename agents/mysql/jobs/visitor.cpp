@@ -95,13 +95,14 @@ class CanaryClient {
 
 void Visitor::begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account,
                     bool needs_writable) {
-  CanaryClient client;  // only the child process uses it, for all its visits
-  worker_.ask(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}), [&](const std::string& question) {
-    const auto order = wire::decode<VisitOrder>(question);
-    VisitResult result = order ? client.visit(*order) : VisitResult{.why = "its settings are too long"};
-    std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
-    return wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why});
-  });
+  const auto client = std::make_shared<CanaryClient>();  // only the child process uses it, for all its visits
+  worker_.ask(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}),
+              [client](const std::string& question) {
+                const auto order = wire::decode<VisitOrder>(question);
+                VisitResult result = order ? client->visit(*order) : VisitResult{.why = "its settings are too long"};
+                std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
+                return wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why});
+              });
 }
 
 std::optional<VisitResult> Visitor::result() {

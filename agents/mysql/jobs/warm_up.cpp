@@ -106,9 +106,9 @@ void WarmUp::step(const SeenServer& seen, const std::string& primary) {
   const Duration age = boot_time() - begin_ - (seen.writable ? 0s : replica_delay);
   if (age < next_after_ || !seen.answers || seen.disk_nearly_full || (!seen.writable && !seen.streams)) return;
   next_after_ = age + std::min(age, warm_up_every);
-  worker_.run([&] {
+  worker_.run([this, is_primary = seen.writable, primary] {
     ::setpriority(PRIO_PROCESS, 0, 10);
-    const auto done = BufferPool(call_, settings_).exchange(seen.writable, primary);
+    const auto done = BufferPool(call_, settings_).exchange(is_primary, primary);
     return done ? std::string() : done.error().what;
   });
 }

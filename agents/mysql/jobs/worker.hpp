@@ -19,7 +19,7 @@ namespace systole::mysql {
 std::optional<ProcessUser> unprivileged_user(const Settings& settings);
 
 /// The process never outlives this object or its parent. It has no other descriptors, and thus no log. Questions and
-/// answers have less than 16 KiB.
+/// answers have less than 16 KiB. Its work must capture local variables by value, as that of a JobRunner.
 class Worker {
  public:
   using Work = std::function<std::string(const std::string& question)>;

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include <openssl/pem.h>
-#include <strings.h>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -214,19 +213,6 @@ Result<std::vector<std::string>> resolve(const std::string& host, Deadline deadl
   if (auto all = addresses.get(); !all.empty()) return all;
   return Error{Errc::not_connected,
                fmt::format("the name '{}' does not resolve: add it to /etc/hosts or give an address", host)};
-}
-
-std::string Table::text(std::size_t row, std::string_view column) const {
-  if (row >= rows.size()) return {};
-  const auto found = std::ranges::find_if(columns, [&](const std::string& name) {
-    return name.size() == column.size() && ::strncasecmp(name.data(), column.data(), name.size()) == 0;
-  });
-  if (found == columns.end()) return {};
-  return rows[row][static_cast<std::size_t>(found - columns.begin())].value_or("");
-}
-
-std::string Table::value() const {
-  return rows.empty() || rows.front().empty() ? std::string{} : rows.front().front().value_or("");
 }
 
 void Connection::Closer::operator()(st_mysql* mysql) const noexcept {

@@ -96,10 +96,11 @@ OcfCode MysqlAgent::start(Call& call) {
   const Reply reply = attempt_start(local, local.request());
   disk_hung_ = local.server.has_disk_hung();
   if (!reply.continues) return answer(call, reply);
-  return answer(call, start.launch(local, [&](LocalInstance& later, const Request& request) {
-    later.server.old_tables() = local.server.old_tables();
-    return attempt_start(later, request);
-  }));
+  return answer(call,
+                start.launch(local, [old = local.server.old_tables()](LocalInstance& later, const Request& request) {
+                  later.server.old_tables() = old;
+                  return attempt_start(later, request);
+                }));
 }
 
 OcfCode MysqlAgent::stop(Call& call) {

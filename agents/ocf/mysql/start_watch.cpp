@@ -75,8 +75,9 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
 
 void MysqlAgent::start_failed(agents::Call& call) {
   if (agents::manager_of(call.environment()).empty() || !check_kernel()) return;
-  const auto child = JobRunner(call).start(Job::start_watch, settings_of(call),
-                                           [&](agents::Call& own) { return await_repair(own, disk_hung_); });
+  const auto child =
+      JobRunner(call).start(Job::start_watch, settings_of(call),
+                            [hung = disk_hung_](agents::Call& own, Settings&) { return await_repair(own, hung); });
   if (!child) call.log().warning("a repair will not be noticed: {}", child.error().what);
 }
 

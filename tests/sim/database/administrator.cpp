@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/policy/upgrade_plan.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"

@@ -3,10 +3,12 @@
 // that agents/ocf/mysql has around them.
 #include <fmt/format.h>
 
+#include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/policy/monitor.hpp"
 #include "agents/mysql/protocol/lock.hpp"
+#include "agents/mysql/protocol/supervisor.hpp"
 #include "common/base/text.hpp"
-#include "tests/sim/database/process.hpp"
+#include "tests/sim/database/port_process.hpp"
 
 namespace systole::sim_database {
 
@@ -39,9 +41,49 @@ mysql::Request request_of(const executor::RunAgent& run, const std::string& self
   return request;
 }
 
+mysql::SyncRules rules_for(const Plan& plan, const std::string& self) {
+  const bool is_default = plan.durability == mysql::durability_in_force(std::nullopt, plan.mode == Mode::pair);
+  return {.self = self,
+          .durability = is_default ? std::nullopt : std::optional(plan.durability),
+          .ack_timeout = plan.ack_timeout,
+          .back_off_last = 8s,
+          .instances = static_cast<unsigned>(plan.nodes),
+          .flushes = std::nullopt};
+}
+
 }  // namespace
 
-mysql::Reply Process::act(const executor::RunAgent& run) {
+PortProcess::PortProcess(World& world, int n, std::string name)
+    : Process(world, n, std::move(name)), ports_{*this, *this, *this,
+                                                 *this, *this, rules_for(world.plan_, world.node(n).name)} {}
+
+void PortProcess::supervise() {
+  const std::uint64_t life = database().life;
+  mysql::Supervisor supervisor(ports_, database().identity, here().own);
+  mysql::JobPolicy jobs(ports_, *this);
+  mysql::RequestPolicy requests(ports_, *this);
+  mysql::PasswordPolicy passwords(ports_, *this);
+  for (;; sleep(100ms)) {
+    const bool alive = database().alive && database().life == life;
+    if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
+      const auto closed = close_if_replica(ports_.within(ports_.rules.ack_timeout));
+    mysql::SeenServer seen =
+        alive ? sample(ports_.within(ports_.rules.ack_timeout)) : mysql::SeenServer{.alive = false};
+    if (seen.answers) here().checks += 1;
+    if (!seen.writable) seen.why_incomplete = database().why_incomplete;
+    seen.pid = static_cast<int>(life) + 1;
+    seen.release = world_.release_on(n_);
+    seen.tasks.awaits_restart = database().parameters != world_.parameters_;
+    requests.step(seen, supervisor.sync().reports());
+    passwords.step(seen, supervisor.sync().reports());
+    supervisor.step(seen);
+    supervisor.publish_score(seen.why_incomplete, false);
+    jobs.step(state_of(seen), supervisor.sync().record());
+    if (supervisor.sync().state() == mysql::SyncState::stalled) world_.count("samples: stalled");
+  }
+}
+
+mysql::Reply PortProcess::act(const executor::RunAgent& run) {
   const Time deadline = time() + run.timeout - 500ms;
   if (run.action == "monitor") return monitor(deadline);
   const mysql::Request request = request_of(run, here().name, deadline);
@@ -67,7 +109,7 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   return {};
 }
 
-mysql::Reply Process::monitor(Time deadline) {
+mysql::Reply PortProcess::monitor(Time deadline) {
   if (!database().alive) {
     (name_ == "probe" ? operations::probe_stopped : operations::step_aside)(ports_, deadline);
     return {.code = OcfCode::not_running};
@@ -89,12 +131,16 @@ mysql::Reply Process::monitor(Time deadline) {
   return {.code = static_cast<OcfCode>(verdict.code), .reason = verdict.code == 0 ? "" : verdict.reason};
 }
 
+std::shared_ptr<Process> World::make_process(int n, std::string name) {
+  return std::make_shared<PortProcess>(*this, n, std::move(name));
+}
+
 void World::run_agent(int n, const executor::RunAgent& run) {
   Node& here = node(n);
   if (here.action) return fail(fmt::format("{} runs two actions at a time", here.name), false);
   const bool is_probe = run.action == "monitor" && parse_int<int>(meta_of(run, "interval")).value_or(0) == 0;
   if (run.action != "monitor" && run.action != "notify") say(fmt::format("{}: {}", here.name, run.action));
-  Process& process = *(here.action = std::make_shared<Process>(*this, n, is_probe ? "probe" : run.action));
+  Process& process = *(here.action = make_process(n, is_probe ? "probe" : run.action));
   here.call = run.call;
   const auto reply = std::make_shared<mysql::Reply>();
   process.begin([&process, reply, run] { *reply = process.act(run); },
@@ -128,14 +174,14 @@ void World::kill_action(int n) {
 void World::start_helper(int n) {
   kill_helper(n);
   if (!node(n).server.alive) return;
-  Process& process = *(node(n).helper = std::make_shared<Process>(*this, n, "helper"));
+  auto& process = static_cast<PortProcess&>(*(node(n).helper = make_process(n, "helper")));
   node(n).helper_life += 1;
   process.begin([&process] { process.supervise(); }, [] {});
 }
 
 void World::start_repair(int n, mysql::RepairCause cause) {
   Node& here = node(n);
-  Process& process = *(here.repair = std::make_shared<Process>(*this, n, "repair"));
+  auto& process = static_cast<PortProcess&>(*(here.repair = make_process(n, "repair")));
   here.repair_pid += 1;
   process.begin([&process, cause] { process.repair(cause); }, [&here] { here.repair.reset(); });
 }

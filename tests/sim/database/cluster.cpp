@@ -54,7 +54,11 @@ sim::Factory daemon_for(const Plan& plan) {
 
 mysql::Record record_in(const std::string& document) {
   static const std::string before = fmt::format("name=\"{}\" value=\"", resource);
-  return mysql::parse_record(between(document, before, "\"").value_or("")).value();
+  // The invariants ask for the same record many times in a row.
+  static std::pair<std::string, mysql::Record> last;
+  if (std::string text = between(document, before, "\"").value_or(""); text != last.first)
+    last = {text, mysql::parse_record(text).value()};
+  return last.second;
 }
 
 }  // namespace

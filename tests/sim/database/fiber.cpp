@@ -12,7 +12,7 @@ extern "C" {
 namespace systole::sim_database {
 namespace {
 
-constexpr std::size_t stack_bytes = 120 << 10;  // below the size for which malloc maps pages
+constexpr std::size_t stack_bytes = 256 << 10;
 
 thread_local Fiber* starting = nullptr;
 

@@ -6,7 +6,7 @@
 
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
-#include "tests/sim/database/process.hpp"
+#include "tests/sim/database/port_process.hpp"
 
 namespace systole::sim_database {
 
@@ -49,25 +49,7 @@ cib::Change change_of_record(const Record& from, const Record& wanted) {
 
 }  // namespace
 
-/// The daemon does not run on this process's stack, which is small, and which it may destroy.
-Result<ipc::Reply> Process::ask(ipc::Request request, Time deadline) const {
-  if (time() >= deadline) return Error{Errc::timeout, "no time is left"};
-  const auto answer = std::make_shared<std::optional<Result<ipc::Reply>>>();
-  Cluster::Answer deliver = [answer, weak = weak_from_this(), wakings = wakings_](Result<ipc::Reply> reply) {
-    *answer = std::move(reply);
-    if (const auto process = weak.lock(); process && process->wakings_ == wakings) process->wake_after({});
-  };
-  world_.after(
-      {}, [&cluster = world_.cluster_, n = n_, request = std::move(request), deliver = std::move(deliver)]() mutable {
-        cluster.ask(n, std::move(request), std::move(deliver));
-      });
-  in_call_ = true;
-  sleep(std::min<Duration>(deadline - time(), 60s));
-  in_call_ = false;
-  return *answer ? std::move(**answer) : Error{Errc::timeout, "the daemon does not answer"};
-}
-
-Result<void> Process::tell(std::string_view name, ipc::Request request, Time deadline) const {
+Result<void> PortProcess::tell(std::string_view name, ipc::Request request, Time deadline) const {
   return call(Port::manager, name, deadline, [&]() -> Result<void> {
     const auto reply = ask(std::move(request), deadline);
     if (!reply) return reply.error();
@@ -75,8 +57,8 @@ Result<void> Process::tell(std::string_view name, ipc::Request request, Time dea
   });
 }
 
-Result<std::map<std::string, std::string>> Process::everywhere(std::string_view name, const std::string& attribute,
-                                                               Time deadline) const {
+Result<std::map<std::string, std::string>> PortProcess::everywhere(std::string_view name, const std::string& attribute,
+                                                                   Time deadline) const {
   return call(Port::manager, name, deadline, [&]() -> Result<std::map<std::string, std::string>> {
     auto reply = ask(ipc::QueryAttribute{attribute, "", true}, deadline);
     if (!reply) return reply.error();
@@ -86,7 +68,7 @@ Result<std::map<std::string, std::string>> Process::everywhere(std::string_view 
   });
 }
 
-Result<Record> Process::record(Time deadline) const {
+Result<Record> PortProcess::record(Time deadline) const {
   return call(Port::manager, "record", deadline, [&]() -> Result<Record> {
     const auto reply = ask(ipc::QueryCib{"", path_of_record()}, deadline);
     if (!reply) return reply.error();
@@ -95,7 +77,7 @@ Result<Record> Process::record(Time deadline) const {
   });
 }
 
-Outcome Process::replace_record(const Record& from, const Record& wanted, Time deadline) const {
+Outcome PortProcess::replace_record(const Record& from, const Record& wanted, Time deadline) const {
   const auto reply = call(Port::manager, "replace_record", deadline, [&] {
     if (name_ == "helper" && wanted.in_sync.empty() && wanted.primary != here().name)
       world_.count("renounced by the helper");
@@ -112,7 +94,7 @@ Outcome Process::replace_record(const Record& from, const Record& wanted, Time d
   return is_refused ? Outcome::refused : Outcome::unknown;
 }
 
-Result<std::vector<std::string>> Process::members(Time deadline) const {
+Result<std::vector<std::string>> PortProcess::members(Time deadline) const {
   return call(Port::manager, "members", deadline, [&]() -> Result<std::vector<std::string>> {
     const auto reply = ask(ipc::QueryCluster{}, deadline);
     if (!reply) return reply.error();
@@ -123,87 +105,87 @@ Result<std::vector<std::string>> Process::members(Time deadline) const {
   });
 }
 
-Result<mysql::Safeguards> Process::safeguards(Time deadline) const {
+Result<mysql::Safeguards> PortProcess::safeguards(Time deadline) const {
   return call(Port::disk, "safeguards", deadline, [&]() -> Result<mysql::Safeguards> {
     if (time() < here().safeguards_unknown_until) return Error{Errc::timeout, "the manager does not answer"};
     return mysql::Safeguards{world_.plan_.mode == Mode::majority, world_.plan_.mode == Mode::fencing};
   });
 }
 
-Result<bool> Process::fenced(const std::string& node, std::int64_t, Time deadline) const {
+Result<bool> PortProcess::fenced(const std::string& node, std::int64_t, Time deadline) const {
   if (world_.plan_.mode != Mode::fencing) return false;
   const auto all = everywhere("fenced", std::string(fenced_attribute), deadline);
   return all ? Result<bool>(all->contains(node)) : all.error();
 }
 
-Result<std::map<std::string, Report>> Process::reports(Time deadline) const {
+Result<std::map<std::string, Report>> PortProcess::reports(Time deadline) const {
   return parsed(everywhere("reports", mysql::report_attribute(resource), deadline), mysql::parse_report);
 }
 
-Result<std::map<std::string, std::string>> Process::histories(Time deadline) const {
+Result<std::map<std::string, std::string>> PortProcess::histories(Time deadline) const {
   return everywhere("histories", "db-history", deadline);
 }
 
-Result<void> Process::publish(const Report& report, Time deadline) const {
+Result<void> PortProcess::publish(const Report& report, Time deadline) const {
   return tell("publish", private_attribute(mysql::report_attribute(resource), to_string(report)), deadline);
 }
 
-Result<void> Process::withdraw_report(Time deadline) const {
+Result<void> PortProcess::withdraw_report(Time deadline) const {
   return tell("withdraw_report", private_attribute(mysql::report_attribute(resource), ""), deadline);
 }
 
-Result<void> Process::publish_history(const mysql::History& history, Time deadline) const {
+Result<void> PortProcess::publish_history(const mysql::History& history, Time deadline) const {
   return tell("publish_history", private_attribute("db-history", to_string(history)), deadline);
 }
 
-Result<void> Process::set_score(std::optional<int> score, Time deadline) const {
+Result<void> PortProcess::set_score(std::optional<int> score, Time deadline) const {
   const auto text = score ? std::optional(std::to_string(*score)) : std::nullopt;
   world_.say(fmt::format("{}: {} sets the score {}", here().name, name_, text.value_or("none")));
   return tell("set_score", ipc::SetAttribute{score_attribute, "", text, {}}, deadline);
 }
 
-Result<void> Process::set_score_of(const std::string& node, int score, Time deadline) const {
+Result<void> PortProcess::set_score_of(const std::string& node, int score, Time deadline) const {
   return tell("set_score_of", ipc::SetAttribute{score_attribute, node, std::to_string(score), {}}, deadline);
 }
 
-Result<void> Process::set_banned(const std::string& node, bool banned, Time deadline) const {
+Result<void> PortProcess::set_banned(const std::string& node, bool banned, Time deadline) const {
   const auto count = banned ? std::optional("INFINITY") : std::nullopt;
   return tell("set_banned", ipc::SetAttribute{"fail-count-db#takeover_0", node, count, {}}, deadline);
 }
 
-Result<void> Process::have_probed(const std::string& node, Time deadline) const {
+Result<void> PortProcess::have_probed(const std::string& node, Time deadline) const {
   const std::string history = fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource);
   return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
 }
 
-Result<std::optional<mysql::AdminRequest>> Process::admin_request(const std::string& node, Time deadline) const {
+Result<std::optional<mysql::AdminRequest>> PortProcess::admin_request(const std::string& node, Time deadline) const {
   auto all = everywhere("admin_request", mysql::request_attribute(resource), deadline);
   if (!all) return all.error();
   return mysql::parse_admin_request((*all)[node]);
 }
 
-Result<void> Process::store_admin_request(const std::string& node, const std::optional<mysql::AdminRequest>& request,
-                                          Time deadline) const {
+Result<void> PortProcess::store_admin_request(const std::string& node,
+                                              const std::optional<mysql::AdminRequest>& request, Time deadline) const {
   if (request) world_.check_restarts(*request);
   return tell("store_admin_request",
               ipc::SetAttribute{mysql::request_attribute(resource), node, request ? to_string(*request) : "", {}, true},
               deadline);
 }
 
-std::optional<std::string> Process::poll_check(const std::string&) {
+std::optional<std::string> PortProcess::poll_check(const std::string&) {
   if (world_.dice_.chance(1, 2)) return std::nullopt;
   return world_.storming_ && !world_.is_aiming_ && world_.dice_.chance(1, 8) ? "a transaction is too long" : "";
 }
 
-Result<void> Process::start_upgrade(const std::string& by) {
+Result<void> PortProcess::start_upgrade(const std::string& by) {
   return perform(Port::host, "start_upgrade", never, [&] { world_.start_upgrade(n_, by); });
 }
 
-Result<Record> Process::read() const {
+Result<Record> PortProcess::read() const {
   return call(Port::disk, "read", never, [&] { return Result<Record>(here().own); });
 }
 
-Result<void> Process::keep(const Record& record) const {
+Result<void> PortProcess::keep(const Record& record) const {
   in_call_ = true;
   sleep(world_.ms(0, 2 + to_ms(here().disk)));
   return perform(Port::disk, "keep", never, [&] {
@@ -211,63 +193,69 @@ Result<void> Process::keep(const Record& record) const {
   });
 }
 
-Result<mysql::NodeState::SeenMembers> Process::seen_members() const {
+Result<mysql::NodeState::SeenMembers> PortProcess::seen_members() const {
   return call(Port::disk, "seen_members", never, [&] { return Result<SeenMembers>(here().members_seen); });
 }
 
-void Process::keep_members(const SeenMembers& all) const {
+void PortProcess::keep_members(const SeenMembers& all) const {
   [[maybe_unused]] const auto kept = perform(Port::disk, "keep_members", never, [&] { here().members_seen = all; });
 }
 
-Result<mysql::Repairs> Process::repairs() const {
+Result<mysql::Repairs> PortProcess::repairs() const {
   return call(Port::disk, "repairs", never, [&] { return Result<mysql::Repairs>(here().repairs); });
 }
 
-Result<void> Process::change_repairs(const std::function<void(mysql::Repairs&)>& change) const {
+Result<void> PortProcess::change_repairs(const std::function<void(mysql::Repairs&)>& change) const {
   return perform(Port::disk, "change_repairs", never, [&] { change(here().repairs); });
 }
 
-Result<std::string> Process::give_identity() const {
+Result<std::string> PortProcess::give_identity() const {
   return call(Port::disk, "give_identity", never, [&] { return Result<std::string>(identity()); });
 }
 
-Result<std::string> Process::why_incomplete() const {
+Result<std::string> PortProcess::why_incomplete() const {
   return call(Port::disk, "why_incomplete", never, [&] { return Result<std::string>(database().why_incomplete); });
 }
 
-Result<void> Process::mark_incomplete(const std::string& why) const {
+Result<void> PortProcess::mark_incomplete(const std::string& why) const {
   return perform(Port::disk, "mark_incomplete", never, [&] {
     if (database().why_incomplete.empty()) database().why_incomplete = why;
   });
 }
 
-Result<void> Process::mark_complete() const {
+Result<void> PortProcess::mark_complete() const {
   return perform(Port::disk, "mark_complete", never, [&] {
     database().why_incomplete.clear();
     database().must_follow = false;
   });
 }
 
-Result<void> Process::require_following() const {
+Result<void> PortProcess::require_following() const {
   return perform(Port::disk, "require_following", never, [&] {
     database().must_follow = true;
     database().target.reset();
   });
 }
 
-void Process::note_reached(const mysql::History& position) const {
+void PortProcess::note_reached(const mysql::History& position) const {
   if (database().target && contains(position.list, *database().target)) database().must_follow = false;
 }
 
-void Process::say(mysql::Say::Level, const std::string& text) {
+bool PortProcess::pause(Duration span, Time deadline) {
+  const Time until = std::min(time() + span, deadline);
+  if (until > time()) sleep(until - time());
+  return until < deadline;
+}
+
+void PortProcess::say(mysql::Say::Level, const std::string& text) {
   if (world_.is_traced_) world_.say(fmt::format("{}: {}: {}", here().name, name_, text));
 }
 
-void Process::start_helper() {
+void PortProcess::start_helper() {
   [[maybe_unused]] const auto started = perform(Port::host, "start_helper", never, [&] { world_.start_helper(n_); });
 }
 
-Result<mysql::Lock> Process::try_lock() {
+Result<mysql::Lock> PortProcess::try_lock() {
   return call(Port::disk, "try_lock", never, [&]() -> Result<Lock> {
     if (!here().lock.expired()) {
       world_.count("the lock is taken");
@@ -279,14 +267,14 @@ Result<mysql::Lock> Process::try_lock() {
   });
 }
 
-Result<mysql::JobStatus> Process::job_status(mysql::Job job) {
+Result<mysql::JobStatus> PortProcess::job_status(mysql::Job job) {
   using enum mysql::JobStatus::Kind;
   if (job == mysql::Job::upgrade && here().upgrade_pid != 0) return mysql::JobStatus{runs, here().upgrade_pid};
   if (job != mysql::Job::repair || !here().repair) return mysql::JobStatus{};
   return mysql::JobStatus{.kind = here().repair->is_frozen() ? frozen : runs, .pid = here().repair_pid};
 }
 
-Result<void> Process::kill_jobs(const std::vector<mysql::Job>& jobs) {
+Result<void> PortProcess::kill_jobs(const std::vector<mysql::Job>& jobs) {
   return perform(Port::host, "kill_jobs", never, [&] {
     if (std::ranges::count(jobs, mysql::Job::helper) > 0) world_.kill_helper(n_);
     if (std::ranges::count(jobs, mysql::Job::upgrade) > 0) here().upgrade_pid = 0;

@@ -5,29 +5,12 @@
 
 #include <utility>
 
-#include "agents/mysql/policy/job_policy.hpp"
-#include "agents/mysql/protocol/supervisor.hpp"
-
 namespace systole::sim_database {
 namespace {
 
 constexpr Duration longest_hang = 8s;  // of a call without a near deadline
 
-mysql::SyncRules rules_for(const Plan& plan, const std::string& self) {
-  const bool is_default = plan.durability == mysql::durability_in_force(std::nullopt, plan.mode == Mode::pair);
-  return {.self = self,
-          .durability = is_default ? std::nullopt : std::optional(plan.durability),
-          .ack_timeout = plan.ack_timeout,
-          .back_off_last = 8s,
-          .instances = static_cast<unsigned>(plan.nodes),
-          .flushes = std::nullopt};
-}
-
 }  // namespace
-
-Process::Process(World& world, int n, std::string name)
-    : world_(world), n_(n), name_(std::move(name)), ports_{*this, *this, *this,
-                                                           *this, *this, rules_for(world.plan_, world.node(n).name)} {}
 
 void Process::begin(std::function<void()> work, std::function<void()> ended) {
   ended_ = std::move(ended);
@@ -39,7 +22,7 @@ void Process::wake() {
   due_ = frozen_;
   if (frozen_) return;
   wakings_ += 1;
-  fiber_->resume();
+  resume();
   if (fiber_->has_ended()) ended_();
 }
 
@@ -68,12 +51,6 @@ void Process::die() const {
   for (;;) fiber_->yield();
 }
 
-bool Process::pause(Duration span, Time deadline) {
-  const Time until = std::min(time() + span, deadline);
-  if (until > time()) sleep(until - time());
-  return until < deadline;
-}
-
 Harm Process::draw_harm(std::string_view effect) const {
   Dice& dice = world_.dice_;
   Harm harm;
@@ -84,12 +61,12 @@ Harm Process::draw_harm(std::string_view effect) const {
     const auto [call, is_new] = world_.report_.calls.insert(fmt::format("{}: {} {}", name_, effect, number));
     if (!is_new || *call != plan.call) return harm;
     harm = plan.harm;
-    world_.storm_end_ = std::min(world_.storm_end_, time() + 10s);
-  } else if (dice.chance(1, effect == "sample" || effect == "repairs" ? 2000
-                            : effect == "poll"                        ? 600
-                            : name_ == "helper"                       ? 300
-                            : name_ == "monitor"                      ? 300
-                                                                      : 80)) {
+    world_.storm_end_ = std::min(world_.storm_end_, now() + 10s);
+  } else if (dice.chance(1, effect == "sample" || effect == "repairs" || effect == "open a file" ? 2000
+                            : effect == "poll" || effect == "fsync"                              ? 600
+                            : name_ == "helper"                                                  ? 300
+                            : name_ == "monitor"                                                 ? 300
+                                                                                                 : 80)) {
     harm = {static_cast<Harm::Kind>(dice.between(1, 4)), dice.chance(1, 2)};
   }
   if (harm.kind != Harm::Kind::none) world_.say(fmt::format("{}: {}: {} {}", here().name, name_, effect, harm.text()));
@@ -111,8 +88,8 @@ std::optional<Error> Process::reach(Port port, Harm harm, Time deadline) const {
 std::optional<Error> Process::suffer(Harm::Kind harm, Time deadline) const {
   using enum Harm::Kind;
   if (harm == none) return std::nullopt;
-  const Duration most = std::min(ports_.left_until(deadline), longest_hang);
-  world_.harm_ends_ = std::max(world_.harm_ends_, time() + most);
+  const Duration most = std::clamp<Duration>(deadline - now(), 0s, longest_hang);
+  world_.harm_ends_ = std::max(world_.harm_ends_, now() + most);
   if (harm == is_cut_off) die();
   if (harm == fails) return Error{Errc::not_connected, "the call has failed"};
   sleep(harm == hangs ? most : world_.ms(0, to_ms(most)));
@@ -131,34 +108,26 @@ Result<void> Process::await(const std::function<bool()>& condition, Time deadlin
   for (const std::uint64_t life = database().life;; sleep(10ms)) {
     if (!database().alive || database().life != life) return Error{Errc::not_connected, "the server is not running"};
     if (!database().frozen && condition()) return {};
-    if (time() >= deadline) return Error{Errc::timeout, "the server does not answer"};
+    if (now() >= deadline) return Error{Errc::timeout, "the server does not answer"};
   }
 }
 
-void Process::supervise() {
-  const std::uint64_t life = database().life;
-  mysql::Supervisor supervisor(ports_, database().identity, here().own);
-  mysql::JobPolicy jobs(ports_, *this);
-  mysql::RequestPolicy requests(ports_, *this);
-  mysql::PasswordPolicy passwords(ports_, *this);
-  for (;; sleep(100ms)) {
-    const bool alive = database().alive && database().life == life;
-    if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
-      const auto closed = close_if_replica(ports_.within(ports_.rules.ack_timeout));
-    mysql::SeenServer seen =
-        alive ? sample(ports_.within(ports_.rules.ack_timeout)) : mysql::SeenServer{.alive = false};
-    if (seen.answers) here().checks += 1;
-    if (!seen.writable) seen.why_incomplete = database().why_incomplete;
-    seen.pid = static_cast<int>(life) + 1;
-    seen.release = world_.release_on(n_);
-    seen.tasks.awaits_restart = database().parameters != world_.parameters_;
-    requests.step(seen, supervisor.sync().reports());
-    passwords.step(seen, supervisor.sync().reports());
-    supervisor.step(seen);
-    supervisor.publish_score(seen.why_incomplete, false);
-    jobs.step(state_of(seen), supervisor.sync().record());
-    if (supervisor.sync().state() == mysql::SyncState::stalled) world_.count("samples: stalled");
-  }
+/// The daemon does not run on this process's stack, which is small, and which it may destroy.
+Result<wire::ipc::Reply> Process::ask(wire::ipc::Request request, Time deadline) const {
+  if (now() >= deadline) return Error{Errc::timeout, "no time is left"};
+  const auto answer = std::make_shared<std::optional<Result<wire::ipc::Reply>>>();
+  Cluster::Answer deliver = [answer, weak = weak_from_this(), wakings = wakings_](Result<wire::ipc::Reply> reply) {
+    *answer = std::move(reply);
+    if (const auto process = weak.lock(); process && process->wakings_ == wakings) process->wake_after({});
+  };
+  world_.after(
+      {}, [&cluster = world_.cluster_, n = n_, request = std::move(request), deliver = std::move(deliver)]() mutable {
+        cluster.ask(n, std::move(request), std::move(deliver));
+      });
+  in_call_ = true;
+  sleep(std::min<Duration>(deadline - now(), 60s));
+  in_call_ = false;
+  return *answer ? std::move(**answer) : Error{Errc::timeout, "the daemon does not answer"};
 }
 
 }  // namespace systole::sim_database

@@ -5,20 +5,20 @@
 
 #include <utility>
 
-#include "tests/sim/database/process.hpp"
+#include "tests/sim/database/port_process.hpp"
 
 namespace systole::sim_database {
 
-Result<void> Process::start_job(mysql::RepairCause cause) {
+Result<void> PortProcess::start_job(mysql::RepairCause cause) {
   return perform(Port::host, "start_job", never, [&] { world_.start_repair(n_, cause); });
 }
 
-mysql::Facts Process::facts(const std::string& primary, Time deadline) {
+mysql::Facts PortProcess::facts(const std::string& primary, Time deadline) {
   auto facts = call(Port::server, "facts", deadline, [&] { return Result<mysql::Facts>(facts_now(primary)); });
   return facts ? std::move(*facts) : mysql::Facts{{.failure = facts.error()}};
 }
 
-mysql::Facts Process::facts_now(const std::string& primary) const {
+mysql::Facts PortProcess::facts_now(const std::string& primary) const {
   const sim_database::Server& server = database();
   const Receiver& receiver = server.receiver;
   mysql::Facts facts{{.variables = mysql::Variables{.read_only = server.read_only, .replicated = position_of(server)},
@@ -41,13 +41,13 @@ mysql::Facts Process::facts_now(const std::string& primary) const {
   return facts;
 }
 
-Result<int> Process::connect_to_primary(const std::string& node, Time deadline) const {
+Result<int> PortProcess::connect_to_primary(const std::string& node, Time deadline) const {
   const auto other = connect_to(node, deadline);
   if (other && world_.node(*other).server.read_only) return Error{Errc::not_connected, node + " is read-only"};
   return other;
 }
 
-Result<std::string> Process::roll_back(const Lock&, const std::string& primary, const Progress&) {
+Result<std::string> PortProcess::roll_back(const Lock&, const std::string& primary, const Progress&) {
   const Time deadline = ports_.within(3s);
   return call(Port::server, "roll_back", deadline, [&]() -> Result<std::string> {
     world_.stop_receiver(n_);
@@ -61,8 +61,8 @@ Result<std::string> Process::roll_back(const Lock&, const std::string& primary, 
   });
 }
 
-Result<void> Process::fetch_copy(const std::string& donor, const Progress& progress,
-                                 const std::function<void()>& begins) {
+Result<void> PortProcess::fetch_copy(const std::string& donor, const Progress& progress,
+                                     const std::function<void()>& begins) {
   progress("waiting for " + donor);
   return call(Port::server, "fetch_copy", ports_.within(30s), [&]() -> Result<void> {
     const auto other = connect_to_primary(donor, ports_.within(3s));
@@ -76,7 +76,7 @@ Result<void> Process::fetch_copy(const std::string& donor, const Progress& progr
   });
 }
 
-Result<void> Process::adopt_copy(const Lock&, bool) {
+Result<void> PortProcess::adopt_copy(const Lock&, bool) {
   return perform(Port::host, "adopt_copy", never, [&] {
     if (!database().read_only && !database().is_opened)
       world_.fail(here().name + " replaces a primary's database", false);
@@ -84,11 +84,11 @@ Result<void> Process::adopt_copy(const Lock&, bool) {
   });
 }
 
-Result<void> Process::adopt(const mysql::PasswordRound& round) {
+Result<void> PortProcess::adopt(const mysql::PasswordRound& round) {
   return perform(Port::disk, "adopt", never, [&] { here().password = round; });
 }
 
-Result<void> Process::log_in(const std::string& node, const mysql::PasswordRound& round, Time deadline) {
+Result<void> PortProcess::log_in(const std::string& node, const mysql::PasswordRound& round, Time deadline) {
   return call(Port::host, "log_in", deadline, [&]() -> Result<void> {
     const int other = world_.index_of(node);
     if (!world_.node(other).server.alive || !world_.replicates(n_, other))
@@ -97,13 +97,13 @@ Result<void> Process::log_in(const std::string& node, const mysql::PasswordRound
   });
 }
 
-Result<mysql::AccountState> Process::account(Time deadline) {
+Result<mysql::AccountState> PortProcess::account(Time deadline) {
   return call(Port::server, "account", deadline,
               [&] { return Result<mysql::AccountState>(world_.account_on(n_).state); });
 }
 
 /// The account and the table with its state are changed by two statements.
-Result<void> Process::set_account(const mysql::AccountState& state, Time deadline) {
+Result<void> PortProcess::set_account(const mysql::AccountState& state, Time deadline) {
   Account next = world_.account_on(n_);
   next.passwords = {state.round};
   if (state.keeps_old) next.passwords.push_back(here().password);

@@ -160,7 +160,7 @@ void World::play_rewind_forgotten(int n, int replica) {
   node(n).helper->set_frozen(true);
   reset_master(n);
   run_for(2s);
-  node(n).helper->set_frozen(false);
+  if (node(n).helper) node(n).helper->set_frozen(false);
   const bool loses_record = dice_.chance(1, 2);
   if (!loses_record && !run_until(5s, [&] { return node(replica).own.rewinds > 0; })) return;
   count(loses_record ? "scenario: a rewind, and a lost record" : "scenario: a rewind, and a new disk");

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <span>
 
-#include "tests/sim/database/process.hpp"
+#include "tests/sim/database/port_process.hpp"
 
 namespace systole::sim_database {
 
@@ -39,21 +39,21 @@ GtidList position_of(const Server& server) {
   return server.log.empty() ? GtidList{} : GtidList{gtid_of(server.log.back())};
 }
 
-Result<bool> Process::is_running() {
+Result<bool> PortProcess::is_running() {
   return call(Port::host, "is_running", never, [&] { return Result<bool>(database().alive); });
 }
 
-bool Process::is_working(Time deadline) {
+bool PortProcess::is_working(Time deadline) {
   const sim_database::Server& server = database();
   return perform(Port::host, "is_working", deadline, [] {}) && server.alive && !server.frozen && server.applying;
 }
 
-mysql::Reply Process::prepare(const Lock&, const Record&, Time deadline) {
+mysql::Reply PortProcess::prepare(const Lock&, const Record&, Time deadline) {
   const auto done = perform(Port::host, "prepare", deadline, [&] { world_.adopt_copy(n_); });
   return done ? Reply{} : mysql::failure(done.error().what);
 }
 
-Result<std::string> Process::check_last_exit() {
+Result<std::string> PortProcess::check_last_exit() {
   return call(Port::host, "check_last_exit", never, [&] {
     sim_database::Server& server = database();
     if (!world_.plan_.has_myisam || !server.has_crashed) return Result<std::string>(std::string{});
@@ -63,7 +63,7 @@ Result<std::string> Process::check_last_exit() {
   });
 }
 
-Result<void> Process::launch(const Lock&, const mysql::Launch& launch, Time deadline) {
+Result<void> PortProcess::launch(const Lock&, const mysql::Launch& launch, Time deadline) {
   return call(Port::host, "launch", deadline, [&]() -> Result<void> {
     if (launch.cuts_tail && world_.plan_.is_mysql) {
       const auto primary = connect_to(launch.primary, ports_.within(3s, deadline));
@@ -77,35 +77,35 @@ Result<void> Process::launch(const Lock&, const mysql::Launch& launch, Time dead
   });
 }
 
-Result<void> Process::check_recovery(bool, Time deadline) {
+Result<void> PortProcess::check_recovery(bool, Time deadline) {
   return perform(Port::server, "check_recovery", deadline, [] {});
 }
 
-mysql::Reply Process::make_ready(const Lock& lock, Time deadline) {
+mysql::Reply PortProcess::make_ready(const Lock& lock, Time deadline) {
   const auto closed = database().read_only ? Result<void>() : close(deadline);
   const auto done = closed ? renew_server_id(lock, deadline) : closed;
   return done ? Reply{} : mysql::failure(done.error().what);
 }
 
-Result<void> Process::shut_down(bool kills, Time deadline) {
+Result<void> PortProcess::shut_down(bool kills, Time deadline) {
   return perform(Port::host, "shut_down", deadline, [&] {
     if (kills || database().frozen) world_.kill_server(n_);
     world_.end_server(n_);
   });
 }
 
-Result<void> Process::kill() {
+Result<void> PortProcess::kill() {
   return perform(Port::host, "kill", never, [&] {
     if (name_ == "helper" && database().alive) world_.count("outdated primary killed");
     world_.kill_server(n_);
   });
 }
 
-Result<mysql::Sample> Process::status(Time deadline) {
+Result<mysql::Sample> PortProcess::status(Time deadline) {
   return call(Port::server, "status", deadline, [&] { return Result<mysql::Sample>(facts_now("")); });
 }
 
-mysql::SeenServer Process::sample(Time deadline) {
+mysql::SeenServer PortProcess::sample(Time deadline) {
   // Any harm comes first, because a sample that is taken later is the same as one that is taken less often.
   if (suffer(draw_harm("sample").kind, deadline) || !await([] { return true; }, deadline)) return {};
   const sim_database::Server& server = database();
@@ -139,12 +139,12 @@ mysql::SeenServer Process::sample(Time deadline) {
           .locked = server.is_locked};
 }
 
-Result<mysql::History> Process::applied(Time deadline) {
+Result<mysql::History> PortProcess::applied(Time deadline) {
   return call(Port::server, "applied", deadline,
               [&] { return Result<mysql::History>(applied_by(database(), world_.plan_.is_mysql)); });
 }
 
-Result<mysql::History> Process::history(Time deadline) {
+Result<mysql::History> PortProcess::history(Time deadline) {
   return call(Port::server, "history", deadline, [&] {
     GtidList all = state_of(database());
     if (!database().relay.empty()) all.push_back(gtid_of(database().relay.back()));
@@ -152,7 +152,7 @@ Result<mysql::History> Process::history(Time deadline) {
   });
 }
 
-Result<Record> Process::stored_record(Time deadline) {
+Result<Record> PortProcess::stored_record(Time deadline) {
   return call(Port::server, "stored_record", deadline, [&]() -> Result<Record> {
     for (std::size_t at = std::min<std::size_t>(database().committed, database().log.size()); at-- > 0;)
       if (const auto row = world_.rows_.find(database().log[at].id); row != world_.rows_.end()) return row->second;
@@ -160,7 +160,7 @@ Result<Record> Process::stored_record(Time deadline) {
   });
 }
 
-Result<int> Process::connect_to(const std::string& node, Time deadline) const {
+Result<int> PortProcess::connect_to(const std::string& node, Time deadline) const {
   const int other = world_.index_of(node);
   for (;; sleep(50ms)) {
     const sim_database::Server& peer = world_.node(other).server;
@@ -173,7 +173,7 @@ Result<int> Process::connect_to(const std::string& node, Time deadline) const {
   }
 }
 
-Result<mysql::PeerHistory> Process::ask_peer(const std::string& node, Time deadline) {
+Result<mysql::PeerHistory> PortProcess::ask_peer(const std::string& node, Time deadline) {
   return call(Port::host, "ask_peer", deadline, [&]() -> Result<mysql::PeerHistory> {
     const auto other = connect_to(node, deadline);
     if (!other) return other.error();
@@ -185,7 +185,7 @@ Result<mysql::PeerHistory> Process::ask_peer(const std::string& node, Time deadl
   });
 }
 
-Result<mysql::Relation> Process::relation_to(const std::string& node, Time deadline) {
+Result<mysql::Relation> PortProcess::relation_to(const std::string& node, Time deadline) {
   return call(Port::server, "relation_to", deadline, [&]() -> Result<mysql::Relation> {
     const auto other = connect_to(node, deadline);
     if (!other) return other.error();
@@ -195,68 +195,68 @@ Result<mysql::Relation> Process::relation_to(const std::string& node, Time deadl
   });
 }
 
-Result<void> Process::start_receiver(const Lock&, Time deadline) {
+Result<void> PortProcess::start_receiver(const Lock&, Time deadline) {
   return perform(Port::server, "start_thread", deadline, [&] {
     if (database().receiver.source >= 0) world_.start_replication(n_, database().receiver.source);
   });
 }
 
-Result<void> Process::start_applier(const Lock& lock, Time deadline) {
+Result<void> PortProcess::start_applier(const Lock& lock, Time deadline) {
   return start_receiver(lock, deadline);
 }
 
-bool Process::catch_up(const mysql::History& position, Time deadline) {
+bool PortProcess::catch_up(const mysql::History& position, Time deadline) {
   const auto has_all = [&] {
     return database().receiver.conn != 0 && contains(position_of(database()), position.list);
   };
   return call(Port::server, "catch_up", deadline, [&] { return await(has_all, deadline); }).has_value();
 }
 
-Result<mysql::Server::Abandoned> Process::abandon_received(const Lock&, Time deadline) {
+Result<mysql::Server::Abandoned> PortProcess::abandon_received(const Lock&, Time deadline) {
   return call(Port::server, "abandon_received", deadline, [&] {
     database().applier = false;
     return Result<Abandoned>(Abandoned{applied_by(database(), world_.plan_.is_mysql)});
   });
 }
 
-Result<void> Process::acknowledge(const Lock&, bool on, Time deadline) {
+Result<void> PortProcess::acknowledge(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "acknowledge", deadline, [&] { world_.acknowledge_again(n_, on); });
 }
 
-Result<void> Process::revoke_acknowledgement_on_reconnect(const Lock&, Time deadline) {
+Result<void> PortProcess::revoke_acknowledgement_on_reconnect(const Lock&, Time deadline) {
   return perform(Port::server, "revoke_acknowledgement", deadline, [&] { database().slave_enabled = false; });
 }
 
-Result<void> Process::end_replication(const Lock&, Time deadline) {
+Result<void> PortProcess::end_replication(const Lock&, Time deadline) {
   return perform(Port::server, "end_replication", deadline, [&] { world_.forget_replication(n_); });
 }
 
 /// Received transactions survive a power failure in any case.
-Result<void> Process::flush_relay_log(const Lock&, bool on, Time deadline) {
+Result<void> PortProcess::flush_relay_log(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "flush_relay_log", deadline, [&] { database().flushes = on; });
 }
 
-Result<void> Process::drop_lost_tables(const Lock&, Time deadline) {
+Result<void> PortProcess::drop_lost_tables(const Lock&, Time deadline) {
   return perform(Port::server, "drop_lost_tables", deadline, [] {});
 }
 
-Result<void> Process::renew_server_id(const Lock&, Time deadline) {
+Result<void> PortProcess::renew_server_id(const Lock&, Time deadline) {
   return perform(Port::server, "renew_server_id", deadline, [&] { database().id = ++world_.last_server_id_; });
 }
 
-Result<void> Process::begin_epoch(const Lock&, const Record& record, Time deadline) {
+Result<void> PortProcess::begin_epoch(const Lock&, const Record& record, Time deadline) {
   return perform(Port::server, "begin_epoch", deadline, [&] {
     world_.rows_[world_.append(n_, false)] = record;
     database().id = ++world_.last_server_id_;
   });
 }
 
-Result<void> Process::set_semi_sync(const Lock&, bool on, Time deadline) {
+Result<void> PortProcess::set_semi_sync(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "set_semi_sync", deadline, [&] { world_.set_source(n_, on); });
 }
 
 /// The session learns that the commit has succeeded, but not whether a replica has acknowledged it.
-Result<mysql::History> Process::commit_barrier(const Record& record, Time deadline) {
+Result<mysql::History> PortProcess::commit_barrier(const Record& record, Time deadline) {
   return call(Port::server, "commit_barrier", deadline, [&]() -> Result<mysql::History> {
     if (const auto free = await([&] { return !database().is_locked; }, deadline); !free) return free.error();
     world_.rows_[world_.append(n_, false)] = record;
@@ -267,11 +267,11 @@ Result<mysql::History> Process::commit_barrier(const Record& record, Time deadli
   });
 }
 
-Result<void> Process::hold_writes(bool on, Time deadline) {
+Result<void> PortProcess::hold_writes(bool on, Time deadline) {
   return perform(Port::server, "hold_writes", deadline, [&] { blocks_writers_ = on; });
 }
 
-Result<void> Process::end_streams(Time deadline) {
+Result<void> PortProcess::end_streams(Time deadline) {
   return perform(Port::server, "end_streams", deadline, [&] {
     world_.count("connections of replicas ended");
     for (auto& [id, conn] : world_.conns_)
@@ -279,8 +279,8 @@ Result<void> Process::end_streams(Time deadline) {
   });
 }
 
-Result<void> Process::repair_history(const Lock& lock, const mysql::RepairHistory& repair, const Record& record,
-                                     Time deadline) {
+Result<void> PortProcess::repair_history(const Lock& lock, const mysql::RepairHistory& repair, const Record& record,
+                                         Time deadline) {
   const auto set = perform(Port::server, "repair_history", deadline, [&] {
     database().id = ++world_.last_server_id_;
     database().replicated = repair.replicated;
@@ -291,27 +291,27 @@ Result<void> Process::repair_history(const Lock& lock, const mysql::RepairHistor
 }
 
 /// Ends the session of a client whose lock is in the way, after a grace period.
-void Process::end_lock() {
+void PortProcess::end_lock() {
   if (!database().is_locked) return;
   world_.count("lock of a client ended");
   sleep(200ms);
   database().is_locked = false;
 }
 
-bool Process::close_opened() {
+bool PortProcess::close_opened() {
   if (database().receiver.source < 0 || !std::exchange(database().is_opened, false)) return false;
   return database().read_only = true;
 }
 
-Result<bool> Process::close_if_replica(Time deadline) {
+Result<bool> PortProcess::close_if_replica(Time deadline) {
   return call(Port::server, "close_if_replica", deadline, [&] { return Result<bool>(close_opened()); });
 }
 
-Result<void> Process::open(const Lock&, Time deadline) {
+Result<void> PortProcess::open(const Lock&, Time deadline) {
   return perform(Port::server, "open", deadline, [&] { world_.become_writable(n_); });
 }
 
-Result<void> Process::close(Time deadline) {
+Result<void> PortProcess::close(Time deadline) {
   return call(Port::server, "close", deadline, [&] {
     blocks_writers_ = true;
     end_lock();

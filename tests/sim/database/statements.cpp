@@ -3,15 +3,15 @@
 // between any two of them, and each can be harmed.
 #include "agents/mysql/protocol/drain.hpp"
 #include "agents/mysql/protocol/follow.hpp"
-#include "tests/sim/database/process.hpp"
+#include "tests/sim/database/port_process.hpp"
 
 namespace systole::sim_database {
 
 using mysql::History;
 
-class Process::Statements final : public mysql::FollowSteps, public mysql::DrainSteps {
+class PortProcess::Statements final : public mysql::FollowSteps, public mysql::DrainSteps {
  public:
-  Statements(Process& process, std::string primary, Time deadline)
+  Statements(PortProcess& process, std::string primary, Time deadline)
       : process_(process), primary_(std::move(primary)), deadline_(deadline) {}
 
   Result<mysql::Variables> variables() override {
@@ -150,7 +150,7 @@ class Process::Statements final : public mysql::FollowSteps, public mysql::Drain
     server_.relay_damaged = server_.applies_files = false;
   }
 
-  Process& process_;
+  PortProcess& process_;
   World& world_ = process_.world_;
   const int n_ = process_.n_;
   sim_database::Server& server_ = process_.database();
@@ -158,18 +158,18 @@ class Process::Statements final : public mysql::FollowSteps, public mysql::Drain
   const Time deadline_;
 };
 
-Result<History> Process::follow(const Lock&, const std::string& node, const mysql::MayAcknowledge& acknowledges,
-                                Time deadline) {
+Result<History> PortProcess::follow(const Lock&, const std::string& node, const mysql::MayAcknowledge& acknowledges,
+                                    Time deadline) {
   end_lock();
   Statements statements(*this, node, deadline);
   return follow_primary(statements, node, acknowledges);
 }
 
-Result<History> Process::drain(const Lock&, Time deadline) {
+Result<History> PortProcess::drain(const Lock&, Time deadline) {
   return drain_until(deadline);
 }
 
-Result<History> Process::drain_until(Time deadline) {
+Result<History> PortProcess::drain_until(Time deadline) {
   end_lock();
   database().delays = false;
   Statements statements(*this, "", deadline);

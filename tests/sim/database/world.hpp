@@ -175,9 +175,11 @@ struct RunResult {
 class World {
  public:
   World(Plan plan, std::function<void(const std::string&)> trace);
+  virtual ~World() = default;
   RunResult run();
 
- private:
+ protected:
+  friend class PortProcess;
   friend class Cluster;
   friend class FakeServers;
   friend class Process;
@@ -205,7 +207,7 @@ class World {
   bool reports(int n);
   int primary() const;
   bool promises_takeover(int n);
-  std::string why_unsettled();
+  virtual std::string why_unsettled();
   const char* why_a_person_is_needed() const;
   void settle();
   void check_failover();
@@ -250,21 +252,22 @@ class World {
   bool admits(int n, const mysql::PasswordRound& password) const;
 
   // agent.cpp
+  virtual std::shared_ptr<Process> make_process(int n, std::string name);
   void run_agent(int n, const executor::RunAgent& run);
   void end_action(int n, const mysql::Reply& reply, cib::OpStatus status);
   void kill_action(int n);
-  void start_helper(int n);
+  virtual void start_helper(int n);
   void kill_helper(int n);
   void start_repair(int n, mysql::RepairCause cause);
   void start_upgrade(int n, const std::string& by);
-  void kill_process(int n, const Process* process);
-  void tear_down(int n);
-  void lose_power(int n);
+  virtual void kill_process(int n, const Process* process);
+  virtual void tear_down(int n);
+  virtual void lose_power(int n);
   void boot(int n);
 
   // storm.cpp
   void storm();
-  void strike();
+  virtual void strike();
   int victim(int count);
   void strike_link();
   void cut(const Ways& ways, bool replication, int change);

@@ -3,7 +3,7 @@
 #include <span>
 
 #include "tests/sim/database/contract/servers.hpp"
-#include "tests/sim/database/process.hpp"
+#include "tests/sim/database/port_process.hpp"
 
 namespace systole::sim_database {
 
@@ -23,8 +23,8 @@ class FakeServers final : public contract::Servers {
     world_.every(5ms, [this] { send_inserts(); });
   }
 
-  mysql::Server& port(int n) override { return world_.node(n).action->server(); }
-  void end_agent(int n) override { world_.node(n).action = std::make_shared<Process>(world_, n, "test"); }
+  mysql::Server& port(int n) override { return static_cast<PortProcess&>(*world_.node(n).action).server(); }
+  void end_agent(int n) override { world_.node(n).action = std::make_shared<PortProcess>(world_, n, "test"); }
   Time now() const override { return world_.now_; }
   void pause(Duration span) override { world_.run_for(span); }
 
