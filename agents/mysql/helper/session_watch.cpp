@@ -59,11 +59,8 @@ void SessionWatch::step(const SeenServer& seen, bool urgent) {
     // Thousands of sessions or events must not take all of the helper's time.
     const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
     (sessions_due ? next_check_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
-    if (!done) {
-      sampler_.disconnect();
-      if (std::exchange(complaint_, done.error().what) != done.error().what)
-        log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
-    }
+    if (!done && std::exchange(complaint_, done.error().what) != done.error().what)
+      log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
   }
 }
 

@@ -51,6 +51,7 @@ void NodeReaders::check(std::vector<Reader>& readers, const std::vector<std::str
                         const std::string& in_sync) {
   std::vector<std::string> nodes = members;
   if (!in_sync.empty() && !has(nodes, in_sync)) nodes.push_back(in_sync);
+  if (lookup_.is_due()) outsiders_.clear();  // a lookup may have failed
   std::erase_if(outsiders_, [&](const auto& each) {
     return each.second < nodes.size() || std::ranges::count(readers, each.first, &Reader::id) == 0;
   });
@@ -124,7 +125,6 @@ void ServerGuard::forget_deleted_logs() {
   if (!deleted_logs_) is_deletion_reported_ = false;
   if (!deleted_logs_ || deleted_logs_ != before) return;
   const auto forgotten = sampler_.forget(*deleted_logs_, instance_.settings.ack_timeout);
-  if (!forgotten) sampler_.disconnect();
   if (std::exchange(is_deletion_reported_, true)) return;
   log_.report_undone(
       fmt::format("the binary log '{}' was deleted while the server runs; use PURGE BINARY LOGS instead. {}",

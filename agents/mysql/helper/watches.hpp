@@ -58,13 +58,14 @@ class NodeReaders {
  public:
   explicit NodeReaders(Cluster& cluster) : cluster_(cluster) {}
   /// Clears `from_node` of the readers that come from none of the nodes. It looks addresses up only for a new host, or
-  /// for a new connection of an unknown one.
+  /// for a new connection of an unknown one, and then twice a minute.
   void check(std::vector<Reader>& readers, const std::vector<std::string>& members, const std::string& in_sync);
 
  private:
   bool is_node(const std::string& host, std::vector<std::string> nodes);
 
   Cluster& cluster_;
+  Interval lookup_{30s};
   std::vector<std::string> hosts_;                  // known to be nodes
   std::map<std::uint64_t, std::size_t> outsiders_;  // by connection: with how many nodes it was compared
 };

@@ -117,10 +117,7 @@ const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServ
   next_check_ = now + 1s;
   const Deadline deadline = Deadline::in(settings_.ack_timeout);
   if (LocalServer* const server = release_.running ? nullptr : sampler_.server(deadline)) {
-    if (const auto running = running_version(server->connection(), deadline))
-      release_.running = *running;
-    else
-      sampler_.disconnect();
+    if (const auto running = running_version(server->connection(), deadline)) release_.running = *running;
   }
   if (!release_.running || seen.longest_wait > settings_.ack_timeout / 4) return release_;
   if (const auto data = read_data_version(settings_)) release_.old_tables = data->needs_upgrade_for(*release_.running);

@@ -87,8 +87,7 @@ void CheckWatch::measure(const ServerProcess& process) {
   LocalServer* const server = sampler_.server(deadline);
   if (server == nullptr) return;
   const auto pool = server->ask("SELECT @@global.innodb_buffer_pool_size", deadline);
-  if (!pool) return sampler_.disconnect();
-  capacity_.buffer_pool_mib = parse_int<std::uint64_t>(pool->value()).value_or(0) >> 20;
+  if (pool) capacity_.buffer_pool_mib = parse_int<std::uint64_t>(pool->value()).value_or(0) >> 20;
 }
 
 void CheckWatch::collect(const Result<std::string>& answer) {

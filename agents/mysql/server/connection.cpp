@@ -402,6 +402,12 @@ Result<void> Connection::send(const std::string& statement, Deadline deadline) {
   return {};
 }
 
+/// The library closes the socket after an error, and abandon() shuts it down.
+bool Connection::is_broken() const {
+  pollfd socket{.fd = mysql_get_socket(mysql_.get()), .events = POLLRDHUP, .revents = 0};
+  return socket.fd < 0 || ::poll(&socket, 1, 0) > 0;
+}
+
 std::string Connection::quoted(std::string_view text) {
   std::string escaped(text.size() * 2 + 1, '\0');
   escaped.resize(mysql_real_escape_string(mysql_.get(), escaped.data(), text.data(), text.size()));

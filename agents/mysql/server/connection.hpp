@@ -120,6 +120,8 @@ class Connection {
   Reply script(const std::string& statements, Deadline deadline);
   /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
   Result<void> send(const std::string& statement, Deadline deadline);
+  /// Returns whether a query has missed its deadline, or the server has closed the connection.
+  bool is_broken() const;
   /// Returns the text as an SQL string literal, including the quotes.
   std::string quoted(std::string_view text);
   /// Returns the server's id of this connection, as in SHOW PROCESSLIST.

@@ -90,10 +90,12 @@ Result<bool> is_log_closed(LocalServer& server, Deadline deadline) {
 }  // namespace
 
 Result<LocalServer*> Sampler::connect(Deadline deadline) {
-  if (server_) return &*server_;
+  if (server_ && !server_->connection().is_broken()) return &*server_;
   auto opened = LocalServer::connect(settings_, deadline);
   if (!opened) return opened.error();
-  return &server_.emplace(std::move(*opened));
+  if (!server_) return &server_.emplace(std::move(*opened));
+  server_->connection() = std::move(opened->connection());  // a Precedence may refer to the LocalServer
+  return &*server_;
 }
 
 LocalServer* Sampler::server(Deadline deadline) {
@@ -130,7 +132,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {
     why_not_ = reported.error().what;
-    server_.reset();
+    if (reported.error().code == Errc::permission) server_.reset();  // only a new session gets new privileges
     return {.alive = alive};
   }
   if (seen.writable) {
@@ -363,10 +365,7 @@ Result<void> Sampler::end_connection(unsigned long id, Duration timeout) {
 Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
   return with_server(timeout, [&](LocalServer& own, Deadline deadline) -> Result<std::int64_t> {
     const auto file = own.ask("SELECT @@global.ssl_cert", deadline);
-    if (!file) {
-      server_.reset();
-      return file.error();
-    }
+    if (!file) return file.error();
     if (file->value().empty() || file->value() == settings_.peers.server_file()) return 0;  // ours never expires
     sql::Endpoint endpoint = settings_.local();
     endpoint.tls.required = true;

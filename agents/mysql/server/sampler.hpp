@@ -108,11 +108,10 @@ class Sampler {
   /// acknowledges it, the replica has everything that was committed before.
   Result<History> commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline);
 
-  /// Returns the connection, which is opened if necessary.
+  /// Returns the connection, which is opened if there is none, or if it is broken.
   Result<LocalServer*> connect(Deadline deadline);
   /// The same; nullptr if the server does not answer.
   LocalServer* server(Deadline deadline);
-  /// Closes the connection, which is unusable after a missed deadline.
   void disconnect() { server_.reset(); }
 
  private:

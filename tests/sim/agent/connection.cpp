@@ -124,6 +124,10 @@ Result<void> Connection::send(const std::string& statement, Deadline) {
   return {};
 }
 
+bool Connection::is_broken() const {
+  return mysql_->is_broken();
+}
+
 std::string Connection::quoted(std::string_view text) {
   return fmt::format("'{}'", text);
 }

@@ -31,6 +31,7 @@ class Session {
   /// Asks for the global read lock, and does not wait.
   void request_lock() { holds_lock_ = true; }
   bool blocks_writers() const { return holds_lock_ || state_ == State::closing; }
+  bool is_broken() const { return is_closed_ || server_.life != life_; }
   std::uint64_t id() const { return id_; }
   std::string version() const { return to_string(server_.version) + "-MariaDB"; }
 
