@@ -96,7 +96,7 @@ Time Cluster::tool_deadline() const {
 }
 
 bool Cluster::is_time_to_repeat() const {
-  return boot_seconds() - last_known_.sent_s > memo_is_old_s;
+  return last_known_.sent_s == 0 || boot_seconds() - last_known_.sent_s > memo_is_old_s;
 }
 
 void Cluster::note_primary(const std::string& node, const std::string& host) {
@@ -109,7 +109,6 @@ void Cluster::note_primary(const std::string& node, const std::string& host) {
 
 void Cluster::publish_readable(bool may_read, bool insist) {
   const bool again = insist || is_time_to_repeat();
-  if (again) remember([](LastKnown& last_known) { last_known.sent_s = boot_seconds(); });
   const std::string readable = may_read ? "1" : "0";
   if (readable == last_known_.readable && !again) return;
   if (const auto sent = attributes_.set_transient(settings_.reader_attribute, readable, {}, tool_deadline()); sent) {
@@ -138,7 +137,9 @@ void Cluster::withdraw() {
 }
 
 Result<void> Cluster::publish_tls(const TlsOffer& offer) {
-  return attributes_.set_private(settings_.peers.attribute(), to_text(offer), {}, tool_deadline());
+  const auto sent = attributes_.set_private(settings_.peers.attribute(), to_text(offer), {}, tool_deadline());
+  if (sent) remember([](LastKnown& last_known) { last_known.sent_s = boot_seconds(); });
+  return sent;
 }
 
 Result<void> Cluster::learn_tls(const std::string& host) {

@@ -98,6 +98,7 @@ Result<std::string> provide_certificate(const Settings& settings, const std::vec
 }
 
 Result<void> announce_tls(const Settings& settings, LocalServer& server, Cluster& cluster, Deadline deadline) {
+  cluster.remember([](LastKnown& last_known) { last_known.sent_s = 0; });  // after a failure, the next monitor retries
   const auto address = cluster.own_address();
   if (!address) return address.error();
   const auto offer = offer_of(settings, server, hosts_of(*address, cluster), deadline);
