@@ -52,40 +52,53 @@ void PasswordPolicy::step(SeenServer& seen, const std::map<std::string, Report>&
     if (const auto repairs = instance_.state.repairs(); repairs && (!repairs->request.wants_reconnect || !seen.streams))
       before_.reset();
   seen.tasks.password = before_.value_or(port_.own_round());
-  if (seen.writable) seen.tasks.password = std::min(seen.tasks.password, account_.value_or(AccountState{}).round);
+  if (seen.writable) seen.tasks.password = std::min(wanted_, account_.value_or(AccountState{}).round);
   seen.tasks.keeps_old_password = seen.writable && account_ && account_->keeps_old;
   for (const auto& [node, report] : reports)
     if (report.tasks.request && report.tasks.request->stage == AdminRequest::Stage::renewing)
       std::tie(seen.tasks.answers, seen.tasks.refusal) = std::pair(report.tasks.request->by, error_);
 }
 
+/// A change that no node has made is withdrawn when its request has ended.
+PasswordRound PasswordPolicy::wanted_round(const SeenServer& seen, const std::map<std::string, Report>& reports) const {
+  // A client can write any number there, and after the highest one there could be no next round.
+  const bool is_plausible = account_->round.number < instance_.manager.wall_seconds() + clock_error_max_s;
+  PasswordRound wanted =
+      std::max(port_.own_round(), is_plausible && !account_->keeps_old ? account_->round : PasswordRound{});
+  for (const auto& [node, report] : reports)
+    if (report.kind != Report::Kind::primary) wanted = std::max(wanted, report.tasks.password);
+  if (const auto& request = seen.tasks.request; request && request->stage == AdminRequest::Stage::renewing)
+    wanted = std::max(wanted, parse_password_round(request->subject).value_or(PasswordRound{}));
+  return wanted;
+}
+
 Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::string, Report>& reports) {
+  if (reports.empty()) return {};  // they are not read yet
   if (!account_) {
     const auto stored = port_.account(instance_.within(instance_.rules.ack_timeout));
     if (!stored) return stored.error();
     account_ = *stored;
   }
-  // A client can write any number there, and after the highest one there could be no next round.
-  const bool is_plausible = account_->round.number < instance_.manager.wall_seconds() + clock_error_max_s;
-  PasswordRound wanted = std::max(port_.own_round(), is_plausible ? account_->round : PasswordRound{});
-  for (const auto& [node, report] : reports) wanted = std::max(wanted, report.tasks.password);
-  if (const auto& request = seen.tasks.request; request && request->stage == AdminRequest::Stage::renewing)
-    wanted = std::max(wanted, parse_password_round(request->subject).value_or(PasswordRound{}));
-
-  const bool is_valid = account_->round == wanted;
-  if (is_valid && port_.own_round() != wanted) return port_.adopt(wanted);
+  wanted_ = wanted_round(seen, reports);
+  const PasswordRound own = port_.own_round();
+  const bool is_valid = account_->round == wanted_;
   const auto has_changed = [&](const auto& each) {
-    return each.second.kind == Report::Kind::down || each.second.tasks.password == wanted;
+    return each.second.kind == Report::Kind::down || each.second.tasks.password == wanted_;
   };
-  if (is_valid &&
-      !(account_->keeps_old && reports.contains(instance_.self()) && std::ranges::all_of(reports, has_changed)))
+  // The primary changes last, so that all nodes still have the old password if a replica cannot take the new one.
+  if (is_valid && account_->keeps_old &&
+      !(reports.contains(instance_.self()) && std::ranges::all_of(reports, has_changed)))
     return {};
+  if (is_valid && own != wanted_) return port_.adopt(wanted_);
+  if (is_valid && !account_->keeps_old) return {};
 
   if (!may_commit(instance_, reports)) return {};
-  const AccountState next{.round = wanted, .keeps_old = !is_valid};
+  // The account changes before its state. So the state first says that there may be a second password.
+  const AccountState next{.round = account_->keeps_old ? wanted_ : own, .keeps_old = !is_valid};
   account_.reset();  // a statement that fails may have taken effect
   if (const auto set = port_.set_account(next, instance_.within(instance_.sql_timeout)); !set) return set;
   account_ = next;
+  if (!is_valid && next.round == own) return {};
   probe(is_valid ? "old password dropped" : "new password added");
   instance_.note(is_valid ? "the old replication password is no longer valid"
                           : "the replication account has a new password beside the old one");

@@ -43,6 +43,7 @@ class PasswordPolicy {
   void step(SeenServer& seen, const std::map<std::string, Report>& reports);
 
  private:
+  PasswordRound wanted_round(const SeenServer& seen, const std::map<std::string, Report>& reports) const;
   Result<void> lead(const SeenServer& seen, const std::map<std::string, Report>& reports);
   Result<void> follow(const std::map<std::string, Report>& reports);
 
@@ -50,6 +51,7 @@ class PasswordPolicy {
   PasswordPort& port_;
   std::optional<AccountState> account_;  // of a primary; nullopt: unknown
   std::optional<PasswordRound> before_;  // of a replica: its receiver may still have this one
+  PasswordRound wanted_;                 // of a primary
   Time next_attempt_{};
   std::string error_;  // of the last attempt
 };

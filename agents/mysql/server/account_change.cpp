@@ -15,11 +15,11 @@ Result<std::vector<std::string>> accepting(LocalServer& server, const std::strin
                                            Deadline deadline) {
   const std::string alter = "ALTER USER " + account;
   if (server.dialect().is_mysql()) {
-    if (!keeps_old) return std::vector{alter + " DISCARD OLD PASSWORD"};
     std::vector statements{fmt::format("{} IDENTIFIED BY {}", alter, server.quoted(passwords.front()))};
     if (passwords.size() > 1)
       statements.push_back(
           fmt::format("{} IDENTIFIED BY {} RETAIN CURRENT PASSWORD", alter, server.quoted(passwords.back())));
+    if (!keeps_old) statements.push_back(alter + " DISCARD OLD PASSWORD");
     return statements;
   }
   std::vector<std::string> methods;

@@ -223,6 +223,18 @@ class Requests(unittest.TestCase):
         self.assert_one_password()
         self.assert_nothing_lost_or_left()
 
+    def test_a_password_that_no_replica_takes_is_withdrawn(self):
+        command, before = self.offer_password(), self.said(self.primary, "cat", CREDENTIALS)
+        self.write(self.replica, command[-1], "Mistyped-password-2\n")
+        refusals = self.pair.log_of(self.replica).count("new password is not that of")
+        self.reach(0, *command)
+        self.wait(lambda: self.pair.log_of(self.replica).count("new password is not that of") > refusals, "the refusal")
+        self.pair.rig.poweroff(self.primary)
+        self.wait(lambda: self.pair.sql(self.replica, "SELECT @@read_only") == [["0"]], "the failover")
+        self.assert_nothing_lost_or_left()
+        self.assert_one_password()
+        self.assertEqual(self.said(self.primary, "cat", CREDENTIALS), before)
+
     def test_a_single_server_is_restarted_for_an_option(self):
         def set_instances(count):
             self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text", '<meta_attributes id="db-clone-meta">'

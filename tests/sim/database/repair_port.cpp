@@ -106,7 +106,7 @@ Result<mysql::AccountState> PortProcess::account(Time deadline) {
 Result<void> PortProcess::set_account(const mysql::AccountState& state, Time deadline) {
   Account next = world_.account_on(n_);
   next.passwords = {state.round};
-  if (state.keeps_old) next.passwords.push_back(here().password);
+  if (state.keeps_old && here().password != state.round) next.passwords.push_back(here().password);
   for (const std::string_view statement : {"alter_user", "store_account"}) {
     const auto done = call(Port::server, statement, deadline, [&]() -> Result<void> {
       if (const auto free = await([&] { return !database().is_locked; }, deadline); !free) return free;
