@@ -101,9 +101,9 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
 bool says_other_data(unsigned sql_errno) {
   // Database or table exists or is missing, column or key, row not found, duplicate key, foreign keys, other columns;
   // account or grant exists or is missing; GTID out of order; a client has begun an XA transaction here with the same
-  // name, or a prepared one is missing.
-  constexpr std::array<unsigned, 24> all{1007, 1008, 1032, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1451,
-                                         1452, 1535, 1586, 1677, 1761, 1762, 1133, 1141, 1396, 1950, 1440, 1397};
+  // name, or a prepared one is missing; the directory of a new schema exists.
+  constexpr std::array<unsigned, 25> all{1007, 1008, 1032, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1451, 1452,
+                                         1535, 1586, 1677, 1761, 1762, 1133, 1141, 1396, 1950, 1440, 1397, 3678};
   return std::ranges::find(all, sql_errno) != all.end();
 }
 

@@ -36,6 +36,15 @@ bool may_acknowledge_alone(const Instance& instance, Time deadline) {
   return !closed;
 }
 
+/// A shutdown would wait for a thread of replication that hangs, as it does for a minute after its disk was full.
+bool is_replication_stuck(const Instance& instance, Time deadline) {
+  const auto soon = [&] { return early(instance, instance.sql_timeout, deadline); };
+  if (!instance.server.applied(early(instance, instance.rules.ack_timeout, deadline))) return false;
+  if (const auto status = instance.server.status(soon()); status || status.error().code != Errc::timeout) return false;
+  instance.warn("killing the server, because its replication hangs");
+  return true;
+}
+
 /// The primary's report outlives its machine by the deadtime. A replica that left the record then could not take over.
 bool is_serving(const Instance& instance, const std::string& primary, Time deadline) {
   const auto peer = instance.server.ask_peer(primary, instance.within(2s, deadline));
@@ -91,7 +100,8 @@ Reply stop(const Instance& instance, const Request& request) {
     const Time soon = early(instance, tool_timeout, deadline);
     leave_sync(instance, WhenToLeave::primary_serves, soon,
                [&](const std::string& primary) { return is_serving(instance, primary, soon); });
-    kills = may_have_waiting_commits(instance, deadline) || may_acknowledge_alone(instance, deadline);
+    kills = may_have_waiting_commits(instance, deadline) || may_acknowledge_alone(instance, deadline) ||
+            is_replication_stuck(instance, deadline);
     if (!kills) withdraw_role(instance, early(instance, 1s, deadline));
   }
   if (const auto ended = instance.server.shut_down(kills, deadline); !ended) return failure(ended.error().what);
