@@ -107,15 +107,17 @@ std::optional<bool> instrumented_by(const std::vector<std::string>& configured) 
   return is_switched_off(configured, "performance-schema") ? std::optional(false) : std::nullopt;
 }
 
-/// Sets the positions of a database that was copied from another node to where the copy was made. Can be repeated.
-Result<void> adopt_copy(const Lock&, LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
+/// Checks that a copy which runs for the first time is at the position where it was made; see Flavor::prepare().
+Result<void> check_new_copy(const Variables& variables, const Settings& settings) {
   const auto state = copied_at(settings);
   if (!state) return state.error();
   if (!*state) return {};
-  SessionGuard guard(settings, log, "the start of the copy");
-  const Precedence precedence(server, settings, guard, rejoin_grace);
-  if (auto adopted = flavor_of(server).adopt_copy(server, **state, deadline); !adopted) return adopted;
-  return forget_copied(settings);
+  const GtidList position = position_of(**state);
+  if (position_of(variables.replicated) != position || first_lost(position, variables.binlog_state))
+    return Error{Errc::io,
+                 "the server has not set the position of its new copy: see its log, and let the cluster start it"};
+  const auto removed = Owner(settings).remove_file(fmt::format("{}/{}", settings.datadir, first_start_file));
+  return removed ? forget_copied(settings) : removed;
 }
 
 /// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
@@ -260,7 +262,7 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   });
 }
 
-Reply SqlServer::make_ready(const Lock& lock, Time until) {
+Reply SqlServer::make_ready(const Lock&, Time until) {
   const Deadline deadline(until);
   if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
   const auto connected = connection(until);
@@ -288,8 +290,7 @@ Reply SqlServer::make_ready(const Lock& lock, Time until) {
   if (!variables->read_only)  // it was not started by this agent
     if (const auto closed = server.make_read_only(settings_, deadline, false); !closed)
       return failure("the server is running, but cannot be made read-only: " + closed.error().what);
-  if (const auto adopted = adopt_copy(lock, server, settings_, deadline, call_.log()); !adopted)
-    return failure(adopted.error().what);
+  if (const auto checked = check_new_copy(*variables, settings_); !checked) return failure(checked.error().what);
   if (const auto id = server.take_fresh_server_id(deadline); !id) return failure(id.error().what);
   if (const auto reported = announce_tls(settings_, server, cluster_, deadline); !reported)
     call_.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);

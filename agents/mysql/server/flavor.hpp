@@ -15,7 +15,7 @@ namespace systole::mysql {
 /// What a server needs before it is launched.
 struct Preparation {
   const Settings& settings;
-  const ServerOptions& options;
+  ServerOptions& options;
   const std::vector<std::string>& configured;  // the options of its configuration
   /// For Role::replica: the server that has every acknowledged transaction. It is called only if it is needed.
   std::function<Result<PrimaryAddress>()> primary;
@@ -26,13 +26,12 @@ class Flavor {
  public:
   virtual ~Flavor() = default;
 
-  /// Changes the files of a stopped server. If unacknowledged transactions cannot be removed, it only warns.
+  /// Changes the files of a stopped server, and has a new copy begin at its position. If unacknowledged transactions
+  /// cannot be removed, it only warns.
   virtual Result<void> prepare(const Preparation& what, Deadline deadline, Log& log) const = 0;
   /// See Server::check_recovery().
   virtual Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
                                       Deadline deadline) const = 0;
-  /// Sets the positions of a copy that runs for the first time. Can be repeated.
-  virtual Result<void> adopt_copy(LocalServer& server, const GtidList& state, Deadline deadline) const = 0;
   /// Does what makes a clean shutdown of a running server shorter.
   virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const = 0;
   /// Returns whether SIGTERM acknowledges commits that wait for a replica.

@@ -35,7 +35,11 @@ struct ServerOptions {
   bool sync_relay_log = false;            // flush the relay log before acknowledging
   Product product = Product::mariadb;
   std::string certificate = {};  // file with the server's certificate and key; "": as configured
+  std::string init_file = {};    // "": as configured
 };
+
+/// The init_file of a new copy, in its datadir.
+inline constexpr std::string_view first_start_file = "systole_first_start.sql";
 
 /// Returns the words of the command line, the binary first.
 std::vector<std::string> command_line(const ServerOptions& options);

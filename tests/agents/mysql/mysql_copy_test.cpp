@@ -304,6 +304,26 @@ TEST(MysqlReseed, shuts_privileged_writers_out_before_it_archives) {
   EXPECT_NE(answer.find("1205"), std::string::npos) << "this row would be deleted, and is in no archive: " << answer;
 }
 
+TEST(MysqlReseed, rolls_back_what_is_written_during_the_first_start) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  Log log;
+  std::vector<std::string> reported;
+  ASSERT_TRUE(reseed(rig, log, reported));
+  rig.kill_server("n2");
+  std::jthread client([&](const std::stop_token& stop) {
+    while (!stop.stop_requested() && !rig.sql("n2", "INSERT INTO d.t VALUES (900)").empty()) continue;
+  });
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  client.join();
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.t VALUES (901)"}));
+  EXPECT_TRUE(eventually([&] {
+    return rig.call("n2", "monitor").code == 0 && rig.sql("n2", "SELECT * FROM d.t ORDER BY 1 DESC LIMIT 2") ==
+                                                      rig.sql("n1", "SELECT * FROM d.t ORDER BY 1 DESC LIMIT 2");
+  }));
+  EXPECT_FALSE(archives(rig, "n2").empty());
+}
+
 /// Each promotion sets a new server_id, and the position that MariaDB itself records in a backup omits transactions
 /// with another server_id.
 TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {

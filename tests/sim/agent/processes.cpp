@@ -173,6 +173,8 @@ Result<ServerProcess> ServerProcess::spawn(const std::vector<std::string>& argv,
   machine.server = {.variables = sim_database::variables_of(argv, machine.datadir()),
                     .sessions = {},
                     .answers_from = current->now() + (world.has_bad_luck(30) ? 35s : world.ms(20, 300))};
+  if (const auto file = option_value(argv, "init-file"))
+    sim_database::Session(current->node(), "root").run_init_file(*file);
   return ServerProcess(pid_of_server(), {});
 }
 

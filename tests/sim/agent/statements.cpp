@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 #include "tests/sim/agent/session.hpp"
 
 namespace systole::sim_database {
@@ -15,6 +16,12 @@ std::string first_literal(std::string_view text) {
 }
 
 }  // namespace
+
+void Session::run_init_file(const std::string& path) {
+  const RunningAs server(nullptr);
+  for (const std::string& statement : split(read_file(path).value(), ';'))
+    if (!trim(statement).empty()) ensure(execute(trim(statement)).has_value());
+}
 
 sql::Reply Session::execute(Text statement) {
   if (statement.starts_with("SET GLOBAL ")) {

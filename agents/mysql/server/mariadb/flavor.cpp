@@ -135,6 +135,27 @@ Result<void> remove_unflushed_settings(const Settings& settings) {
   return Owner(settings).remove_file(info);  // a drain finds its place by GTID
 }
 
+/// Has a copy set its positions before it accepts connections. Afterwards, RESET MASTER would remove the only trace of
+/// what a privileged client has written.
+Result<void> write_positions_of_copy(const Preparation& what) {
+  const auto state = copied_at(what.settings);
+  if (!state) return state.error();
+  if (!*state || !what.options.replicates) return {};
+  const auto rights = Owner(what.settings).rights();
+  if (!rights) return rights.error();
+  const std::filesystem::path datadir = what.settings.datadir;
+  const auto configured = option_value(what.configured, "init-file");
+  const auto own = configured ? read_file(datadir / *configured, 64 << 20) : std::string{};
+  if (!own) return own.error();
+  what.options.init_file = datadir / first_start_file;
+  // What the configured file logs would be errant.
+  return write_file(what.options.init_file,
+                    fmt::format("RESET MASTER;\nSET GLOBAL gtid_slave_pos='{}';\nSET GLOBAL gtid_binlog_state='{}';\n"
+                                "SET SESSION sql_log_bin=0;\n{}",
+                                to_string(position_of(**state)), to_string(**state), *own),
+                    false, 0600);
+}
+
 /// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops
 /// its replication. Its own gtid_slave_pos may be anything, such as empty after a dump was loaded. If its binary log
 /// has transactions that the primary never had, it gets a copy: they may be that dump, so they must not be rolled back.
@@ -174,20 +195,13 @@ Result<void> convert_to_gtids(LocalServer& server, const Settings& settings, con
 class MariadbFlavor final : public Flavor {
  public:
   Result<void> prepare(const Preparation& what, Deadline, Log&) const override {
+    if (const auto written = write_positions_of_copy(what); !written) return written;
     return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 
   Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
                               Deadline deadline) const override {
     return mysql::check_recovery(server, settings, is_replica, deadline);
-  }
-
-  Result<void> adopt_copy(LocalServer& server, const GtidList& state, Deadline deadline) const override {
-    for (const std::string& statement :
-         {std::string("RESET MASTER"), "SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(position_of(state))),
-          "SET GLOBAL gtid_binlog_state=" + server.quoted(to_string(state))})
-      if (auto done = server.run(statement, deadline); !done) return done;
-    return {};
   }
 
   Result<void> prepare_shutdown(const Settings&, Deadline) const override { return {}; }

@@ -180,8 +180,6 @@ class MysqlFlavor final : public Flavor {
 
   /// Its DDL and XA statements are logged and carried out atomically.
   Result<void> check_recovery(LocalServer&, const Settings&, bool, Deadline) const override { return {}; }
-  /// A clone has its GTIDs.
-  Result<void> adopt_copy(LocalServer&, const GtidList&, Deadline) const override { return {}; }
   Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const override {
     auto server = LocalServer::connect(settings, deadline);
     return server ? stop_replication(*server, deadline) : server.error();
