@@ -138,15 +138,10 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
   log.warning("{}: an administrator confirmed that the other node is gone for good ({})", resource,
               mysql::to_string(view.record));
   here.out += fmt::format(
-      "Saved on {}. This confirmation is valid until the primary or its in-sync replica changes. It takes effect at "
-      "the "
+      "Saved on {}. This confirmation is valid until the primary or its in-sync replica changes, or another primary is "
+      "seen serving clients. It takes effect at the "
       "next promotion here, or immediately if this is the primary.\n",
       view.self);
-  if (view.cut_off)
-    here.out += fmt::format(
-        "{} is cut off from the cluster and promotes nothing until it reaches another node or a witness: 'systole "
-        "status' names them.\n",
-        view.self);
   return 0;
 }
 

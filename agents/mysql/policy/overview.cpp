@@ -44,6 +44,19 @@ std::string doubt_about(const Overview& view, const std::string& node) {
 
 Result<std::string> meaning_of_force(const Overview& view, bool restored) {
   const Record& record = view.record;
+  // In both cases the primary may be serving, and no helper runs here that would see that and withdraw the
+  // confirmation.
+  if (view.cut_off)
+    return Error{Errc::refused,
+                 fmt::format("{} waits for quorum, which this command cannot replace, and another node may be serving "
+                             "the clients. Start or reconnect the node or the witness that 'systole status' names",
+                             view.self)};
+  if (record.exists() && record.primary != view.self && !view.cluster.majority &&
+      view.says(view.self, Report::Kind::down))
+    return Error{Errc::refused,
+                 fmt::format("the database on {} is stopped, so it cannot be promoted: 'systole status' says why. "
+                             "Run this command again when it has started",
+                             view.self)};
   const std::vector<std::string> complete = holders(facts_of(view));
   const bool replaced = is_replaced(record, view.self, identity_of(facts_of(view), view.self));
   if (replaced && !restored)
@@ -58,7 +71,7 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
         "acknowledged after that backup are lost{}.",
         view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
   const std::string other = other_node({.self = view.self, .shared = view.shared, .own = view.own});
-  const bool alive = !view.cut_off && view.says(other, has_server);
+  const bool alive = view.says(other, has_server);
   if (alive && !is_stalled(view))
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",
@@ -66,26 +79,18 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
   if (!other.empty())
     return fmt::format(
         "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
-        "written there is lost. Writes that {3} has received, but fails to apply, are given up, and archived if "
-        "that is possible.{1}{2}",
+        "written there is lost. Writes that {2} has received, but fails to apply, are given up, and archived if "
+        "that is possible.{1}",
         other,
         judge_promotion(view, view.self).granted()
             ? ""
             : fmt::format(" {} If you continue, they are lost.", doubt_about(view, view.self)),
-        view.cut_off
-            ? fmt::format(" {} is cut off, so {} may be serving the clients: look there first.", view.self, other)
-            : "",
         view.self);
   if (record.exists() && record.primary != view.self)
     return fmt::format(
         "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "
         "is lost.",
         view.self, record.primary);
-  if (view.own.exists() && view.cut_off)
-    return Error{Errc::refused,
-                 fmt::format("{} has the authoritative data, and waits for quorum, which this command cannot replace: "
-                             "start another node or the witness. 'systole status' names them",
-                             view.self)};
   // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
   if (view.own.exists() && !view.says(view.self, Report::Kind::primary))
     return fmt::format(

@@ -165,6 +165,20 @@ bool has_authoritative_data(const Instance& instance, Time deadline) {
   return !shared || !is_newer(*shared, *own);
 }
 
+std::optional<Record> valid_confirmation(const Instance& instance, const std::string& identity, Time deadline) {
+  const auto confirmed = instance.state.operator_confirmed(identity);
+  if (!confirmed || !confirmed->exists() || confirmed->primary == instance.self()) return confirmed;
+  // A question to a machine that is off would delay the promotion.
+  if (const auto members = instance.manager.members(deadline); members && !has(*members, confirmed->primary))
+    return confirmed;
+  const auto peer = instance.server.ask_peer(confirmed->primary, instance.within(instance.rules.ack_timeout, deadline));
+  if (!peer || !peer->writable) return confirmed;
+  probe("confirmation withdrawn");
+  instance.warn(fmt::format("'systole mysql force' is withdrawn, because {} is serving clients", confirmed->primary));
+  instance.state.clear_override();
+  return std::nullopt;
+}
+
 Result<bool> still_doubts(const Instance& instance, const Record& own, Time deadline) {
   if (own.primary != instance.self() || own.in_sync.empty()) return false;
   const auto reports = instance.manager.reports(deadline);

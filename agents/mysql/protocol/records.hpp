@@ -41,6 +41,10 @@ Result<Record> recover_own(const Instance& instance, const Record& shared, Time 
 /// Then its data is authoritative, even if the cluster has demoted it. True if this node's copy cannot be read.
 bool has_authoritative_data(const Instance& instance, Time deadline);
 
+/// Returns NodeState::operator_confirmed(). If the primary that it calls dead accepts writes, it is withdrawn instead:
+/// the record may stay the same for months, and it would then promote an outdated database.
+std::optional<Record> valid_confirmation(const Instance& instance, const std::string& identity, Time deadline);
+
 /// Returns whether this node's last report has a doubt that the next one must repeat.
 Result<bool> still_doubts(const Instance& instance, const Record& own, Time deadline);
 

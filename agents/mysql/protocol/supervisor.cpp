@@ -44,7 +44,7 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
     with_lock("the receiver", [&](const Lock& lock) { return instance_.server.start_receiver(lock, quickly()); });
   seen.age = age_of_reports();
   feed(seen);
-  if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
+  if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{confirmation_});
   give_up_takeover(seen);
   if (outcomes_.cluster && seen.answers && seen.writable) let_stopped_nodes_return(*outcomes_.cluster);
   return std::exchange(outcomes_, {});
@@ -105,8 +105,8 @@ Supervisor::Answer Supervisor::act(const ReadCluster&) {
     if (own) seen.own = *own;
     if (!own) seen.shared.reset();
   }
-  const auto confirmed = instance_.state.operator_confirmed(identity_);
-  if (confirmed && *confirmed == sync_.record() && confirmed != confirmation_) {
+  const auto confirmed = valid_confirmation(instance_, identity_, soon());
+  if (confirmed != confirmation_) {
     confirmation_ = confirmed;
     has_new_confirmation_ = true;
   }

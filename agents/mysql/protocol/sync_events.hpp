@@ -96,7 +96,7 @@ struct Confirmed {
 /// An administrator confirms that the other node in the record is out. This is valid only for this version of the
 /// record.
 struct OperatorConfirmation {
-  Record record;
+  std::optional<Record> record;  // nullopt: it is withdrawn
 };
 using SyncEvent = std::variant<SeenServer, SeenCluster, WriteEnded, BarrierEnded, Confirmed, OperatorConfirmation>;
 

@@ -54,6 +54,8 @@ mysql::Overview World::overview_on(int n) {
                        .own = here.own};
   for (const auto& [name, text] : cluster_.attribute(n, mysql::report_attribute(resource)))
     if (const auto report = mysql::parse_report(text)) view.reports[name] = *report;
+  view.cluster.majority = plan_.mode == Mode::majority;
+  view.cut_off = !cluster_.has_leader(n);
   return view;
 }
 

@@ -38,6 +38,7 @@ class Cluster final : private sim::World {
   int leader() const;
   /// Returns the values of an attribute by node, as far as the node's daemon knows them.
   std::map<std::string, std::string> attribute(int n, const std::string& name);
+  bool has_leader(int n) const { return node(n).machine && node(n).machine->membership().leader(); }
   bool is_member(int viewer, int other) const;
   /// Returns whether the node and its leader work normally and reach each other.
   bool is_available(int n);

@@ -38,8 +38,9 @@ enum class Scenario {
   upgrade,
   leave_without_primary,
   split_pair,
+  mistaken_force,
 };
-inline constexpr std::array<std::string_view, 18> scenario_names{"none",
+inline constexpr std::array<std::string_view, 19> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -56,7 +57,8 @@ inline constexpr std::array<std::string_view, 18> scenario_names{"none",
                                                                  "forced-release",
                                                                  "upgrade",
                                                                  "leave-without-primary",
-                                                                 "split-pair"};
+                                                                 "split-pair",
+                                                                 "mistaken-force"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -10,9 +10,9 @@ void adjust_to_scenario(Plan& plan) {
   const Scenario scenario = plan.scenario;
   if (scenario == none) return;
   const bool fences = scenario == unknown_safeguards || scenario == fenced_node_returns;
-  plan.mode = fences                                                 ? Mode::fencing
-              : scenario == forced_release || scenario == split_pair ? Mode::pair
-                                                                     : Mode::majority;
+  const bool is_pair =
+      scenario == forced_release || scenario == split_pair || (scenario == mistaken_force && plan.mode == Mode::pair);
+  plan.mode = fences ? Mode::fencing : is_pair ? Mode::pair : Mode::majority;
   if (plan.mode != Mode::majority) plan.nodes = 2;
   if (plan.mode == Mode::pair) plan.loses_stores = false;
   plan.durability = scenario == split_pair ? mysql::Durability::crash_safe : mysql::Durability::lossless;
@@ -65,6 +65,8 @@ void World::play_scenario() {
       return play_return_after_move(n);
     case Scenario::forced_release:
       return play_forced_release(n, replica);
+    case Scenario::mistaken_force:
+      return play_mistaken_force(n, replica);
     case Scenario::upgrade:
       return play_upgrade(n, replica);
     case Scenario::leave_without_primary:
@@ -273,6 +275,24 @@ void World::play_return_after_move(int n) {
   if (run_until(40s, [&] { return is_running(successor, "demote"); }) &&
       cluster_.record(successor).in_sync != node(n).name)
     fail("the primary gives way to a node that is not in sync", false);
+}
+
+/// An administrator takes the primary for dead, because the node is disconnected, or because the primary's report is
+/// outdated. The primary fails only later.
+void World::play_mistaken_force(int n, int replica) {
+  const bool is_disconnected = dice_.chance(2, 3);
+  if (is_disconnected) set_standby(replica, true);
+  run_for(8s);
+  if (is_disconnected) cut_for(8s, ways_of(replica), false);
+  run_for(6s);
+  mysql::Overview view = overview_on(replica);
+  view.reports.erase(node(n).name);
+  if (meaning_of_force(view)) node(replica).operator_confirmed = view.record;
+  run_for(15s);
+  if (node(replica).operator_confirmed == cluster_.record(n)) fail("a disproved confirmation stays valid", false);
+  cluster_.power_off(n, 20s);
+  set_standby(replica, false);
+  run_for(20s);
 }
 
 /// Without a safeguard, commits wait for a lost replica until an administrator confirms that it is off.

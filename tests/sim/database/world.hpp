@@ -303,6 +303,7 @@ class World {
   void play_primary_on_standby(int n);
   void play_return_after_move(int n);
   void play_forced_release(int n, int replica);
+  void play_mistaken_force(int n, int replica);
   void play_upgrade(int n, int replica);
   void interrupt_request(int n, int replica, std::uint64_t steps);
   bool is_running(int n, std::string_view action) const;

@@ -132,7 +132,7 @@ TEST(MysqlForce, is_refused_while_the_other_database_runs) {
 TEST(MysqlForce, is_refused_for_a_replaced_database_unless_restored) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1 i=aa j=bb")};
   view.shared = view.own = view.record;
-  view.reports["n1"].identity = "cc";
+  view.reports["n1"] = {.kind = mysql::Report::Kind::replica, .identity = "cc"};
   EXPECT_EQ(mysql::holders(facts_of(view)), std::vector<std::string>{"n2"});
   const auto refused = meaning_of_force(view);
   ASSERT_FALSE(refused);
