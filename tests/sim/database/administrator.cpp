@@ -137,6 +137,16 @@ void World::repeat_failed_restart() {
   if (may_begin(request, facts_of(overview_on(n)))) submit(n, request);
 }
 
+/// As the status advises. Two databases must not differ without a trace in their logs, unless a log was reset.
+void World::allow_copies() {
+  for (const Node& each : nodes_) {
+    if (each.repairs.progress.kind != mysql::RepairProgress::Kind::awaits_decision || primary() < 0) continue;
+    if (each.server.why_incomplete.starts_with(mysql::either_may_be_right) && !is_rewind_missed_)
+      fail(fmt::format("{} has other data: {}", each.name, each.server.why_incomplete), true);
+    submit(primary(), {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
+  }
+}
+
 void World::set_standby(int n, bool on) {
   if (!on && !cluster_.attribute(n, "standby").contains(node(n).name)) return;
   say(fmt::format("{}: standby {}", node(n).name, on ? "on" : "off"));

@@ -159,6 +159,8 @@ void World::commit_up_to(int n, std::size_t count) {
     if (!server.waiters.empty()) server.waiters.pop_front();
     server.committed += 1;
     server.last_commit = now_;
+    // Nothing can make commits wait again before a helper has seen that they do not, and has acted.
+    if (server.is_unguarded && node(n).checks < 3) excuse(server.log[server.committed - 1].id);
     if (client) acknowledged(n, server.log[server.committed - 1]);
   }
 }

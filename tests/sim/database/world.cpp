@@ -165,8 +165,6 @@ void World::acknowledged(int n, const Trx& trx) {
   Node& here = node(n);
   ++report_.acknowledged;
   last_ack_ = now_;
-  // Nothing can make commits wait again before a helper has seen that they do not, and has acted.
-  if (here.server.is_unguarded && here.checks < 3) excuse(trx.id);
   if (excused_.contains(trx.id)) return;
   // The successor's acknowledgement of a write may reach a paused machine late.
   if (here.server.epoch < newest_acking_epoch_ && !has_trx(newest_acker_, trx.id, false))
@@ -398,6 +396,7 @@ void World::settle() {
     }
     upgrade(0);  // as the status advises
     repeat_failed_restart();
+    allow_copies();
     const int leader = cluster_.leader();
     run_for(1s);
     if (cluster_.judge_.verdict()) return;

@@ -326,6 +326,7 @@ class World {
   mysql::Release release_on(int n) const;
   void change_parameters();
   void repeat_failed_restart();
+  void allow_copies();
   void connect_outsider(int n);
   void connect_outsider(int n, bool acknowledges, Duration span);
   void reset_master(int n);
