@@ -66,6 +66,13 @@ Reply attempt_start(LocalInstance& local, const Request& request) {
   return reply;
 }
 
+Reply continue_start(LocalInstance& local, std::optional<Version> old_tables) {
+  return LongStart(local.call).launch(local, [old_tables](LocalInstance& later, const Request& request) {
+    later.server.old_tables() = old_tables;
+    return attempt_start(later, request);
+  });
+}
+
 /// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
 void flush_unrecovered_tables(Call& call, const Settings& settings) {
   if (const auto tables = unrecovered_tables(settings); !tables || tables->empty()) return;
@@ -95,12 +102,7 @@ OcfCode MysqlAgent::start(Call& call) {
     catch_up_with_password(local.ports(), port, call.deadline());
   const Reply reply = attempt_start(local, local.request());
   disk_hung_ = local.server.has_disk_hung();
-  if (!reply.continues) return answer(call, reply);
-  return answer(call,
-                start.launch(local, [old = local.server.old_tables()](LocalInstance& later, const Request& request) {
-                  later.server.old_tables() = old;
-                  return attempt_start(later, request);
-                }));
+  return answer(call, reply.continues ? continue_start(local, local.server.old_tables()) : reply);
 }
 
 OcfCode MysqlAgent::stop(Call& call) {
@@ -184,10 +186,13 @@ OcfCode MysqlAgent::reload(Call& call) {
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   LocalInstance local(call, settings, program_);
   if (!settings.promotable) return OcfCode::ok;
-  if (LongStart(call).is_unfinished()) {
-    call.log().warning("the server is still starting: its helper gets the new parameters at the next change of role");
-    return OcfCode::ok;
+  const auto start = local.jobs.status(Job::start);
+  if (!start) return call.explain(OcfCode::error, start.error().what);
+  if (start->kind == JobStatus::Kind::runs) {  // it would pass the old parameters on to the helper
+    const auto old_tables = outdated_system_tables(settings, call.log(), Deadline(call.deadline()).within(5s));
+    return answer(call, old_tables ? continue_start(local, *old_tables) : failure(old_tables.error().what));
   }
+  if (start->kind != JobStatus::Kind::none) return OcfCode::ok;  // the monitor reports its failure
   if (const auto ended = end_jobs(local.ports(), {Job::helper, Job::repair, Job::comparison}); !ended)
     return call.explain(OcfCode::error, ended.error().what);
   request_reconnect(local.ports());  // the account or its TLS may have changed
