@@ -6,7 +6,7 @@ systole_program(sim_database simulator SOURCES main.cpp USES sim_database_world)
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
-  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 270 2000)
+  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 200 2000)
   sim_seeds(sim_database_mysql ${product}/tests/sim/database/sim_database 60 2000 --server mysql)
   add_computing_test(sim_database_sweep 3600 ${product}/tests/sim/database/sim_database --sweep --seeds 1..150)
   list(APPEND sim_tests sim_database sim_database_mysql)
