@@ -155,7 +155,8 @@ class BackupRun {
     if (!table->empty())
       return Error{Errc::refused, fmt::format("{} cannot be backed up: it is outside of the datadir{}", *table,
                                               server_.traits().clones ? ", or does not use InnoDB" : "")};
-    if (auto fits = mysql::check_room(mysql::size_of_database(server_.settings), folder_); !fits) return fits;
+    const auto bytes = mysql::size_of_database(server_.settings);
+    if (auto fits = bytes ? mysql::check_room(*bytes, folder_) : bytes.error(); !fits) return fits;
     const auto rights = owner_.rights();
     if (!rights) return rights.error();
     if (::eaccess(next_.c_str(), X_OK) == 0) return {};

@@ -50,14 +50,16 @@ Result<std::vector<std::string>> configured_databases() {
 // follow their primary again.
 
 /// Returns the text for the archives below `folder`, oldest first; "" is all resources.
-std::string archives_text(const std::string& folder, const std::string& resource) {
+Result<std::string> archives_text(const std::string& folder, const std::string& resource) {
+  const auto names = mysql::archives_in(folder, resource);
+  if (!names) return names.error();
   std::string text;
-  for (const std::string& name : mysql::archives_in(folder, resource)) {
+  for (const std::string& name : *names) {
     const auto summary = read_file(fmt::format("{}/{}/summary", folder, name));
     const std::string headline = summary ? mysql::summary_headline(*summary) : std::string{};
     text += fmt::format("{}\n  {}\n", name, headline.empty() ? "its summary cannot be read" : headline);
   }
-  if (text.empty()) return "No transactions were ever rolled back on this node.\n";
+  if (text.empty()) return std::string("No transactions were ever rolled back on this node.\n");
   return text + fmt::format("\nComplete archives, with the rows and the commands that apply them again: {}/\n", folder);
 }
 
@@ -266,7 +268,8 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   view.repair = stored.repairs.progress;
   if (view.helper && view.record.primary != view.self && !stored.comparison.empty())
     view.comparison = mysql::parse_comparison(stored.comparison);
-  view.archives = mysql::archives_in(mysql::archives_folder(paths), resource);
+  // This only adds a line to the status. The finding about unread archives comes from the report.
+  if (const auto archives = mysql::archives_in(mysql::archives_folder(paths), resource)) view.archives = *archives;
   return view;
 }
 
@@ -385,7 +388,9 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   const Environment env = process_environment();
   if (name == "archives") {
     const std::string folder = mysql::archives_folder(agents::paths_from(env));
-    here.out += archives_text(folder, options.resource);
+    const auto text = archives_text(folder, options.resource);
+    if (!text) return fail(here, mysql_tool, text.error());
+    here.out += *text;
     if (options.resource.empty())
       if (const auto marked = mysql::mark_archives_as_read(folder); !marked)
         return fail(here, mysql_tool, marked.error());

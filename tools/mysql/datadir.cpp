@@ -15,6 +15,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::tools {
 namespace {
@@ -35,12 +36,9 @@ std::vector<std::string> databases_in(const std::vector<std::string>& folders) {
 
 /// Returns the names in the folder that begin with `prefix`. A missing folder has none.
 Result<std::vector<std::string>> names_with(const std::string& folder, const std::string& prefix) {
-  std::error_code failed;
-  std::vector<std::string> names;
-  for (fs::directory_iterator entry(folder, failed), end; !failed && entry != end; entry.increment(failed))
-    if (std::string name = entry->path().filename(); name.starts_with(prefix)) names.push_back(std::move(name));
-  if (!failed || failed == std::errc::no_such_file_or_directory) return names;
-  return errno_error(fmt::format("cannot read '{}'", folder), failed.value());
+  auto names = list_folder(folder);
+  if (names) std::erase_if(*names, [&](const std::string& name) { return !name.starts_with(prefix); });
+  return names;
 }
 
 /// Renames all files whose names begin with `from`, so that they begin with `to`. The folder may belong to the server's
@@ -72,18 +70,18 @@ DataDir::State state_of(const std::vector<std::string>& folders, const std::vect
 
 DataDir check_datadir(const mysql::Settings& settings) {
   if (mysql::CopyPlaces(settings).is_moving()) return {.state = DataDir::State::moving};
+  const auto names = list_folder(settings.datadir);
+  if (!names) return {.state = DataDir::State::strange};
   std::vector<std::string> folders, files;
-  std::error_code unread, none;
-  for (const fs::directory_entry& entry : fs::directory_iterator(settings.datadir, unread)) {
-    const std::string name = entry.path().filename();
-    if (!entry.is_directory(none))
+  for (const std::string& name : *names) {
+    const fs::path path = fs::path(settings.datadir) / name;
+    std::error_code unknown;  // then it may be a database, such as a link to a disk that is not mounted
+    if (!fs::is_directory(path, unknown) && !unknown)
       files.push_back(name);
-    else if (name != "test" || !fs::is_empty(entry.path(), none))  // older packages create an empty one
+    else if (name != "test" || !fs::is_empty(path, unknown))  // older packages create an empty one
       folders.push_back(name);
   }
-  std::ranges::sort(folders);
   DataDir found{.state = state_of(folders, files), .databases = databases_in(folders)};
-  if (unread && unread != std::errc::no_such_file_or_directory) found.state = DataDir::State::strange;
   if (const auto copied = mysql::copied_at(settings); copied && *copied && mysql::MustFollow(settings).is_set())
     found.state = DataDir::State::copied;
   return found;

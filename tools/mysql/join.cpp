@@ -22,6 +22,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/subprocess.hpp"
 #include "crmd/io/agent_rules.hpp"
@@ -104,7 +105,7 @@ void check_cib(Joining& it) {
     return;
   }
   const bool listed = has(cib.databases, it.cluster.self);
-  const bool has_credentials = ::access(it.names.credentials_file().c_str(), F_OK) == 0 || errno != ENOENT;
+  const bool has_credentials = may_exist(it.names.credentials_file());
   const bool prepared = it.drop_in.ours && has_credentials && check_datadir(it.server.settings).state != State::missing;
   it.joined = listed && prepared;
   it.replaced = listed && !prepared;
@@ -313,7 +314,7 @@ Result<void> put_back(const Joining& it, const std::string& old) {
   if (!lock) return lock.error();
   if (places.is_pending() && !places.is_moving()) return places.discard(places.ready());
   if (const auto settled = places.settle(*lock); !settled) return settled;
-  if (::access(old.c_str(), F_OK) != 0 && errno == ENOENT) return {};
+  if (!may_exist(old)) return {};
   const auto copy = places.replace(*lock, old);
   return copy ? places.discard(*copy) : copy.error();
 }

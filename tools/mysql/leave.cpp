@@ -204,7 +204,7 @@ Result<void> forget_replication(const Leaving& it) {
 std::vector<std::string> left_behind(const Leaving& it) {
   std::vector<std::string> all = old_databases(it.server.settings.datadir);
   const std::string archives = mysql::archives_folder(agents::paths_from(process_environment()));
-  if (!mysql::archives_in(archives, "").empty()) all.push_back(archives);
+  if (const auto names = mysql::archives_in(archives, ""); !names || !names->empty()) all.push_back(archives);
   return all;
 }
 

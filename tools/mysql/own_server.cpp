@@ -5,7 +5,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -16,6 +15,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/subprocess.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/dropin.hpp"
@@ -61,7 +61,7 @@ void find_include_folder(OwnServer& server) {
 }
 
 void take_control_account(OwnServer& server, const std::string& credentials) {
-  if (::access(credentials.c_str(), F_OK) != 0) return;
+  if (!may_exist(credentials)) return;
   const auto found = mysql::load_credentials(credentials);
   if (!found) {
     server.faults.push_back(found.error().what);
@@ -90,8 +90,6 @@ constexpr std::array<std::string_view, 13> compared{"max_connections",
                                                     "tmp_table_size",
                                                     "innodb_lock_wait_timeout"};
 
-namespace fs = std::filesystem;
-
 // A large server takes minutes to write its pages to the disk.
 constexpr Duration service_timeout = 15min;
 constexpr std::array<std::string_view, 3> script_names{"mariadb", "mysql", "mysqld"};
@@ -109,13 +107,12 @@ Result<void> must_run(const std::vector<std::string>& argv) {
   return out ? Result<void>() : out.error();
 }
 
-bool starts_at_boot(std::string_view name) {
+Result<bool> starts_at_boot(std::string_view name) {
   for (const char level : {'2', '3', '4', '5'}) {
-    std::error_code none;
-    for (const fs::directory_entry& entry : fs::directory_iterator(fmt::format("/etc/rc{}.d", level), none)) {
-      const std::string link = entry.path().filename();
+    const auto links = list_folder(fmt::format("/etc/rc{}.d", level));
+    if (!links) return links.error();
+    for (const std::string& link : *links)
       if (link.size() > 3 && link.front() == 'S' && link.substr(3) == name) return true;
-    }
   }
   return false;
 }
@@ -126,10 +123,12 @@ Result<std::vector<OwnService>> find_scripts() {
     if (::access(script_of(name).c_str(), X_OK) != 0) continue;
     const auto status = run_child({script_of(name), "status"}, process_environment(), boot_time() + service_timeout);
     if (!status) return status.error();
+    const auto enabled = starts_at_boot(name);
+    if (!enabled) return enabled.error();
     found.push_back({.kind = OwnService::Kind::script,
                      .name = std::string(name),
                      .active = status->code == 0,
-                     .enabled = starts_at_boot(name)});
+                     .enabled = *enabled});
   }
   return found;
 }

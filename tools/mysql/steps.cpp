@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
 #include <set>
 
 #include "agents/kit/attributes.hpp"
@@ -24,6 +23,7 @@
 #include "common/client/manager.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/staged_files.hpp"
 #include "services/control/commands.hpp"
@@ -146,11 +146,9 @@ Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std:
 }
 
 DropInSeen check_drop_in(const OwnServer& server, const std::string& resource) {
-  std::vector<std::string> files;
-  std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(server.include_folder, none))
-    files.push_back(entry.path().filename());
-  DropInSeen seen{.path = fmt::format("{}/{}", server.include_folder, drop_in_name(files))};
+  const auto files = list_folder(server.include_folder);
+  if (!files) return {.path = {}, .fault = files.error().what};
+  DropInSeen seen{.path = fmt::format("{}/{}", server.include_folder, drop_in_name(*files))};
   const auto text = read_file(seen.path);
   if (is_unknown(text)) seen.fault = text.error().what;
   if (!text) return seen;

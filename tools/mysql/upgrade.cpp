@@ -31,8 +31,9 @@ constexpr Duration standby_timeout = 10min;
 
 /// Returns why programs or libraries may be missing on this machine now; "" if no reason is known.
 std::string why_packages_are_busy() {
-  if (mysql::is_package_manager_running())
-    return "the package manager is running: wait until it has finished, and run this again";
+  const auto is_running = mysql::is_package_manager_running();
+  if (!is_running) return is_running.error().what;
+  if (*is_running) return "the package manager is running: wait until it has finished, and run this again";
   const auto listed = run_tool({"dpkg-query", "--show", "--showformat", "${db:Status-Status} ${Package}\n"});
   if (!listed) return listed.error().code == Errc::not_found ? "" : listed.error().what;
   for (const std::string& line : split(*listed, '\n'))

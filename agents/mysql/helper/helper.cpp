@@ -135,7 +135,8 @@ class Helper {
 
   void read_files(const SeenServer& seen) {
     refresh_accounts(settings_, call_.params());
-    archives_ = unread_archives(instance_.cluster.archives().folder, call_.meta().resource());
+    if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
+      archives_ = *unread;
     if (seen.writable || !results_.is_due()) return;
     const ComparisonState comparison = ComparedMark(settings_).state();
     if (comparison.finished != compared_) omitted_ = named(comparison.left_out);  // a round adds to it until its end

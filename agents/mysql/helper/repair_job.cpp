@@ -54,7 +54,8 @@ CopyFacts LocalRepairPort::copy_facts() {
 }
 
 Result<void> LocalRepairPort::check_room() {
-  return mysql::check_room(size_of_database(settings_), settings_.datadir);
+  const auto bytes = size_of_database(settings_);
+  return bytes ? mysql::check_room(*bytes, settings_.datadir) : bytes.error();
 }
 
 Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progress& progress,

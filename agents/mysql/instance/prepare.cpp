@@ -20,6 +20,7 @@
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
@@ -70,7 +71,7 @@ Result<void> mark_as_new(const Settings& settings, Call& call, Cluster& cluster,
 /// The database is made in a workspace, because an incomplete one would start as an empty one or not at all.
 Result<void> create_database(const Lock& lock, const Settings& settings, Call& call, Cluster& cluster,
                              const Record& record, Deadline deadline) {
-  if (::access((settings.datadir + "/ibdata1").c_str(), F_OK) == 0)
+  if (may_exist(settings.datadir + "/ibdata1"))
     return Error{Errc::refused,
                  fmt::format("'{}' contains a part of a database (ibdata1), but not its directory mysql, so no new "
                              "database is created there: restore it, or empty the directory",
@@ -149,7 +150,7 @@ Reply prepare_machine(const Lock& lock, const Settings& settings, Call& call, Cl
     return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
   // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
   if (const auto gone = owner.remove_file(settings.pid); !gone) return Reply{OcfCode::permission, gone.error().what};
-  if (!settings.enable_creation || is_folder(settings.datadir + "/mysql")) return {};
+  if (!settings.enable_creation || may_exist(settings.datadir + "/mysql")) return {};
   const auto made = create_database(lock, settings, call, cluster, record, deadline);
   if (made) return {};
   return Reply{OcfCode::error,

@@ -113,16 +113,19 @@ Result<void> upgrade_all_tables(agents::Call& call, const Settings& settings, De
 
 const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServer& seen) {
   const Time now = boot_time();
-  if (now < next_check_ || !seen.answers) return release_;
+  if (now < next_check_ || !seen.answers || seen.longest_wait > settings_.ack_timeout / 4) return release_;
   next_check_ = now + 1s;
+  const auto data = read_data_version(settings_);
   const Deadline deadline = Deadline::in(settings_.ack_timeout);
-  if (LocalServer* const server = release_.running ? nullptr : sampler_.server(deadline)) {
+  // A report with a version also says whether the tables are old, so both must be known.
+  if (LocalServer* const server = release_.running || !data ? nullptr : sampler_.server(deadline)) {
     if (const auto running = running_version(server->connection(), deadline)) release_.running = *running;
   }
-  if (!release_.running || seen.longest_wait > settings_.ack_timeout / 4) return release_;
-  if (const auto data = read_data_version(settings_)) release_.old_tables = data->needs_upgrade_for(*release_.running);
+  if (!release_.running) return release_;
+  if (data) release_.old_tables = data->needs_upgrade_for(*release_.running);
   release_.replaced = release_.replaced || process.runs_replaced_program();
-  release_.is_installing = release_.replaced && is_package_manager_running();
+  const auto is_installing = release_.replaced ? is_package_manager_running() : false;
+  release_.is_installing = !is_installing || *is_installing;
   if (release_.replaced) check_new_program();
   return release_;
 }

@@ -18,6 +18,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
@@ -38,16 +39,6 @@ Result<bool> is_mounted(const std::string& folder) {
   return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 || own.stx_dev_minor != parent.stx_dev_minor;
 }
 
-Result<bool> exists(const std::string& path) {
-  if (::access(path.c_str(), F_OK) == 0) return true;
-  return errno == ENOENT ? Result<bool>(false) : errno_error(fmt::format("examining '{}'", path));
-}
-
-bool may_exist(const std::string& path) {
-  const auto found = exists(path);
-  return !found || *found;
-}
-
 /// The server's user could have replaced the folder by a symbolic link.
 Fd open_folder(const std::string& path) {
   return Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
@@ -63,14 +54,11 @@ Result<void> rename_to(const std::string& from, const std::string& to) {
 
 /// Moves everything except Systole's own folders and lost+found.
 Result<void> move_contents(const std::string& from, const std::string& to) {
-  std::vector<std::string> names;
-  std::error_code failed;
-  for (fs::directory_iterator entry(from, failed), end; !failed && entry != end; entry.increment(failed))
-    names.push_back(entry->path().filename().string());
-  if (failed) return Error{Errc::io, fmt::format("reading '{}': {}", from, failed.message())};
+  const auto names = list_folder(from);
+  if (!names) return names.error();
   const Fd old_folder = open_folder(from), new_folder = open_folder(to);
   if (!old_folder || !new_folder) return errno_error(fmt::format("opening '{}' and '{}'", from, to));
-  for (const std::string& name : names) {
+  for (const std::string& name : *names) {
     if (name.starts_with(hidden) || name == "lost+found") continue;
     if (::renameat(old_folder.get(), name.c_str(), new_folder.get(), name.c_str()) != 0)
       return errno_error(fmt::format("moving '{}' from '{}' to '{}'", name, from, to));
@@ -189,13 +177,17 @@ Result<void> CopyPlaces::settle(const Lock& lock) const {
 }
 
 Result<void> CopyPlaces::check_movable(const std::string& database) const {
-  std::error_code failed;
-  struct statx about {};
-  for (fs::directory_iterator entry(datadir_, failed), end; !failed && entry != end; entry.increment(failed))
-    if (::statx(AT_FDCWD, entry->path().c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) == 0 &&
-        (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
-      return Error{Errc::refused, fmt::format("'{}' cannot be moved: unmount it", entry->path().string())};
-  if (failed) return errno_error(fmt::format("reading '{}'", datadir_), failed.value());
+  const auto names = list_folder(datadir_);
+  if (!names) return names.error();
+  for (const std::string& each : *names) {
+    const std::string path = fmt::format("{}/{}", datadir_, each);
+    struct statx about {};
+    // A running server may have deleted the file meanwhile.
+    if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) != 0 && errno != ENOENT)
+      return errno_error(fmt::format("examining '{}'", path));
+    if ((about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+      return Error{Errc::refused, fmt::format("'{}' cannot be moved: unmount it", path)};
+  }
   // Only an attempt shows a project quota or an encryption policy.
   constexpr const char* name = ".systole-move-test";
   const Fd from = open_folder(database), to = open_folder(datadir_);
@@ -235,15 +227,15 @@ Result<void> CopyPlaces::move_in() const {
 
 Result<std::string> CopyPlaces::adopt(const Lock&) const {
   if (!located_) return located_.error();
-  const auto is_ready = exists(ready());
+  const auto is_ready = path_exists(ready());
   if (!is_ready) return is_ready.error();
   if (const auto moved = *is_ready ? move_out() : Result<void>(); !moved) return moved.error();
 
-  const auto is_entering = exists(entering());
+  const auto is_entering = path_exists(entering());
   if (!is_entering) return is_entering.error();
   if (const auto moved = *is_entering ? move_in() : Result<void>(); !moved) return moved.error();
 
-  const auto has_replaced = exists(outgoing());
+  const auto has_replaced = path_exists(outgoing());
   if (!has_replaced) return has_replaced.error();
   if (!*has_replaced) return std::string();
   auto old = free_name();

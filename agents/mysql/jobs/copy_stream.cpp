@@ -24,6 +24,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::mysql {
@@ -338,6 +339,26 @@ class GuardedOptions {
   const ProcessUser& user_;
 };
 
+/// Files and folders that the server drops meanwhile have no size.
+Result<std::uint64_t> size_of_folder(const fs::path& folder) {
+  const auto names = list_folder(folder);
+  if (!names) return names.error();
+  std::uint64_t all = 0;
+  for (const std::string& name : *names) {
+    const fs::path path = folder / name;
+    const std::string end = path.extension();
+    const bool is_log = end.size() == 7 && parse_int<std::uint32_t>(std::string_view(end).substr(1));
+    if (is_log || name.starts_with(".systole-")) continue;  // the latter are copies of the database
+    struct stat about {};
+    if (::lstat(path.c_str(), &about) != 0 && errno != ENOENT)
+      return errno_error(fmt::format("examining '{}'", path.string()));
+    const auto size = S_ISDIR(about.st_mode) ? size_of_folder(path) : static_cast<std::uint64_t>(about.st_size);
+    if (!size && size.error().code != Errc::permission) return size;  // as for lost+found, which is not copied either
+    if (size) all += *size;
+  }
+  return all;
+}
+
 bool consists_of(std::string_view text, std::string_view others) {
   return std::ranges::all_of(text, [&](char c) {
     const bool plain =
@@ -412,24 +433,9 @@ std::optional<Coordinates> parse_backup_place(std::string_view text) {
   return Coordinates{.file = parts[0], .position = *offset};
 }
 
-std::uint64_t size_of_database(const Settings& settings) {
+Result<std::uint64_t> size_of_database(const Settings& settings) {
   const auto rights = Owner(settings).rights();
-  std::uint64_t all = 0;
-  std::error_code failed;
-  for (auto it =
-           fs::recursive_directory_iterator(settings.datadir, fs::directory_options::skip_permission_denied, failed);
-       it != fs::recursive_directory_iterator(); it.increment(failed)) {
-    if (failed) break;
-    if (it.depth() == 0 && it->path().filename().string().starts_with(".systole-")) {
-      it.disable_recursion_pending();  // copies of the database
-      continue;
-    }
-    const std::string end = it->path().extension().string();
-    const bool numbered = end.size() == 7 && parse_int<std::uint32_t>(std::string_view(end).substr(1));
-    if (numbered || !it->is_regular_file(failed)) continue;
-    if (const auto size = it->file_size(failed); !failed) all += size;  // a file may be dropped meanwhile
-  }
-  return all;
+  return rights ? size_of_folder(settings.datadir) : rights.error();
 }
 
 }  // namespace systole::mysql

@@ -65,6 +65,6 @@ std::string safe_backup_options(std::string_view text);
 Result<void> prepare_copy(const Settings& settings, const std::string& folder, Time deadline);
 
 /// The size of the datadir in bytes, without binary logs and relay logs, which are not copied.
-std::uint64_t size_of_database(const Settings& settings);
+Result<std::uint64_t> size_of_database(const Settings& settings);
 
 }  // namespace systole::mysql

@@ -13,6 +13,7 @@
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/launch.hpp"
 
 namespace systole::mysql {
@@ -125,13 +126,18 @@ void DiskCheck::ended(Time now, int code) {
     failing_since_ = now;
 }
 
-std::uint64_t unwritten_bytes(pid_t server) {
+Result<std::uint64_t> unwritten_bytes(pid_t server) {
+  const std::string folder = fmt::format("/proc/{}/fd/", server);
+  const auto descriptors = list_folder(folder);
+  if (!descriptors) return descriptors.error();
   std::uint64_t all = 0;
-  std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", server), none)) {
+  for (const std::string& descriptor : *descriptors) {
+    const std::string path = folder + descriptor;
     struct stat file {};
-    if (::stat(entry.path().c_str(), &file) != 0 || !S_ISREG(file.st_mode)) continue;
-    if (file.st_nlink == 0 || std::filesystem::read_symlink(entry, none).parent_path().filename() == cache_folder)
+    if (::stat(path.c_str(), &file) != 0 && errno != ENOENT) return errno_error(fmt::format("examining '{}'", path));
+    if (!S_ISREG(file.st_mode)) continue;
+    std::error_code closed;
+    if (file.st_nlink == 0 || std::filesystem::read_symlink(path, closed).parent_path().filename() == cache_folder)
       all += static_cast<std::uint64_t>(file.st_size);
   }
   return all;
@@ -140,7 +146,8 @@ std::uint64_t unwritten_bytes(pid_t server) {
 bool has_room_again(pid_t server, const std::string& log) {
   struct statvfs room {};
   if (::statvfs(folder_of(log).c_str(), &room) != 0) return false;
-  return static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize >= unwritten_bytes(server) + room_for_commits;
+  const auto unwritten = unwritten_bytes(server);
+  return unwritten && static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize >= *unwritten + room_for_commits;
 }
 
 }  // namespace systole::mysql

@@ -68,9 +68,9 @@ Result<void> check_disk_answers(const std::string& folder, std::optional<Process
 // everything that the server may still want to write.
 
 /// The size of the server's temporary files in bytes. They contain the transactions that are not in its binary log yet.
-std::uint64_t unwritten_bytes(pid_t server);
+Result<std::uint64_t> unwritten_bytes(pid_t server);
 
-/// Whether the file system of the binary log has enough space for these bytes. `log` is the log's base name.
+/// Whether the disk of the binary log is known to have enough space for these bytes. `log` is the log's base name.
 bool has_room_again(pid_t server, const std::string& log);
 
 }  // namespace systole::mysql

@@ -54,7 +54,9 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
   if (auto published = publish(answer_text(request.half, half->shown())); !published) return published;
   auto channel = connect_for_copy(request.host, request.port, *key, Deadline::in(joiner_timeout));
   if (!channel) return channel.error();
-  const CopyHead head{.bytes = size_of_database(settings), .series = series_of(*version)};
+  const auto bytes = size_of_database(settings);
+  if (!bytes) return bytes.error();
+  const CopyHead head{.bytes = *bytes, .series = series_of(*version)};
   const SessionId first_session = server->session_id();  // those of the tool come later
   SessionGuard guard(settings, log, "the copy for another node");
   return send_copy(*channel, settings, head, scratch, [&] {

@@ -170,7 +170,8 @@ Result<void> Joiner::fetch(const std::string& workspace, Deadline deadline) cons
   if (auto marked = mark_as_copied(copy, copy.datadir, copied->state); !marked) return marked;
   if (auto marked = MustFollow(copy).set(); !marked) return marked;
   if (auto flushed = flush_file_system(workspace); !flushed) return flushed;
-  log_.notice("a copy of {} is ready after {:.1f} s", size_in_words(size_of_database(copy)),
+  const auto bytes = size_of_database(copy);
+  log_.notice("a copy of {} is ready after {:.1f} s", bytes ? size_in_words(*bytes) : "unknown size",
               std::chrono::duration<double>(boot_time() - begin).count());
   return {};
 }

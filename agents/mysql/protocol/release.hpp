@@ -34,7 +34,7 @@ struct Release {
   bool replaced = false;                  // the server's program file was replaced after its start
   std::optional<Version> installed = {};  // of the new file, if that is known
   bool old_tables = false;                // mariadb-upgrade has not completed for the running series
-  bool is_installing = false;             // the program was replaced, and the package manager is still running
+  bool is_installing = false;             // the program was replaced, and the package manager may still be running
   bool operator==(const Release&) const = default;
   /// Returns the version after a restart.
   std::optional<Version> next() const { return installed ? installed : running; }

@@ -77,12 +77,15 @@ Result<Version> installed_version(const Settings& settings, Deadline deadline) {
   return dialect->version();
 }
 
-bool is_package_manager_running() {
+Result<bool> is_package_manager_running() {
   for (const char* const path : {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"}) {
     const Fd file(::open(path, O_RDONLY | O_CLOEXEC));
+    if (!file && errno == ENOENT) continue;
     struct flock lock {};
     lock.l_type = F_WRLCK;
-    if (file && ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) return true;
+    if (!file || ::fcntl(file.get(), F_GETLK, &lock) != 0)
+      return errno_error(fmt::format("examining the package manager's lock '{}'", path));
+    if (lock.l_type != F_UNLCK) return true;
   }
   return false;
 }

@@ -31,6 +31,6 @@ Result<void> note_checked_version(const Settings& settings, const Version& versi
 Result<Version> installed_version(const Settings& settings, Deadline deadline);
 
 /// Returns whether dpkg or rpm has its lock, so that programs or libraries may be missing.
-bool is_package_manager_running();
+Result<bool> is_package_manager_running();
 
 }  // namespace systole::mysql

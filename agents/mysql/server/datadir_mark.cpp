@@ -2,17 +2,15 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include <fmt/format.h>
 #include <sys/random.h>
-#include <unistd.h>
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
-#include <filesystem>
 #include <map>
 #include <nlohmann/json.hpp>
 #include "agents/kit/shared_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -36,10 +34,6 @@ Result<Marks> marks_in(const std::string& text, const std::string& path) {
       fmt::format(
           "'{}' is damaged, or was written by a later version of Systole: see recovery.md, 'A damaged manifest'",
           path)};
-}
-
-bool may_exist(const std::string& path) {
-  return ::access(path.c_str(), F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
 }
 
 /// Stands for an empty state.
@@ -109,11 +103,12 @@ Result<void> DatadirMark::remove() const {
 }
 
 Result<void> remove_marks(const Settings& settings) {
-  std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(settings.datadir, none)) {
-    const std::string name = entry.path().filename();
-    if (!name.starts_with(mark_prefix) || !entry.is_regular_file(none)) continue;  // a directory is a database
-    if (const auto gone = Owner(settings).remove_file(entry.path()); !gone) return gone;
+  const auto names = list_folder(settings.datadir);
+  if (!names) return names.error();
+  for (const std::string& name : *names) {
+    const std::string path = fmt::format("{}/{}", settings.datadir, name);
+    if (!name.starts_with(mark_prefix) || is_folder(path)) continue;  // a directory is a database
+    if (const auto gone = Owner(settings).remove_file(path); !gone) return gone;
   }
   return {};
 }
@@ -155,7 +150,7 @@ Result<std::string> give_identity(const Settings& settings) {
 }
 
 Result<std::string> RejoinMark::set_once(const std::string& archive) const {
-  if (auto present = text(); present && !present->empty()) return *present;
+  if (auto present = text(); present ? !present->empty() : present.error().code != Errc::not_found) return present;
   if (const auto written = set(archive + "\n"); !written) return written.error();
   return archive;
 }

@@ -3,10 +3,10 @@
 #include "agents/mysql/store/archives.hpp"
 
 #include <algorithm>
-#include <filesystem>
 
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -21,11 +21,11 @@ std::string archives_folder(const agents::Paths& paths) {
   return paths.kept + "/rejoin";
 }
 
-std::set<std::string> archives_in(const std::string& folder, const std::string& resource) {
+Result<std::set<std::string>> archives_in(const std::string& folder, const std::string& resource) {
+  const auto all = list_folder(folder);
+  if (!all) return all.error();
   std::set<std::string> names;
-  std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(folder, none)) {
-    const std::string name = entry.path().filename().string();
+  for (const std::string& name : *all) {
     const bool is_archive = !name.starts_with("unfinished-") && !name.starts_with('.');
     if (is_archive && (resource.empty() || name.ends_with("-" + resource))) names.insert(name);
   }
@@ -36,8 +36,10 @@ std::string archive_name(std::string_view start, std::string_view resource, bool
   return std::string(start) + (lost ? "-lost-" : "-") + std::string(resource);
 }
 
-Archives unread_archives(const std::string& folder, const std::string& resource) {
-  std::set<std::string> names = archives_in(folder, resource);
+Result<Archives> unread_archives(const std::string& folder, const std::string& resource) {
+  auto found = archives_in(folder, resource);
+  if (!found) return found.error();
+  std::set<std::string>& names = *found;
   if (names.empty()) return Archives::none;
   if (const auto read = read_file(read_mark(folder)))
     names.erase(names.begin(), names.upper_bound(std::string(trim(*read))));
@@ -46,8 +48,9 @@ Archives unread_archives(const std::string& folder, const std::string& resource)
 }
 
 Result<void> mark_archives_as_read(const std::string& folder) {
-  const std::set<std::string> names = archives_in(folder, "");
-  return names.empty() ? Result<void>() : write_file(read_mark(folder), *names.rbegin() + "\n", true);
+  const auto names = archives_in(folder, "");
+  if (!names) return names.error();
+  return names->empty() ? Result<void>() : write_file(read_mark(folder), *names->rbegin() + "\n", true);
 }
 
 }  // namespace systole::mysql

@@ -15,16 +15,13 @@
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql_replication {
 
 using agents::Call;
 
 namespace {
-
-bool is_running(const Settings& settings) {
-  return ::access(settings.state.c_str(), F_OK) == 0;
-}
 
 void keep(Call& call, const Settings& settings, const Memory& memory) {
   if (const auto written = write_file(settings.state, to_text(memory)); !written)
@@ -77,7 +74,8 @@ OcfCode ReplicationAgent::validate(Call& call) {
 OcfCode ReplicationAgent::start(Call& call) {
   const Settings settings = settings_of(call);
   Result<void> ready = call.params().given("state") ? Result<void>{} : make_folder(call.paths().state);
-  if (ready && !is_running(settings)) ready = write_file(settings.state, "");
+  const auto runs = ready ? path_exists(settings.state) : ready.error();
+  if (!runs || !*runs) ready = runs ? write_file(settings.state, "") : runs.error();
   if (!ready)
     return call.explain(ready.error().code == Errc::permission ? OcfCode::permission : OcfCode::error,
                         ready.error().what);
@@ -98,14 +96,14 @@ OcfCode ReplicationAgent::stop(Call& call) {
 
 OcfCode ReplicationAgent::monitor(Call& call) {
   const Settings settings = settings_of(call);
-  if (!is_running(settings)) return OcfCode::not_running;
+  if (!may_exist(settings.state)) return OcfCode::not_running;
   if (!settings.server.tls.is_used()) sql::leave_tls_alone();
   return update(call, settings, remembered(settings), call.is_probe());
 }
 
 OcfCode ReplicationAgent::reload(Call& call) {
   const Settings settings = settings_of(call);
-  if (!is_running(settings)) return OcfCode::ok;
+  if (!may_exist(settings.state)) return OcfCode::ok;
   if (const auto ended = end_heartbeat(settings); !ended) return call.explain(OcfCode::error, ended.error().what);
   update(call, settings, remembered(settings), true);  // launches the heartbeat's writer with the new values
   return OcfCode::ok;

@@ -75,7 +75,7 @@ Reply continue_start(LocalInstance& local, std::optional<Version> old_tables) {
 
 /// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
 void flush_unrecovered_tables(Call& call, const Settings& settings) {
-  if (const auto tables = unrecovered_tables(settings); !tables || tables->empty()) return;
+  if (const auto tables = unrecovered_tables(settings); tables && tables->empty()) return;
   if (const auto flushed = flush_file_system(settings.datadir); !flushed)
     call.log().warning("{}", flushed.error().what);
 }

@@ -311,7 +311,7 @@ TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   Sampler sampler(settings);
   ASSERT_TRUE(eventually([&] { return sampler.at(true, 1s).answers && sampler.waits_for_room() != 0; }));
   const pid_t pid = rig.server("n1")->pid();
-  EXPECT_GE(unwritten_bytes(pid), size);
+  EXPECT_GE(unwritten_bytes(pid).value(), size);
   EXPECT_FALSE(has_room_again(pid, sampler.log()));
   fs::remove(small + "/fill");
   EXPECT_TRUE(has_room_again(pid, sampler.log()));

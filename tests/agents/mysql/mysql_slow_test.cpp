@@ -158,8 +158,8 @@ TEST_P(Slow, force_archives_what_the_drain_cannot_apply) {
   ASSERT_EQ(forced.code, 0) << forced.err;
   EXPECT_TRUE(as("app", "n2", {"INSERT INTO d.t VALUES (3)"}));
   const std::string folder = archives_folder(agents::paths_from(rig->environment("n2", "promote")));
-  ASSERT_EQ(unread_archives(folder, "db"), Archives::lost) << forced.err;
-  const auto saved = read_file(folder + "/" + *archives_in(folder, "db").begin() + "/tail.binlog");
+  ASSERT_EQ(unread_archives(folder, "db").value(), Archives::lost) << forced.err;
+  const auto saved = read_file(folder + "/" + *archives_in(folder, "db")->begin() + "/tail.binlog");
   EXPECT_NE(saved.value().find("INSERT INTO d.t VALUES (2)"), std::string::npos);
 }
 

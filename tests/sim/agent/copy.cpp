@@ -102,8 +102,8 @@ Result<void> prepare_copy(const Settings&, const std::string&, Time deadline) {
   return current->perform(sim_database::Process::Port::host, "mariadb-backup --prepare", deadline, [] {});
 }
 
-std::uint64_t size_of_database(const Settings&) {
-  return 1 << 20;
+Result<std::uint64_t> size_of_database(const Settings&) {
+  return std::uint64_t{1} << 20;
 }
 
 }  // namespace systole::mysql

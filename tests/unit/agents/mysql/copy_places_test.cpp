@@ -16,6 +16,9 @@
 #include <fstream>
 #include <functional>
 
+#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
@@ -106,6 +109,17 @@ TEST_F(Replacement, does_not_begin_if_files_cannot_be_moved) {
   EXPECT_FALSE(places.check_movable(new_));
   ASSERT_EQ(::umount(new_.c_str()), 0);
   EXPECT_TRUE(places.check_movable(new_));
+}
+
+TEST_F(Replacement, does_not_take_unreadable_folders_for_empty_ones) {
+  std::ofstream(settings_.datadir + "/mysql-bin.000001") << "not copied";
+  EXPECT_EQ(size_of_database(settings_).value(), 3U);
+  settings_.datadir = top_ + "/loop";
+  EXPECT_TRUE(archives_in(settings_.datadir, "").value().empty());
+  std::filesystem::create_symlink("loop", settings_.datadir);
+  EXPECT_FALSE(size_of_database(settings_));
+  EXPECT_FALSE(archives_in(settings_.datadir, ""));
+  EXPECT_FALSE(remove_marks(settings_));
 }
 
 TEST_F(Replacement, is_reverted_by_another_one) {
