@@ -82,11 +82,11 @@ struct Joining : SetupState {
   Login primary = {};
   std::string primary_version = {};
   mysql::PasswordRound password_round = {};
-  std::uint64_t primary_bytes = 0;
+  std::string primary_size = "an unknown amount";
   bool joined = false;                     // the cluster may already run an instance here
   bool replaced = false;                   // the listed copy was on another machine or a lost disk
   std::vector<std::string> old_logs = {};  // outside of the datadir, to be renamed
-  std::vector<std::string> differences = {};
+  Result<std::vector<std::string>> differences = std::vector<std::string>();
 
   /// An earlier run may have fetched the copy already.
   bool needs_copy() const { return options.again || (data.state != State::copied && data.state != State::moving); }
@@ -169,7 +169,8 @@ void check_control_account(Joining& it, const std::string& node) {
                                               it.server.dialect[mysql::Phrase::needs_no_password],
                                               it.server.dialect[mysql::Phrase::accounts], sql_literal(control.user)),
                                   tool_timeout);
-  if (!lets_in || *lets_in == "1") return;
+  if (!lets_in) return it.faults.push_back(lets_in.error().what);
+  if (*lets_in == "1") return;
   it.faults.push_back(
       fmt::format("the account {0} has a password on {1}, and will have the same one in the copy: copy {2} from {1} to "
                   "this node (chmod 600); its section [systole-control] must contain the password",
@@ -197,12 +198,13 @@ void check_primary(Joining& it) {
   const auto size =
       MysqlClient(it.primary)
           .value("SELECT COALESCE(SUM(DATA_LENGTH + INDEX_LENGTH), 0) FROM information_schema.TABLES", 60s);
-  if (size) it.primary_bytes = parse_int<std::uint64_t>(*size).value_or(0);
-  if (!it.needs_copy()) return;
+  const auto bytes = size ? parse_int<std::uint64_t>(*size) : std::nullopt;
+  // With very many tables, the query times out. The agent checks the room, too, before it receives any data.
+  if (!bytes || !it.needs_copy()) return;
+  it.primary_size = "about " + size_in_words(*bytes);
   std::string folder = it.server.settings.datadir;
   while (folder.size() > 1 && !is_folder(folder)) folder = folder_of(folder);
-  if (const auto fits = mysql::check_room(it.primary_bytes + room_beside, folder); !fits)
-    it.faults.push_back(fits.error().what);
+  if (const auto fits = mysql::check_room(*bytes + room_beside, folder); !fits) it.faults.push_back(fits.error().what);
 }
 
 /// Files outside the datadir are not moved aside with it.
@@ -262,8 +264,8 @@ std::vector<std::string> plan_of(const Joining& it) {
     plan.push_back(fmt::format("{}: stopped and disabled", names));
   const std::string& datadir = it.server.settings.datadir;
   if (it.needs_copy()) {
-    plan.push_back(fmt::format("all databases and accounts of {}, about {}, are copied while clients write", primary,
-                               size_in_words(it.primary_bytes)));
+    plan.push_back(
+        fmt::format("all databases and accounts of {}, {}, are copied while clients write", primary, it.primary_size));
     plan.push_back(fmt::format("the copy replaces the content of '{}', which {}", datadir,
                                it.has_no_user_data() ? "has no user data" : "is kept as DATADIR.systole-old"));
   } else {
@@ -345,7 +347,7 @@ Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
   if (!name) return name.error();
   if (const auto moved = move_logs(it, undo); !moved) return moved;
   undo.add("remove the incomplete copy", [places] { return places.remove_incoming(); });
-  say(fmt::format("  - copying about {} from {}\n", size_in_words(it.primary_bytes), it.cluster.view.record.primary));
+  say(fmt::format("  - copying {} from {}\n", it.primary_size, it.cluster.view.record.primary));
   const Time begin = boot_time();
   if (const auto copied = fetch_copy(it.names.resource); !copied) return copied;
   say(fmt::format("  - copied in {:.1f} s\n", static_cast<double>(to_ms(boot_time() - begin)) / 1000));
@@ -463,11 +465,13 @@ int mysql_join(const SetupOptions& options) {
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Joining it = prepare_joining(options, log);
   if (!it.faults.empty()) return refuse("join", it.faults);
-  if (!it.differences.empty())
+  if (!it.differences)
+    say(fmt::format("Note: the servers' settings were not compared: {}\n", it.differences.error().what));
+  else if (!it.differences->empty())
     say(
         fmt::format("Note: the servers have different settings, which clients will notice after a failover: {}. Change "
                     "the configuration here or there, then run 'systole mysql restart'\n",
-                    join(it.differences, "; ")));
+                    join(*it.differences, "; ")));
   if (!it.joined && !it.primary.tls.required)
     say(fmt::format("Note: the database on {} does not offer TLS: replication between the nodes is not encrypted\n",
                     it.cluster.view.record.primary));

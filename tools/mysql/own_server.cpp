@@ -23,8 +23,8 @@
 namespace systole::tools {
 namespace {
 
-void take_version(OwnServer& server, std::string_view printed) {
-  const auto dialect = mysql::Dialect::of_program(printed);
+void take_version(OwnServer& server, const Environment& env) {
+  const auto dialect = mysql::ask_program(server.settings, env, Deadline::in(tool_timeout));
   if (!dialect) return server.faults.push_back(fmt::format("'{}': {}", server.settings.binary, dialect.error().what));
   server.dialect = *dialect;
   server.release = dialect->version();
@@ -144,9 +144,7 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
         "no database server is installed here: apt install mariadb-server (or mysql-server, or dnf)");
     return server;
   }
-  if (const auto ran =
-          run_child({server.settings.binary, "--no-defaults", "--version"}, env, boot_time() + tool_timeout))
-    take_version(server, ran->out);
+  take_version(server, env);
   find_layout(server, values, env);
   find_include_folder(server);
   if (::getpwnam(server.settings.user.c_str()) == nullptr)
@@ -201,7 +199,8 @@ std::vector<std::string> differences(const ServerSettings& here, const ServerSet
   return all;
 }
 
-std::vector<std::string> compare_settings(const OwnServer& server, const MysqlClient& primary, std::string_view node) {
+Result<std::vector<std::string>> compare_settings(const OwnServer& server, const MysqlClient& primary,
+                                                  std::string_view node) {
   std::vector<std::string> names;
   for (const std::string_view name : compared) names.push_back(sql_literal(name));
   const auto rows = primary.ask(fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM {} WHERE "
@@ -210,12 +209,12 @@ std::vector<std::string> compare_settings(const OwnServer& server, const MysqlCl
                                 tool_timeout);
   // For its help, the server loads plugins, also those that a file in its data directory names.
   const auto user = mysql::Owner(server.settings).user();
-  if (!rows || !user) return {};
+  if (!rows || !user) return rows ? user.error() : rows.error();
   const auto printed = run_child(
       Command{.argv = {server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
               .as = *user},
       boot_time() + tool_timeout);
-  if (!printed) return {};
+  if (!printed) return printed.error();
   ServerSettings there;
   for (const auto& row : *rows)
     if (row.size() == 2) there[row[0]] = row[1];

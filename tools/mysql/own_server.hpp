@@ -46,8 +46,9 @@ ServerSettings printed_settings(std::string_view output);
 /// ignored.
 std::vector<std::string> differences(const ServerSettings& here, const ServerSettings& there, std::string_view node);
 
-/// Compares the primary with this node's configuration. Settings that cannot be queried are ignored.
-std::vector<std::string> compare_settings(const OwnServer& server, const MysqlClient& primary, std::string_view node);
+/// Compares the primary with this node's configuration.
+Result<std::vector<std::string>> compare_settings(const OwnServer& server, const MysqlClient& primary,
+                                                  std::string_view node);
 
 // The services that start a database server at boot and must be disabled in a cluster: systemd units, or init scripts
 // if systemd is not running.

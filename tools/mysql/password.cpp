@@ -61,12 +61,14 @@ Result<std::vector<std::string>> databases_with_derived_password() {
   if (!all) return all;
   for (const std::string& resource : *all) {
     const auto file = mysql::load_credentials(SetupNames{resource}.credentials_file());
+    if (!file && file.error().code != Errc::not_found) return file.error();
     const auto round = file ? mysql::parse_password_round(file->replication.round.value_or("")) : std::nullopt;
     if (!round || !round->file.empty()) continue;
-    for (const mysql::Product product : mysql::all_products)
-      if (const auto possible = mysql::possible_passwords(resource, *round, true, product);
-          possible && has(*possible, file->replication.password.value_or("")))
-        derived.push_back(resource);
+    for (const mysql::Product product : mysql::all_products) {
+      const auto possible = mysql::possible_passwords(resource, *round, true, product);
+      if (!possible) return possible.error();
+      if (has(*possible, file->replication.password.value_or(""))) derived.push_back(resource);
+    }
   }
   return derived;
 }

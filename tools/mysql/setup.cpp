@@ -70,12 +70,14 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
   }
   seen.answers = true;
   seen.crmd = crmd_answers();
-  bool cut_off = false;
+  Result<bool> cut_off = false;
   const auto asked = run_command([&](ToolContext& here) {
-    cut_off = is_cut_off(here);
+    cut_off = read_cut_off(here);
     return 0;
   });
-  if (asked && cut_off)
+  if (!asked || !cut_off)
+    seen.faults.push_back(asked ? cut_off.error().what : asked.error().what);
+  else if (*cut_off)
     seen.faults.emplace_back(
         "this node is cut off from the cluster, so nothing can be changed here: 'systole status' says what to do");
   seen.cib = read_cib(*cib, names);

@@ -39,11 +39,6 @@ bool await(const ViewReader& read_view, Time deadline, const std::function<bool(
   return false;
 }
 
-bool is_cut_off(const ToolContext& here) {
-  const auto known = read_cut_off(here);
-  return known && *known;
-}
-
 Result<bool> read_cut_off(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
@@ -91,6 +86,7 @@ bool is_switched(const MysqlView& view, const std::string& target) {
 Result<void> check_configuration(const MysqlView& view, const std::string& target, bool skips_checks) {
   const std::string& from = view.record.primary;
   const auto home = query_cib(home_xpath({view.resource}));
+  if (!home && home.error().code != Errc::not_found) return home.error();
   if (home && cib::select_first(*home, "//expression", "value") == from)
     return Error{
         Errc::refused,
@@ -138,7 +134,7 @@ int check_clients(ToolContext& here, const ViewReader& read_view, const std::str
 }
 
 int report_failure(ToolContext& here, const std::string& target, const std::string& why, const ViewReader& read_view) {
-  if (is_cut_off(here))
+  if (const auto cut_off = read_cut_off(here); cut_off && *cut_off)
     here.err += fmt::format(
         "{}: this node is not part of the cluster at the moment ('systole status' says why), so the outcome is not "
         "known here. Run 'systole mysql status' on {}\n",

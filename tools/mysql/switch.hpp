@@ -14,8 +14,6 @@ bool is_switched(const MysqlView& view, const std::string& target);
 /// Returns whether this node has lost the cluster (expelled, no leader, no quorum), so that it may know only old facts
 /// about others.
 Result<bool> read_cut_off(const ToolContext& here);
-/// The same, but true only if that is known.
-bool is_cut_off(const ToolContext& here);
 
 /// Returns why this node is the wrong one for a command about its database: it is a witness; "" if it is not.
 std::string refusal_of_witness(const ToolContext& here);

@@ -55,7 +55,7 @@ Said wait_for_redundancy(const Scenario& scenario) {
 
 /// What `systole mysql` sees on n1.
 MysqlView mysql_view(const Shop& shop, const Situation& situation) {
-  MysqlView view{.resource = "db", .self = "n1", .cut_off = is_cut_off(shop.here)};
+  MysqlView view{.resource = "db", .self = "n1", .cut_off = read_cut_off(shop.here).value()};
   if (const auto found = situation.databases.find("db"); found != situation.databases.end()) {
     view.record = view.own = found->second.record;
     view.shared = view.record;

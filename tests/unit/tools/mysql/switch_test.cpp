@@ -92,15 +92,15 @@ TEST(MysqlStatus, of_an_isolated_node_claims_nothing_about_other_nodes) {
   test::FakeDaemon daemon;
   ToolContext here;
   here.daemon = &daemon;
-  EXPECT_FALSE(is_cut_off(here));
+  EXPECT_FALSE(read_cut_off(here).value());
   daemon.cluster.nodes.front().joined = false;
-  EXPECT_TRUE(is_cut_off(here)) << "the leader has expelled it";
+  EXPECT_TRUE(read_cut_off(here).value()) << "the leader has expelled it";
   daemon.cluster.nodes.front().joined = true;
   daemon.cluster.nodes.front().witness = true;
   daemon.cluster.nodes.front().joined = false;
-  EXPECT_FALSE(is_cut_off(here)) << "a witness gets no work from the leader";
+  EXPECT_FALSE(read_cut_off(here).value()) << "a witness gets no work from the leader";
   daemon.cluster.leader.clear();
-  EXPECT_TRUE(is_cut_off(here));
+  EXPECT_TRUE(read_cut_off(here).value());
 
   MysqlView view = healthy();
   EXPECT_EQ(mysql_status_code(view), 0);
