@@ -22,7 +22,7 @@ Duration lost_after(const agents::Call& call) {
 
 }  // namespace
 
-std::string DatadirManifest::identity() const {
+Result<std::string> DatadirManifest::identity() const {
   return database_identity(settings_);
 }
 

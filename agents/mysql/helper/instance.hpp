@@ -21,7 +21,7 @@ class DatadirManifest : public Manifest {
   /// `settings` must outlive this object.
   explicit DatadirManifest(const Settings& settings) : settings_(settings) {}
 
-  std::string identity() const override;
+  Result<std::string> identity() const override;
   Result<std::string> give_identity() const override;
   bool has_been_used() const override;
   Result<std::string> why_incomplete() const override;

@@ -442,7 +442,8 @@ void RequestPolicy::request_restart(const std::map<std::string, Report>& reports
 /// Passes the request on to the job `repair`, once, and answers when that has begun or refused the copy.
 void RequestPolicy::take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty) {
   const auto repairs = instance_.state.repairs();
-  if (!repairs || request.subject != instance_.manifest.identity()) return;
+  const auto identity = instance_.manifest.identity();
+  if (!repairs || !identity || request.subject != *identity) return;
   is_faulty = is_faulty || repairs->progress.needs_copy();
   const RepairRequest& taken = repairs->request;
   if (taken.by != request.by && (is_faulty || request.skips_checks)) {

@@ -256,7 +256,7 @@ class Manifest {
   virtual ~Manifest() = default;
 
   /// no_database: there is no database, or it has no identity yet.
-  virtual std::string identity() const = 0;
+  virtual Result<std::string> identity() const = 0;
   /// Like identity(), but a database without one gets one.
   virtual Result<std::string> give_identity() const = 0;
   /// Returns whether there is a database that has been in use. A copy that has never run is not one.

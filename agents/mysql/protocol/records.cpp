@@ -53,6 +53,12 @@ bool may_have_missed_rewind(const Instance& instance, const Record& record) {
   return !stored || stored->rewinds < record.rewinds;
 }
 
+/// Returns "" if the identity is unknown. Such a database may be the one that the record names.
+std::string identity_for_report(const Instance& instance) {
+  const auto identity = instance.manifest.identity();
+  return identity ? *identity : std::string{};
+}
+
 }  // namespace
 
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker) {
@@ -189,7 +195,7 @@ Result<bool> still_doubts(const Instance& instance, const Record& own, Time dead
 void publish_down(const Instance& instance, Time deadline) {
   const auto own = instance.state.read();
   if (!own) instance.host.say(Say::Level::error, own.error().what);
-  const std::string identity = instance.manifest.identity();
+  const std::string identity = identity_for_report(instance);
   bool knows = own.has_value();
   if (own && !own->exists()) {
     const auto record = instance.manager.record(deadline);
@@ -218,7 +224,7 @@ void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.
   if (const auto kept = keep_own(instance, without); !kept)
     return instance.host.say(Say::Level::error, kept.error().what);
-  if (const auto reported = instance.manager.publish(down_report(without, instance.manifest.identity()), deadline);
+  if (const auto reported = instance.manager.publish(down_report(without, identity_for_report(instance)), deadline);
       !reported)
     instance.inform(reported.error().what);
   if (instance.manager.replace_record(*record, without, deadline) != Outcome::done) return;

@@ -18,6 +18,12 @@ struct StartPlan {
   Launch launch = {};
 };
 
+/// A database that cannot be identified does not acknowledge. The helper corrects that if it is the one in sync.
+bool is_known_in_sync(const Instance& instance, const Record& record) {
+  const auto identity = instance.manifest.identity();
+  return identity && is_in_sync(record, instance.self(), *identity);
+}
+
 Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
   const auto own = instance.state.read();
   if (!own) return own.error();
@@ -31,7 +37,7 @@ Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
   // not remove any. The rejoin saves them.
   plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
   plan.launch.primary = primary;
-  plan.launch.acknowledges = is_in_sync(plan.record, instance.self(), instance.manifest.identity());
+  plan.launch.acknowledges = is_known_in_sync(instance, plan.record);
   plan.launch.flushes =
       plan.launch.acknowledges && flushes_relay_log(instance.rules.flushes, durability_of(instance, deadline));
   return plan;
@@ -248,7 +254,7 @@ Result<History> follow(const Instance& instance, const Lock& lock, const std::st
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   const auto may_acknowledge = [&] {
     const auto now = instance.state.read();
-    return now && is_in_sync(*now, instance.self(), instance.manifest.identity());
+    return now && is_known_in_sync(instance, *now);
   };
   return instance.server.follow(lock, node, may_acknowledge, deadline);
 }

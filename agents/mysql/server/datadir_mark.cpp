@@ -134,15 +134,15 @@ Result<void> forget_copied(const Settings& settings) {
   return mark_of_copy(settings, settings.datadir).remove();
 }
 
-std::string database_identity(const Settings& settings) {
+Result<std::string> database_identity(const Settings& settings) {
   const auto text = identity_mark(settings).text();
+  if (!text && text.error().code != Errc::not_found) return text;
   return text && is_word(*text) ? *text : std::string(no_database);
 }
 
 Result<std::string> give_identity(const Settings& settings) {
-  const auto known = identity_mark(settings).text();
-  if (known ? is_word(*known) : known.error().code != Errc::not_found) return known;
-  if (!is_folder(settings.datadir + "/mysql")) return std::string(no_database);
+  const auto known = database_identity(settings);
+  if (!known || *known != no_database || !may_exist(settings.datadir + "/mysql")) return known;
   std::uint64_t bits = 0;
   while (::getrandom(&bits, sizeof bits, 0) != sizeof bits) continue;
   const std::string made = fmt::format("{:016x}", bits);

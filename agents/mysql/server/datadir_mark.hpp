@@ -61,8 +61,8 @@ inline DatadirMark identity_mark(const Settings& settings) {
   return {settings, "identity"};
 }
 /// no_database: there is no database, or it has no identity yet.
-std::string database_identity(const Settings& settings);
-/// Like database_identity(), but a database without an identity gets one. An identity that cannot be read is an error.
+Result<std::string> database_identity(const Settings& settings);
+/// Like database_identity(), but a database without an identity gets one.
 Result<std::string> give_identity(const Settings& settings);
 
 // Marks of databases that cannot follow a primary as they are.

@@ -538,12 +538,12 @@ TEST(MysqlFirstCopy, never_replaces_the_database_by_itself) {
   EXPECT_EQ(running.code, 1) << running.err;
   EXPECT_FALSE(CopyPlaces(settings_on(rig, "n2")).replace(Lock(nullptr), fresh_folder(rig, "other")));
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
-  const std::string identity = database_identity(settings_on(rig, "n2"));
+  const std::string identity = database_identity(settings_on(rig, "n2")).value();
   const Answer copied = rig.call("n2", "copy", {{"CRM_meta_timeout", "120000"}});
   EXPECT_EQ(copied.code, 0) << copied.err;
   EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-incoming"});
   EXPECT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
-  EXPECT_EQ(database_identity(settings_on(rig, "n2")), identity);
+  EXPECT_EQ(database_identity(settings_on(rig, "n2")).value(), identity);
 }
 
 /// An attacker who sends a copy or replaces a plugin of the tool controls the database, but must not become root.

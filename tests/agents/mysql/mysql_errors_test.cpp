@@ -182,6 +182,16 @@ TEST(MysqlErrors, a_damaged_stored_record_is_not_a_missing_one) {
   EXPECT_EQ(server.stored_record(boot_time() + wait_timeout).error().code, Errc::corrupt);
 }
 
+TEST(MysqlErrors, an_unreadable_identity_is_not_another_database) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  for (const char* const action : {"demote", "stop"}) ASSERT_EQ(rig.call("n1", action).code, 0);
+  std::filesystem::resize_file(rig.folder("n1") + "/data/systole_manifest", 1);
+  std::filesystem::remove(rig.folder("n1") + "/kept/records/db");
+  ASSERT_EQ(rig.call("n1", "stop").code, 0);
+  EXPECT_FALSE(parse_report(rig.attribute("n1", "db-report"))) << "its database may know a newer record";
+}
+
 TEST(MysqlErrors, an_unknown_address_is_not_the_nodes_name) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);

@@ -124,7 +124,7 @@ class PortProcess final : public Process,
   Result<void> change_repairs(const std::function<void(mysql::Repairs&)>& change) const override;
 
   // mysql::Manifest
-  std::string identity() const override { return database().identity; }
+  Result<std::string> identity() const override { return database().identity; }
   Result<std::string> give_identity() const override;
   bool has_been_used() const override { return true; }
   Result<std::string> why_incomplete() const override;
