@@ -19,12 +19,6 @@ bool wrong_primary(const Facts& facts, const Replication& replication) {
   return replication.host != facts.primary_host || replication.port != facts.primary_port;
 }
 
-/// What another primary has said about this history no longer counts, and neither does an error from before both
-/// threads were stopped.
-bool must_be_set_up(const Facts& facts, const Replication& replication) {
-  return wrong_primary(facts, replication) || (!facts.primary_host.empty() && !replication.sql_running);
-}
-
 Repair repair_of(const Facts& facts, const Replication& replication) {
   if (wrong_primary(facts, replication)) return Repair::follow;
   // The password of the replication account was changed, but the receiver still uses the old one.
@@ -55,13 +49,6 @@ std::string reason_to_evict(const Replication& replication, const Limits& limits
 }
 
 Verdict judge_replica(const Facts& facts, const Replication& replication, const Limits& limits) {
-  if (says_diverged(replication))
-    return {.code = generic,
-            .reason = fmt::format("this database has transactions that the primary {} does not have ({}): save what "
-                                  "you need, then give this node a new copy of the primary",
-                                  replication.host, replication.io_error),
-            .repair = must_be_set_up(facts, replication) ? Repair::follow : Repair::none,
-            .may_have_diverged = true};
   if (!facts.why_incomplete.empty())
     return {.code = success,
             .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.why_incomplete),
@@ -88,7 +75,8 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
     verdict.reason = fmt::format("{} s behind the primary, more than max_slave_lag={}", *replication.behind_s,
                                  limits.max_slave_lag_s);
   } else if (!flows && replication.io_errno != 0) {
-    verdict.reason = fmt::format("no connection to the primary {}: error {}: {}", replication.host,
+    verdict.reason = fmt::format("{} the primary {}: error {}: {}",
+                                 cannot_be_served(replication) ? "cannot follow" : "no connection to", replication.host,
                                  replication.io_errno, replication.io_error);
   }
   verdict.readable = flows && !late;

@@ -18,10 +18,7 @@ Verdict with_progress(Verdict verdict, const RepairProgress& progress, bool awai
   if (verdict.readable && !progress.is_under_way()) return verdict;  // any result of the last repair is outdated
   switch (progress.kind) {
     case none:
-      // The repair has yet to find out whether a rollback or a copy helps.
-      if (awaits_copy || (verdict.may_have_diverged && verdict.code != 0))
-        return verdict_of(OcfCode::degraded, verdict.reason);
-      return verdict;
+      return awaits_copy ? verdict_of(OcfCode::degraded, verdict.reason) : verdict;
     case rejoining:
       return verdict_of(OcfCode::degraded, fmt::format("rejoining: {} (since {})", progress.text, progress.since));
     case copying:

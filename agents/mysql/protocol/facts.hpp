@@ -73,15 +73,10 @@ struct Replication {
   }
 };
 
-/// Whether the primary has refused to send its log from this replica's position, for example because it was purged.
+/// Whether the primary has refused to send its log from this replica's position. The error is the same if the log
+/// was purged and if the histories differ; only a comparison of the histories tells.
 inline bool cannot_be_served(const Replication& replication) {
   return replication.io == IoThread::stopped && replication.was_refused();
-}
-
-/// Whether the server reports that its history differs from the primary's.
-inline bool says_diverged(const Replication& replication) {
-  const auto says = [&](std::string_view words) { return replication.io_error.find(words) != std::string::npos; };
-  return replication.was_refused() && (says("diverged") || says("not in the master") || says("more GTIDs than the"));
 }
 
 /// The variables that are read with one statement.

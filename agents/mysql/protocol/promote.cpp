@@ -315,10 +315,8 @@ class Promotion {
 
 /// A database that cannot be promoted publishes an empty history, and so takes no part in the election.
 Result<History> history_for_election(const Instance& instance, Time deadline) {
-  const auto status = instance.server.status(deadline);
   const auto lacks = instance.manifest.why_incomplete();
-  const bool has_diverged = status && status->replication && says_diverged(*status->replication);
-  if (has_diverged || instance.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
+  if (instance.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
   return instance.server.history(deadline);
 }
 

@@ -159,8 +159,7 @@ std::optional<Fault> fault_of_replication(const Replication& status) {
   };
   if (status.sql_errno != 0) return of_applier(status.sql_errno, status.sql_error);
   if (status.io == IoThread::running || status.io_errno == 0) return std::nullopt;
-  constexpr unsigned fatal_reading_log = 1236;  // the primary no longer has what this replica needs
-  if (status.io_errno == fatal_reading_log) return of_applier(status.io_errno, status.io_error);
+  if (status.was_refused()) return of_applier(status.io_errno, status.io_error);
   return fault_of_connection(status.io_errno, status.io_error);
 }
 

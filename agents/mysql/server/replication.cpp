@@ -233,7 +233,7 @@ bool caught_up(LocalServer& server, const History& position, Deadline deadline) 
     const auto status = server.replication(deadline);
     const auto applied = server.applied(deadline);
     if (status && *status && applied && (*status)->io == IoThread::running && contains(*applied, position)) return true;
-    if (status && *status && says_diverged(**status)) return false;
+    if (status && *status && cannot_be_served(**status)) return false;
   } while (pause_for(poll_pause, deadline.at()));
   return false;
 }

@@ -135,7 +135,7 @@ std::vector<Case> suitability() {
                  f.replication->io_error =
                      "… it probably means that the slave has diverged due to executing extra errant transactions";
                }),
-       1, false, Repair::none},
+       0, false, Repair::start_io},
       {"another error 1236: the primary has purged its logs, our server is sound",
        changed(replica(),
                [](Facts& f) {
@@ -190,12 +190,15 @@ TEST(Judge, restarts_a_converted_replica_that_logs_no_updates) {
   EXPECT_EQ(judge(facts, {.may_restart = true}).code, 0) << "it may have to take over";
 }
 
-TEST(JudgeOnMysql, recognizes_the_error_for_diverged_histories) {
-  Replication replication{.io_errno = 13114};
-  replication.io_error = "Got fatal error 1236 from source: 'Replica has more GTIDs than the source has'";  // by hand
-  EXPECT_TRUE(says_diverged(replication));
-  replication.io_error = "Got fatal error 1236 from source: 'Cannot replicate because the source purged logs'";
-  EXPECT_FALSE(says_diverged(replication));
+TEST(Judge, has_the_histories_compared_whatever_a_refusal_says) {
+  for (const unsigned number : {1236U, 13114U}) {
+    Facts facts = replica();
+    facts.replication->io = IoThread::stopped;
+    facts.replication->io_errno = number;
+    EXPECT_TRUE(judge(facts, {}).may_have_diverged);
+    facts.replication->sql_running = false;
+    EXPECT_EQ(judge(facts, {}).repair, Repair::follow) << "which begins with the comparison";
+  }
 }
 
 void check(const std::vector<Case>& cases, bool evict = false) {
