@@ -229,6 +229,8 @@ void check_data(Joining& it) {
   it.data = check_datadir(it.server.settings);
   if (!it.needs_copy()) return;
   check_other_files(it);
+  if (const auto possible = mysql::CopyPlaces(it.server.settings).check_replaceable(); !possible)
+    it.faults.push_back(possible.error().what);
   if (it.has_no_user_data() || it.options.discard_data) return;
   const std::string what = it.data.state == State::in_use
                                ? fmt::format("'{}' contains databases: {}", datadir, join(it.data.databases, ", "))

@@ -236,6 +236,7 @@ class RestoreRun {
   }
 
   Result<void> build() {
+    if (auto possible = places_.check_replaceable(); !possible) return possible;
     mysql::Settings restored = server_.settings;
     restored.datadir = rebuilt_;
     auto side = rebuild(server_, *plan_, places_.restoring(), "restore");
@@ -249,7 +250,6 @@ class RestoreRun {
     if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has an invalid primary record"};
     journal_.epoch = record->epoch;
     if (auto stopped = side->stop(); !stopped) return stopped;
-    if (auto movable = places_.check_movable(rebuilt_); !movable) return movable;
     if (auto kept = mysql::keep_persisted(server_.settings, rebuilt_); !kept) return kept;
     if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
     // Before the identity says that the database is complete.

@@ -54,6 +54,7 @@ CopyFacts LocalRepairPort::copy_facts() {
 }
 
 Result<void> LocalRepairPort::check_room() {
+  if (auto possible = CopyPlaces(settings_).check_replaceable(); !possible) return possible;
   const auto bytes = size_of_database(settings_);
   return bytes ? mysql::check_room(*bytes, settings_.datadir) : bytes.error();
 }

@@ -189,14 +189,24 @@ Result<void> CopyPlaces::check_movable(const std::string& database) const {
       return Error{Errc::refused, fmt::format("'{}' cannot be moved: unmount it", path)};
   }
   // Only an attempt shows a project quota or an encryption policy.
-  constexpr const char* name = ".systole-move-test";
+  const std::string file = fmt::format("{}move-test-{}", hidden, last_part(datadir_));
+  const char* const name = file.c_str();
   const Fd from = open_folder(database), to = open_folder(datadir_);
-  if (from && to && (::mknodat(from.get(), name, S_IFREG | 0600, 0) == 0 || errno == EEXIST) &&
-      ::renameat(from.get(), name, to.get(), name) == 0 && ::renameat(to.get(), name, from.get(), name) == 0 &&
-      ::unlinkat(from.get(), name, 0) == 0)
-    return {};
-  const char* const advice = errno == EXDEV ? " (make it a mount point; a bind mount is enough)" : "";
-  return errno_error(fmt::format("moving a file from '{}' to '{}'{}", database, datadir_, advice));
+  const bool moves = from && to && (::mknodat(from.get(), name, S_IFREG | 0600, 0) == 0 || errno == EEXIST) &&
+                     ::renameat(from.get(), name, to.get(), name) == 0 &&
+                     ::renameat(to.get(), name, from.get(), name) == 0;
+  const int why = errno;
+  for (const Fd* const folder : {&from, &to}) ::unlinkat(folder->get(), name, 0);
+  if (moves) return {};
+  const char* const advice = why == EXDEV ? " (make it a mount point; a bind mount is enough)" : "";
+  return errno_error(fmt::format("moving a file from '{}' to '{}'{}", database, datadir_, advice), why);
+}
+
+Result<void> CopyPlaces::check_replaceable() const {
+  if (!located_) return located_;
+  if (const auto name = free_name(); !name) return name.error();
+  // A workspace inherits the quota and the encryption of its parent, and so does a datadir that is yet to be created.
+  return may_exist(datadir_) ? check_movable(folder_of(incoming())) : Result<void>();
 }
 
 Result<void> CopyPlaces::make_ready(const Lock& lock, const std::string& database,

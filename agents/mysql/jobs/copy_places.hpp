@@ -51,6 +51,8 @@ class CopyPlaces {
   /// Names in the datadir that the server must not treat as databases.
   std::vector<std::string> hidden_folders() const;
 
+  /// Fails if make_ready() would refuse any database. Call this before one is built, which can take hours.
+  Result<void> check_replaceable() const;
   /// Fails if files could not be moved between the datadir and the database in this folder.
   Result<void> check_movable(const std::string& database) const;
   /// Decides that the complete database in the folder replaces the present one, whose server may still run. The present

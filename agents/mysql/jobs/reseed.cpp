@@ -127,7 +127,7 @@ Result<void> Reseed::check_server(Deadline deadline) {
 
 Result<void> Reseed::fetch(Deadline deadline) {
   if (auto good = check_server(deadline); !good) return good;
-  if (const auto name = places_.free_name(); !name) return Error{Errc::refused, name.error().what};
+  if (auto possible = places_.check_replaceable(); !possible) return possible;
   if (auto copied = Joiner(settings_, from_, series_, log_).fetch(places_.incoming(), deadline); !copied) return copied;
   return keep_persisted(settings_, database_in(places_.incoming()));
 }

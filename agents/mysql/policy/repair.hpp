@@ -38,7 +38,7 @@ class RepairPort {
 
   /// The caller sets CopyFacts::epoch and CopyFacts::asked.
   virtual CopyFacts copy_facts() = 0;
-  /// Fails if the disk has no room for a second database of this size.
+  /// Fails if the disk has no room for a second database of this size, or if that could not replace this one.
   virtual Result<void> check_room() = 0;
   /// Receives a copy beside the running server. `begins` is called when the donor starts to send.
   virtual Result<void> fetch_copy(const std::string& donor, const Progress& progress,

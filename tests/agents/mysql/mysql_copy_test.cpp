@@ -430,6 +430,22 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   ASSERT_EQ(::umount(datadir.c_str()), 0);
 }
 
+TEST(MysqlReseed, does_not_begin_with_a_mount_below_the_datadir) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can mount";
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
+  ASSERT_EQ(::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
+  const std::string schema = rig.folder("n2") + "/data/mysql";
+  ASSERT_EQ(::mount(schema.c_str(), schema.c_str(), nullptr, MS_BIND, nullptr), 0);
+  Log log;
+  std::vector<std::string> reported;
+  EXPECT_FALSE(reseed(rig, log, reported));
+  EXPECT_EQ(reported, std::vector<std::string>{}) << "no donor was asked";
+  EXPECT_TRUE(flows(rig, "n2"));
+  EXPECT_EQ(::umount(schema.c_str()), 0);
+}
+
 TEST(MysqlReseed, may_die_at_any_step_and_is_retried) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
