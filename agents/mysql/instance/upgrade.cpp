@@ -8,6 +8,7 @@
 #include "agents/mysql/jobs/login_relay.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
@@ -54,9 +55,10 @@ Result<void> run_upgrade_in(const std::string& scratch, const Settings& settings
                                      said.substr(said.size() - std::min(said.size(), said_bytes_max)))};
 }
 
-/// `from` is noted first, so that an interrupted run leaves it behind, in a file that the server's user can replace.
+/// `from` is noted first: in the manifest, and for the program in a file that the server's user can replace.
 Result<void> run_upgrade(agents::Call& call, const Settings& settings, const Version& from, UpgradeScope scope,
                          Deadline deadline) {
+  if (auto marked = upgrade_mark(settings).set(to_string(from)); !marked) return marked;
   if (auto noted = note_checked_version(settings, from); !noted) return noted;
   const auto scratch = ScratchFolder::in(call.paths().state, "systole-upgrade");
   return scratch ? run_upgrade_in(scratch->path(), settings, scope, deadline) : scratch.error();
@@ -87,7 +89,8 @@ Result<std::optional<Version>> outdated_system_tables(const Settings& settings, 
 
 void upgrade_system_tables(agents::Call& call, const Settings& settings, const Version& from, Deadline deadline) {
   auto done = run_upgrade(call, settings, from, UpgradeScope::system_tables, deadline);
-  if (done) done = note_checked_version(settings, from);  // the program notes the new version even after this part
+  // The program notes the new version even after this part, which would mislead the distribution's tools.
+  if (done) done = note_checked_version(settings, from);
   if (done)
     call.log().notice("upgraded the system tables from MariaDB {}; 'systole mysql upgrade' checks the other tables",
                       series_of(from));
@@ -105,10 +108,7 @@ Result<void> upgrade_all_tables(agents::Call& call, const Settings& settings, De
   if (!data->needs_upgrade_for(*running)) return {};
   auto done = run_upgrade(call, settings, *data->checked, UpgradeScope::all_tables, deadline);
   if (done) done = check_upgraded(settings, deadline);
-  if (done) return {};
-  if (const auto noted = note_checked_version(settings, *data->checked); !noted)  // so that it is still needed
-    call.log().warning("{}", noted.error().what);
-  return done;
+  return done ? upgrade_mark(settings).remove() : done;
 }
 
 const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServer& seen) {

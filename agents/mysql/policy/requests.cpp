@@ -466,9 +466,7 @@ void RequestPolicy::take_upgrade_request(SeenServer& seen, const AdminRequest& r
   if (repairs->request.by == request.by) {
     seen.tasks.answers = request.by;
     seen.tasks.refusal = repairs->request.refusal;
-  } else if (status->is_alive()) {
-    seen.release.old_tables = true;  // the job has yet to check the work of mariadb-upgrade
-  } else if (seen.release.old_tables && instance_.host.time() >= next_upgrade_) {
+  } else if (!status->is_alive() && seen.release.old_tables && instance_.host.time() >= next_upgrade_) {
     next_upgrade_ = instance_.within(upgrade_again);
     probe("upgrade of the tables");
     instance_.warn_unless(port_.start_upgrade(request.by), "the upgrade of the tables");

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
@@ -57,6 +58,9 @@ Result<DataVersion> read_data_version(const Settings& settings) {
     found.checked = version.value_or(Version{});
     if (version) break;
   }
+  const auto unchecked = upgrade_mark(settings).text();  // last, because it is set before these files change
+  if (!unchecked && unchecked.error().code != Errc::not_found) return unchecked.error();
+  if (unchecked) found.checked = parse_version(*unchecked).value_or(Version{});
   return found;
 }
 

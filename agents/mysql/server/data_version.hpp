@@ -15,7 +15,7 @@ struct DataVersion {
   /// The server that last defined the system tables. mariadb-upgrade defines them again.
   std::optional<Version> system_tables = {};
   /// The last completed run of mariadb-upgrade; 0.0.0 if none has completed. A copy lacks the file with this version,
-  /// and then that of the system tables counts.
+  /// and then that of the system tables counts. While upgrade_mark() is set, its version counts.
   std::optional<Version> checked = {};
 
   bool needs_upgrade_for(const Version& server) const { return checked && checked->series() < server.series(); }

@@ -65,6 +65,12 @@ Result<std::string> database_identity(const Settings& settings);
 /// Like database_identity(), but a database without an identity gets one.
 Result<std::string> give_identity(const Settings& settings);
 
+/// An upgrade from the version in its text has begun, and its result has not been checked. mariadb-upgrade notes the
+/// new version in a file of its own, even if it could not rebuild a table.
+inline DatadirMark upgrade_mark(const Settings& settings) {
+  return {settings, "upgrade"};
+}
+
 // Marks of databases that cannot follow a primary as they are.
 
 /// Errant transactions are being undone (rejoin.hpp), and the database is in an intermediate state.

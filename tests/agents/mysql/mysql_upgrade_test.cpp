@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include <cstdlib>
 #include "agents/mysql/jobs/login_relay.hpp"
@@ -89,6 +91,36 @@ TEST(MysqlUpgrade, is_still_needed_if_a_table_stays_broken) {
   EXPECT_EQ(upgraded.code, 1);
   EXPECT_NE(upgraded.err.find("`d`.`broken`"), std::string::npos) << upgraded.err;
   EXPECT_EQ(read_data_version(settings_on(rig, "n1"))->checked, (Version{10, 6, 11}));
+}
+
+TEST(MysqlUpgrade, that_is_killed_before_its_check_is_still_needed) {
+  Rig rig({"n1"});
+  make_data_of(rig, "n1", 100611);
+  const Settings settings = settings_on(rig, "n1");
+  const Version installed = *installed_version(settings, Deadline::in(30s));
+  const std::string binary = rig.folder("n1") + "/mariadbd", program = rig.folder("n1") + "/mariadb-upgrade";
+  fs::copy_file(settings.binary, binary);
+  const std::string notes =
+      fmt::format("#!/bin/sh\necho {}-MariaDB >{}/mysql_upgrade_info\n", to_string(installed), settings.datadir);
+  ASSERT_TRUE(write_file(program, notes, false, 0755));
+  const Extra beside{{"binary", binary}, {"CRM_meta_timeout", "600000"}};
+  ASSERT_EQ(rig.call("n1", "start", beside).code, 0);
+
+  const std::string parent = settings.datadir + "/parent";
+  ASSERT_TRUE(write_file(
+      program,
+      fmt::format("{0}echo $PPID >{1}.new\nmv {1}.new {1}\nwhile [ -e {1} ]; do sleep 0.1; done\n", notes, parent),
+      false, 0755));
+  std::jthread killer([&] {
+    if (eventually([&] { return fs::exists(parent); })) ::kill(std::stoi(text_of(parent)), SIGKILL);
+    fs::remove(parent);
+  });
+  EXPECT_NE(rig.call("n1", "upgrade", beside).code, 0);
+  EXPECT_TRUE(read_data_version(settings)->needs_upgrade_for(installed));
+
+  ASSERT_TRUE(write_file(program, notes, false, 0755));
+  EXPECT_EQ(rig.call("n1", "upgrade", beside).code, 0);
+  EXPECT_FALSE(read_data_version(settings)->needs_upgrade_for(installed));
 }
 
 TEST(MysqlUpgrade, is_not_needed_for_a_copy_of_this_series) {
