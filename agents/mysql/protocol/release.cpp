@@ -111,10 +111,13 @@ std::string why_no_copy(const Releases& releases, const std::string& joiner, con
                                      : "see upgrading.md, 'The upgraded replica needs a new copy'");
 }
 
+bool is_older(const Release& replica, const Release& primary) {
+  return replica.running && primary.running && replica.running->series() < primary.running->series();
+}
+
 bool is_older(const Releases& releases, const std::string& replica, const std::string& primary) {
-  if (!releases.contains(replica) || !releases.contains(primary)) return false;
-  const auto &own = releases.at(replica).running, &theirs = releases.at(primary).running;
-  return own && theirs && own->series() < theirs->series();
+  return releases.contains(replica) && releases.contains(primary) &&
+         is_older(releases.at(replica), releases.at(primary));
 }
 
 std::string why_no_restart(const Releases& releases) {

@@ -51,6 +51,7 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
 /// the way. The installed versions count, too, because a copy is made and prepared by programs of the same packages.
 std::string why_no_copy(const Releases& releases, const std::string& joiner, const std::string& donor);
 /// Returns whether `replica` runs an older series than `primary`, so that it cannot follow it.
+bool is_older(const Release& replica, const Release& primary);
 bool is_older(const Releases& releases, const std::string& replica, const std::string& primary);
 /// Returns why a plain restart of all servers would be, or would disturb, an upgrade; "" if it would not.
 std::string why_no_restart(const Releases& releases);

@@ -188,6 +188,13 @@ Supervisor::Answer Supervisor::act(const EndStreams&) {
   return done(instance_.server.end_streams(quickly()), "connections of replicas");
 }
 
+Supervisor::Answer Supervisor::act(const StopFollowing&) {
+  return with_lock("replication", [&](const Lock& lock) {
+    const auto drained = instance_.server.drain(lock, soon());
+    return drained ? instance_.server.end_replication(lock, soon()) : drained.error();
+  });
+}
+
 Supervisor::Answer Supervisor::act(const Flush& flush) {
   return with_lock("the relay log",
                    [&](const Lock& lock) { return instance_.server.flush_relay_log(lock, flush.on, soon()); });

@@ -49,6 +49,7 @@ class Supervisor {
   Answer act(const KeepOwn& keep);
   Answer act(const Acknowledge& set);
   Answer act(const EndStreams&);
+  Answer act(const StopFollowing&);
   Answer act(const Flush& flush);
   Answer act(const HoldWrites& hold);
   Answer act(const RepairHistory& repair);

@@ -66,10 +66,17 @@ bool SyncView::is_member(const std::string& node) const {
   return has(cluster.members, node);
 }
 
+bool SyncView::has_newer_primary() const {
+  const Report* const primary = report_of(record().primary);
+  return primary != nullptr && primary->kind == Report::Kind::primary && is_member(record().primary) &&
+         is_older(server.release, primary->release);
+}
+
 bool SyncView::is_fit(const std::string& node) const {
   const Report* const reported = report_of(node);
   return reported != nullptr && reported->kind == Report::Kind::replica && reported->streams &&
-         reported->behind_s == 0 && reported->epoch == record().epoch && node != rules.self && is_member(node);
+         reported->behind_s == 0 && reported->epoch == record().epoch && node != rules.self && is_member(node) &&
+         !is_older(reported->release, server.release);
 }
 
 void SyncView::write(const Record& wanted, bool own_first, SyncEffects& out) {

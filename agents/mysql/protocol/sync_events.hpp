@@ -146,6 +146,8 @@ struct Acknowledge {
 /// Closes the connections of all replicas. The server counts a dead connection for a minute or longer, while it or the
 /// kernel tries to reach the other end. Live replicas reconnect immediately, without permission to acknowledge.
 struct EndStreams {};
+/// Applies what was received, and removes the replication. A repair sets it up again as soon as that is possible.
+struct StopFollowing {};
 /// Sets sync_relay_log, so that acknowledged transactions are on the disk. This is done only for the in-sync replica:
 /// until commits wait for it, even an invited one falls behind for good if it flushes each event.
 struct Flush {
@@ -168,9 +170,9 @@ struct Say {
   enum class Level { info, notice, warning, error } level = Level::notice;
   std::string text;
 };
-using SyncEffect =
-    std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge, EndStreams, Flush,
-                 AskStopped, RevokeAckOnReconnect, KillServer, Publish, Say, HoldWrites, RepairHistory>;
+using SyncEffect = std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge,
+                                EndStreams, StopFollowing, Flush, AskStopped, RevokeAckOnReconnect, KillServer, Publish,
+                                Say, HoldWrites, RepairHistory>;
 
 struct SyncRules {
   std::string self;

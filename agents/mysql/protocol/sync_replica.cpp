@@ -70,6 +70,8 @@ void ReplicaSync::decide(Time now, SyncEffects& out) {
   const bool replaced = now_true.in_sync == view_.rules.self;
   if (replaced && primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(now_true.primary))
     return leave_sync("the primary record refers to another database than the one on this node", out);
+  // The receiver has reconnected by itself, to a primary that was restarted with new packages.
+  if (view_.server.streams && view_.has_newer_primary()) return out.push_back(StopFollowing{});
   const bool wanted = primary != nullptr && primary->kind == Report::Kind::primary &&
                       primary->epoch == now_true.epoch && primary->invites == view_.rules.self;
   // Another restart would only interrupt a receiver that is still connecting.
@@ -99,6 +101,7 @@ void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out
                      primary->sequence == view_.record().sequence;
   check_whether_heard(waits && !broken_since_ && view_.server.acknowledges, out);
   if (primary_lives && view_.server.delays) return leave_sync("MASTER_DELAY would delay a failover", out);
+  if (view_.has_newer_primary()) return leave_sync("the primary runs a newer release series", out);
   if (!primary_lives || !broken_since_) return restarted_at_.reset();
   // A replica keeps its place if its primary is gone, because it is the one to be promoted.
   if (!view_.server.alive) return leave_sync("its server has exited", out);

@@ -38,6 +38,8 @@ struct SyncView {
   const Report* report_of(const std::string& node) const;
   std::string identity_of(const std::string& node) const;
   bool is_member(const std::string& node) const;
+  /// Returns whether the primary serves with a newer release series than this server's (ADR 54).
+  bool has_newer_primary() const;
   /// Returns whether the node's replica could be brought in sync.
   bool is_fit(const std::string& node) const;
 

@@ -98,8 +98,8 @@ std::optional<std::string> connection_warning(const DatabaseFacts& facts, std::s
 bool awaits_upgrade(const DatabaseFacts& facts, const Report& replica) {
   if (replica.streams || !replica.release.running) return false;
   const auto primary = facts.reports.find(facts.record.primary);
-  return replica.release.old_tables || (primary != facts.reports.end() && primary->second.release.running &&
-                                        replica.release.running->series() < primary->second.release.running->series());
+  return replica.release.old_tables ||
+         (primary != facts.reports.end() && is_older(replica.release, primary->second.release));
 }
 
 std::string how_to_let_clients_in(const std::string& primary) {

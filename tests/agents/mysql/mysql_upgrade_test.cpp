@@ -153,6 +153,22 @@ TEST(MysqlUpgrade, an_older_series_does_not_follow_a_newer_one) {
   EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "");
 }
 
+TEST(MysqlUpgrade, by_a_restart_of_the_primary_detaches_older_replicas) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_TRUE(rig.has_in_sync("n2"));
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
+  for (const char* const action : {"demote", "stop"}) ASSERT_EQ(rig.call("n1", action).code, 0);
+  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app) << "version=99.1.2-MariaDB\n";
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  ASSERT_TRUE(eventually([&] { return flows(rig, "n2"); })) << "the receiver reconnects by itself";
+  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
+  ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SHOW SLAVE STATUS").empty(); })) << rig.log("n2");
+  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").err.find("99.1") != std::string::npos; }));
+  EXPECT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (2)"), "") << "commits do not wait for n2";
+  EXPECT_EQ(rig.sql("n2", "SELECT SUM(k) FROM d.t"), "1");
+}
+
 TEST(MysqlUpgrade, of_versioned_tables_comes_before_replication) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
