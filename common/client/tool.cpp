@@ -75,9 +75,12 @@ int become_program(ToolContext& here, std::string_view tool, const std::string& 
   return fail(here, tool, errno_error(fmt::format("cannot run '{}'", path)));
 }
 
+bool systemd_runs() {
+  return ::access("/run/systemd/system", F_OK) == 0;
+}
+
 std::string start_command(bool witness, const std::string& config) {
-  std::error_code code;
-  if (!std::filesystem::exists("/run/systemd/system", code)) return "/etc/init.d/systole start";
+  if (!systemd_runs()) return "/etc/init.d/systole start";
   if (!witness) return "systemctl enable --now systole";
   const std::filesystem::path folder = std::filesystem::path(config).parent_path();
   if (folder.parent_path() == "/etc/systole")  // one of several clusters

@@ -58,6 +58,9 @@ int fail(const Console& console, const Error& error);
 int become_program(ToolContext& here, std::string_view tool, const std::string& program,
                    std::vector<std::string> words);
 
+/// Returns whether this machine was booted with systemd; see sd_booted(3).
+bool systemd_runs();
+
 /// Returns the command that starts crmd: its systemd unit, or the init script if systemd is not running. A witness has
 /// its own unit with fewer privileges.
 std::string start_command(bool witness = false, const std::string& config = "");

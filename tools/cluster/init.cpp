@@ -12,6 +12,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/cib_file.hpp"
+#include "common/client/tool.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/net/address.hpp"
@@ -215,7 +216,7 @@ Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {
   const auto daemon = running_daemon(paths.run_directory);
   if (left.empty() && !daemon) return {};
   for (const char* const folder : {"/records", "/pengine"}) check_for(state + folder);
-  const bool systemd = std::filesystem::exists("/run/systemd/system", code);
+  const bool systemd = systemd_runs();
   std::string todo = systemd ? "  systemctl disable --now systole systole-witness\n" : "  /etc/init.d/systole stop\n";
   if (!left.empty())
     todo +=

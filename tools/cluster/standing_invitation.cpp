@@ -17,6 +17,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/invite/conversation.hpp"
@@ -41,10 +42,6 @@ constexpr const char* invitation_file = "/etc/systole/invitation";
 constexpr std::int64_t invitation_lasts_s = 3600;
 constexpr std::string_view witness_mark = "witness-", spent = "-";
 constexpr Duration change_timeout = 10min, knock_timeout = 3s;
-
-bool has_systemd() {
-  return is_folder("/run/systemd/system");
-}
 
 // ---- the test of the firewalls
 
@@ -160,7 +157,7 @@ bool is_served(const net::Address& at, const invite::Token& secret) {
 Result<void> start_detached(std::vector<std::string> argv) {
   std::error_code code;
   argv.insert(argv.begin(), std::filesystem::read_symlink("/proc/self/exe", code));
-  if (has_systemd()) {  // otherwise it might end with the administrator's session
+  if (systemd_runs()) {  // otherwise it might end with the administrator's session
     argv.insert(argv.begin(), {"systemd-run", "--quiet", "--collect", "--description=Systole invitation"});
     const auto started = run_tool(argv);
     return started ? Result<void>() : started.error();
@@ -469,8 +466,8 @@ class Candidate {
       return belongs_to_no_cluster(paths);
     if (running_daemon(paths.run_directory)) {
       const auto stopped =
-          run_tool(has_systemd() ? std::vector<std::string>{"systemctl", "stop", "systole", "systole-witness"}
-                                 : std::vector<std::string>{"/etc/init.d/systole", "stop"},
+          run_tool(systemd_runs() ? std::vector<std::string>{"systemctl", "stop", "systole", "systole-witness"}
+                                  : std::vector<std::string>{"/etc/init.d/systole", "stop"},
                    change_timeout);
       if (!stopped) return stopped.error();
     }

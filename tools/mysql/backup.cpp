@@ -23,6 +23,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "health/status.hpp"
@@ -256,7 +257,7 @@ class BackupRun {
       if (auto done = attributes.set_property(name, std::to_string(newest_->time_s), set, boot_time() + tool_timeout);
           !done)
         return done;
-    if (is_folder("/run/systemd/system")) return install_timer();
+    if (systemd_runs()) return install_timer();
     if (::isatty(STDOUT_FILENO) != 0) say("Note: systemd is not running. Let cron run this command every 5 minutes.\n");
     return {};
   }

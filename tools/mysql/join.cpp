@@ -307,14 +307,10 @@ Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
                fmt::format("the cluster's configuration does not keep {} as a node of the database", self)};
 }
 
-Result<mysql::Lock> lock_instance(const Joining& it) {
-  return mysql::StateFile(agents::paths_from(process_environment()), it.names.resource).lock_instance();
-}
-
 /// Reverts install_copy(), however far it came. `old` is the name that the former database gets.
 Result<void> put_back(const Joining& it, const std::string& old) {
   const mysql::CopyPlaces places(it.server.settings);
-  const auto lock = lock_instance(it);
+  const auto lock = lock_instance(it.names.resource);
   if (!lock) return lock.error();
   if (places.is_pending() && !places.is_moving()) return places.discard(places.ready());
   if (const auto settled = places.settle(*lock); !settled) return settled;
@@ -332,7 +328,7 @@ Result<void> provide_datadir(const mysql::Settings& settings) {
 
 /// Replaces the database by a copy, and sets `old` to where it is afterwards.
 Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
-  const auto lock = lock_instance(it);
+  const auto lock = lock_instance(it.names.resource);
   if (!lock) return lock.error();
   if (const auto made = provide_datadir(it.server.settings); !made) return made;
   const mysql::CopyPlaces places(it.server.settings);
@@ -383,7 +379,7 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
       [&] { return take_out(it); },
       [&]() -> Result<void> {  // before a rollback could start the service on a part of a database
         if (it.data.state != State::moving) return {};
-        const auto lock = lock_instance(it);
+        const auto lock = lock_instance(it.names.resource);
         return lock ? mysql::CopyPlaces(it.server.settings).settle(*lock) : lock.error();
       },
       [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },

@@ -17,6 +17,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
@@ -38,7 +39,7 @@ class Continuation {
   explicit Continuation(std::string resource) : resource_(std::move(resource)) {}
 
   Result<void> install() const {
-    if (!is_folder("/run/systemd/system")) return {};
+    if (!systemd_runs()) return {};
     std::error_code unknown;
     const std::string program = std::filesystem::read_symlink("/proc/self/exe", unknown);
     if (unknown) return errno_error("cannot find this program's file", unknown.value());
@@ -174,7 +175,7 @@ std::vector<std::string> plan_of(const Leaving& it) {
 
 /// Removes the replication setup. Otherwise the server would follow its former primary when its service starts it.
 Result<void> forget_replication(const Leaving& it) {
-  const auto lock = mysql::StateFile(agents::paths_from(process_environment()), it.names.resource).lock_instance();
+  const auto lock = lock_instance(it.names.resource);
   if (!lock) return lock.error();
   if (const auto whole = mysql::CopyPlaces(it.server.settings).settle(*lock); !whole) return whole;
   const mysql::Dialect& dialect = it.server.dialect;

@@ -12,6 +12,7 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -96,10 +97,6 @@ constexpr std::array<std::string_view, 3> script_names{"mariadb", "mysql", "mysq
 
 std::string script_of(std::string_view name) {
   return fmt::format("/etc/init.d/{}", name);
-}
-
-bool systemd_runs() {
-  return ::access("/run/systemd/system", F_OK) == 0;
 }
 
 Result<void> must_run(const std::vector<std::string>& argv) {

@@ -338,7 +338,7 @@ class RestoreRun {
   }
 
   Result<void> exchange() const {
-    const auto lock = mysql::StateFile(agents::paths_from(env_), view_.resource).lock_instance();
+    const auto lock = lock_instance(view_.resource);
     if (!lock) return lock.error();
     const auto is_waiting = has_restored(rebuilt_);
     if (!is_waiting) return is_waiting.error();

@@ -10,6 +10,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -151,6 +152,10 @@ Result<LockFile> lock_command(std::string_view name, std::string_view descriptio
 
 Result<LockFile> lock_setup() {
   return lock_command("setup", "'systole mysql create', 'join', 'leave', 'upgrade' or 'restore'");
+}
+
+Result<mysql::Lock> lock_instance(const std::string& resource) {
+  return mysql::StateFile(agents::paths_from(process_environment()), resource).lock_instance();
 }
 
 std::string numbered(const std::vector<std::string>& lines) {

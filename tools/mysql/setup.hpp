@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "agents/mysql/protocol/jobs.hpp"
 #include "agents/mysql/server/account.hpp"
 #include "common/base/lock_file.hpp"
 #include "common/base/result.hpp"
@@ -81,6 +82,8 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
 Result<LockFile> lock_command(std::string_view name, std::string_view description);
 /// Only one command that sets a server up may run on a machine.
 Result<LockFile> lock_setup();
+/// Takes the lock of this machine's instance of the database.
+Result<mysql::Lock> lock_instance(const std::string& resource);
 
 /// Formats a numbered list: "\n  1. …\n  2. …\n".
 std::string numbered(const std::vector<std::string>& lines);

@@ -9,6 +9,7 @@
 #include "cib/model/lasting.hpp"
 #include "cib/xml/resource_xml.hpp"
 #include "common/base/text.hpp"
+#include "common/client/tool.hpp"
 #include "health/failures.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
@@ -215,7 +216,7 @@ int add_service(ToolContext& here, const AddOptions& options, const control::Pau
   constexpr std::string_view suffix = ".service";
   const std::string unit =
       options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
-  const bool systemd = ::access("/run/systemd/system", F_OK) == 0;
+  const bool systemd = systemd_runs();
   const int code = add_primitive(here, options, systemd ? R"(class="systemd")" : R"(class="lsb")", unit, pause);
   if (code == exit_code::ok && systemd)
     here.out +=

@@ -20,6 +20,7 @@
 #include "common/base/lock_file.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
 #include "common/config/key_file.hpp"
 #include "common/net/address.hpp"
 #include "common/os/cgroup.hpp"
@@ -201,7 +202,7 @@ class Growing {
 
   void check_preconditions() {
     if (::geteuid() != 0) faults_.emplace_back("this command needs root");
-    if (!is_folder("/run/systemd/system") || ::access("/usr/bin/apt-get", X_OK) != 0)
+    if (!systemd_runs() || ::access("/usr/bin/apt-get", X_OK) != 0)
       faults_.emplace_back(
           "it works on Debian and its relatives with systemd. Elsewhere, follow the steps in "
           "growing-into-pacemaker.md");
