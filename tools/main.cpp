@@ -101,7 +101,6 @@ int status(ToolContext& here, bool json, bool watch) {
     if (watch && terminal) print(stdout, "\033[H\033[2J");
     print(stdout, without_controls(text, "\n\033"));  // the escapes are our colours: XML cannot contain any
     if (!watch) return code;
-    static_cast<SocketLink*>(here.daemon)->disconnect();  // a restarted daemon has a new socket
     pause(watch_interval);
   }
 }

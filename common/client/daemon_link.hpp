@@ -25,7 +25,6 @@ class SocketLink final : public DaemonLink {
   explicit SocketLink(std::string run_directory = default_run_directory());
   Result<wire::ipc::Reply> ask(const wire::ipc::Request& request) override;
   void set_timeout(Duration timeout) { timeout_ = timeout; }
-  void disconnect() { socket_.reset(); }
 
   /// Returns $SYSTOLE_RUNDIR, or else /run/systole.
   static std::string default_run_directory();

@@ -108,7 +108,6 @@ int report() {
     const std::string error = polled ? "" : polled.error().what;
     if (!error.empty() && error != last_error) log_line(error);
     last_error = error;
-    if (!polled) daemon.disconnect();
     context.run_for(check_interval);
   }
   return exit_code::ok;

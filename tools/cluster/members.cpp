@@ -51,7 +51,6 @@ std::string obstacle_to_removal(const health::StatusView& view, const ipc::NodeI
 }  // namespace
 
 Result<ipc::ClusterInfo> Members::cluster() {
-  daemon_.disconnect();  // the daemon may have been replaced
   daemon_.set_timeout(answer_timeout);
   const auto reply = daemon_.ask(ipc::QueryCluster{});
   if (!reply) return reply.error();
@@ -80,7 +79,6 @@ void Members::await_probes() const {
 }
 
 Result<bool> Members::is_in_force(ipc::EditSettings edit) {
-  daemon_.disconnect();
   const auto reply = daemon_.ask(edit);
   if (!reply) return reply.error();
   if (reply->exit_code == exit_code::ok || reply->exit_code == exit_code::needs_force)
