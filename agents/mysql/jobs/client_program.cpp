@@ -24,10 +24,6 @@ std::vector<std::string> client_environment() {
 
 }  // namespace
 
-std::string option_file(const Login& login) {
-  return client_options(login.endpoint(), {.user = login.user, .password = login.password});
-}
-
 Result<ClientProgram> ClientProgram::prepare(Login login) {
   Command command{.environment = client_environment()};
   if (::geteuid() == 0) {
@@ -42,7 +38,8 @@ Result<ClientProgram> ClientProgram::prepare(Login login) {
     login.socket = relay.emplace(std::move(*opened)).socket();
     command.inherits.push_back(relay->descriptor());
   }
-  auto options = SecretText::of(option_file(login), command.as);
+  auto options =
+      SecretText::of(client_options(login.socket, {.user = login.user, .password = login.password}), command.as);
   if (!options) return options.error();
   command.inherits.push_back(options->fd());
   // With --binary-mode, the client runs no command such as \! that the name of a table may contain.

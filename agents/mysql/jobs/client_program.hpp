@@ -29,9 +29,6 @@ struct Login {
   }
 };
 
-/// Returns an option file that contains only this login.
-std::string option_file(const Login& login);
-
 /// One run of the client, which reads statements from its standard input. This object must outlive the process.
 class ClientProgram {
  public:

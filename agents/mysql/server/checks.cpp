@@ -94,7 +94,7 @@ Result<void> check_host_names(const CheckedServer& server, Findings& all) {
 
 Result<void> check_privileged_accounts(const CheckedServer& server, Findings& all) {
   if (server.dialect.is_mysql()) return {};  // super_read_only applies to every account
-  const bool with_super = super_is_free(to_string(server.dialect.version()));
+  const bool with_super = super_is_free(server.dialect.version());
   const auto rows = select_from_catalog(
       server,
       fmt::format("SELECT DISTINCT GRANTEE FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('READ_ONLY "
@@ -313,12 +313,8 @@ std::optional<Finding> judge_log_expiry(std::uint64_t seconds, const Dialect& di
                               fmt::arg("seconds", expiry_advised_s))}};
 }
 
-bool super_is_free(std::string_view version) {
-  const std::vector<std::string> parts = split(version, '.');
-  const auto major = parse_int<int>(parts.front());
-  const auto minor = parts.size() > 1 ? parse_int<int>(parts[1]) : std::nullopt;
-  if (!major || !minor) return true;
-  return std::pair(*major, *minor) < std::pair(10, 11);
+bool super_is_free(const Version& version) {
+  return version < Version{10, 11, 0};
 }
 
 std::optional<std::vector<std::string>> cure_for_keyless(const TableDefinition& table) {

@@ -53,7 +53,7 @@ std::optional<Finding> judge_row_images(std::string_view format, std::string_vie
 /// 0 means that binary logs never expire.
 std::optional<Finding> judge_log_expiry(std::uint64_t seconds, const Dialect& dialect);
 /// Whether accounts with SUPER can write in spite of read_only, as before MariaDB 10.11.
-bool super_is_free(std::string_view version);
+bool super_is_free(const Version& version);
 
 struct TableDefinition {
   struct Column {

@@ -165,29 +165,9 @@ std::string quoted_option(std::string_view text) {
   return quoted + '"';
 }
 
-std::string client_options(const sql::Endpoint& endpoint, const sql::Account& account) {
-  std::string text = "[client]\n";
-  if (!endpoint.socket.empty())
-    text += fmt::format("protocol=socket\nsocket={}\n", quoted_option(endpoint.socket));
-  else
-    // Without its plugins the client cannot send the password in clear text, even if the server asks for that.
-    text += fmt::format("protocol=tcp\nhost={}\nport={}\nplugin-dir=/nonexistent\n", quoted_option(endpoint.host),
-                        endpoint.port);
-  const sql::Tls& tls = endpoint.tls;
-  if (!tls.ca.empty()) text += fmt::format("ssl-ca={}\n", quoted_option(tls.ca));
-  if (endpoint.product == Product::mysql) {
-    if (tls.encrypts())
-      text += fmt::format("ssl-mode={}\n", tls.verifies_host ? "VERIFY_IDENTITY"
-                                           : tls.ca.empty()  ? "REQUIRED"
-                                                             : "VERIFY_CA");
-    if (!tls.encrypts()) text += "get-server-public-key\n";
-  } else {
-    if (tls.required) text += "ssl=1\n";
-    if (tls.verifies_host) text += "ssl-verify-server-cert=1\n";
-    // Since 11.4 the clients verify by default, and so refuse a server without TLS.
-    if (endpoint.socket.empty() && !tls.encrypts()) text += "ssl-verify-server-cert=0\n";
-  }
-  text += fmt::format("user={}\n", quoted_option(account.user));
+std::string client_options(const std::string& socket, const sql::Account& account) {
+  std::string text = fmt::format("[client]\nprotocol=socket\nsocket={}\nuser={}\n", quoted_option(socket),
+                                 quoted_option(account.user));
   if (!account.password.empty()) text += fmt::format("password={}\n", quoted_option(account.password));
   return text;
 }

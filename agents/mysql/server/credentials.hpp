@@ -51,8 +51,7 @@ bool shows_new_machine(const std::string& path, const Error& fault);
 /// Puts the text in quotes and escapes it, so that each character stands for itself.
 std::string quoted_option(std::string_view text);
 
-/// Returns a [client] section with the server's address and the account. Over the network the client sends only a hash
-/// of the password.
-std::string client_options(const sql::Endpoint& endpoint, const sql::Account& account);
+/// Returns a [client] section with the local server's socket and the account.
+std::string client_options(const std::string& socket, const sql::Account& account);
 
 }  // namespace systole::mysql

@@ -161,27 +161,12 @@ struct Impostor {
     endpoint.port = ntohs(address.sin_port);
   }
 
-  /// Returns what each client sends: the agent's own connection, and mariadb.
-  std::vector<std::string> heard_from_clients(const std::string& plugin) const {
-    const sql::Account account{.user = "repl", .password = replication_password};
-    const auto options = SecretText::of(client_options(endpoint, account));
-    const auto fails = [&](std::vector<std::string> argv) {
-      const auto ran =
-          run_program({.argv = std::move(argv), .inherits = {options->fd()}}, boot_time() + 10s, "SELECT 1");
-      ASSERT_TRUE(ran) << ran.error().what;
-      EXPECT_NE(ran->code, 0);
-    };
-    const std::vector<std::function<void()>> clients{
-        [&] { EXPECT_FALSE(sql::Connection::open(endpoint, account, Deadline::in(5s))); },
-        [&] {
-          fails({"mariadb", "--defaults-file=" + options->path()});
-        }};
-    std::vector<std::string> heard;
-    for (const auto& connect : clients) {
-      std::thread listening([&] { heard.push_back(heard_by_impostor(listener, plugin)); });
-      connect();
-      listening.join();
-    }
+  /// Returns what the agent's connection sends.
+  std::string heard_from_client(const std::string& plugin) const {
+    std::string heard;
+    std::thread listening([&] { heard = heard_by_impostor(listener, plugin); });
+    EXPECT_FALSE(sql::Connection::open(endpoint, {.user = "repl", .password = replication_password}, Deadline::in(5s)));
+    listening.join();
     return heard;
   }
 
@@ -193,21 +178,21 @@ TEST(MysqlSecrets, are_not_sent_to_servers_that_request_cleartext_passwords) {
   const Impostor impostor;
   for (const bool old : {true, false}) {
     old_client_library = old;
-    for (const char* const plugin : {"mysql_clear_password", "dialog", "caching_sha2_password"})
-      for (const std::string& heard : impostor.heard_from_clients(plugin)) {
-        EXPECT_NE(heard.find("repl"), std::string::npos) << "the client did not come as far as its login";
-        EXPECT_FALSE(tells(heard)) << plugin << (old ? ", with an old library" : "");
-      }
+    for (const char* const plugin : {"mysql_clear_password", "dialog", "caching_sha2_password"}) {
+      const std::string heard = impostor.heard_from_client(plugin);
+      EXPECT_NE(heard.find("repl"), std::string::npos) << "the client did not come as far as its login";
+      EXPECT_FALSE(tells(heard)) << plugin << (old ? ", with an old library" : "");
+    }
   }
 }
 
 TEST(MysqlSecrets, are_not_sent_without_the_required_tls) {
   Impostor impostor;
   impostor.endpoint.tls = {.required = true, .ca = "/etc/hostname", .cert = {}, .key = {}, .verifies_host = true};
-  EXPECT_EQ(impostor.heard_from_clients("mysql_native_password"), std::vector<std::string>(2));
+  EXPECT_EQ(impostor.heard_from_client("mysql_native_password"), "");
   for (const std::string ca : {"", "/etc/hostname"}) {
     impostor.endpoint.tls = {.required = true, .ca = ca, .cert = {}, .key = {}};
-    EXPECT_EQ(impostor.heard_from_clients("caching_sha2_password").front(), "") << "the agent's own connection";
+    EXPECT_EQ(impostor.heard_from_client("caching_sha2_password"), "");
   }
 }
 

@@ -130,17 +130,6 @@ class MysqlTls : public ::testing::Test {
     ASSERT_EQ(rig.sql("n1", "INSERT INTO d.cards VALUES ('" + secret_row + "')"), "");
     ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT no FROM d.cards") == secret_row; }));
   }
-  /// Returns what the primary answers to the client program, with n2's options for it.
-  std::string ask_with_program() {
-    const Environment env = rig.environment("n2", "start");
-    const agents::Call call(about_mysql(), env, "start", boot_time());
-    const Settings settings = settings_of(call);
-    const auto options = SecretText::of(client_options(settings.peer(wire.host(), rig.port()), settings.replication));
-    const auto ran = run_program(
-        {.argv = {"mariadb", "--defaults-file=" + options->path(), "--skip-column-names"}, .inherits = {options->fd()}},
-        boot_time() + 10s, "SELECT 1");
-    return ran ? ran->out + ran->err : ran.error().what;
-  }
   Rig rig{{"n1", "n2", "n3"}};
   Listener wire{"127.0.250.7", rig.port()};
   mode_t umask_before = ::umask(026);  // as under Pacemaker
@@ -196,14 +185,12 @@ TEST_F(MysqlTls, keeps_the_login_from_a_server_in_the_primarys_place) {
         << rig.slave("n2", "Last_IO_Error");
     rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2"));
     EXPECT_TRUE(eventually([&] { return rig.log("n2").find("error 2026") != std::string::npos; })) << rig.log("n2");
-    EXPECT_NE(ask_with_program().find("ERROR 2026"), std::string::npos);
     EXPECT_TRUE(wire.hears("mysql_native_password")) << "no client contacted the wrong server";
     EXPECT_FALSE(wire.hears(login));
     rig.kill_server("n3");
   }
   wire.lead_to(rig.address("n1"));
   EXPECT_TRUE(follows()) << rig.slave("n2", "Last_IO_Error");
-  EXPECT_EQ(ask_with_program(), "1\n");
 }
 
 TEST_F(MysqlTls, hides_the_login_from_an_impostor_after_a_reboot) {

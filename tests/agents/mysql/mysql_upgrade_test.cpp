@@ -59,8 +59,7 @@ TEST(MysqlUpgrade, tools_cannot_reconnect_after_their_session_was_killed) {
   const auto relay = LoginRelay::open(settings, settings.datadir, LoginRelay::Sessions::until_one_breaks);
   ASSERT_TRUE(relay) << relay.error().what;
   const auto output_of = [&](const std::string& statements) {
-    const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
-    const auto options = SecretText::of(client_options(server, settings.control) + "skip-ssl\n");
+    const auto options = SecretText::of(client_options(relay->socket(), settings.control) + "skip-ssl\n");
     // Without --force the client would quit at the first error, perhaps before the server has closed the connection.
     const auto ran = run_program(
         {.argv = {"mariadb", "--defaults-file=" + options->path(), "--force", "--reconnect", "--skip-column-names"},

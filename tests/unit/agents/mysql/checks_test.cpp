@@ -25,10 +25,9 @@ TEST(Checks, logs_without_full_row_images_are_a_finding) {
 }
 
 TEST(Checks, super_ignores_read_only_before_mariadb_10_11) {
-  EXPECT_TRUE(super_is_free("10.6.12-MariaDB-log"));
-  EXPECT_TRUE(super_is_free("x"));
-  EXPECT_FALSE(super_is_free("10.11.19-MariaDB"));
-  EXPECT_FALSE(super_is_free("11.4.2-MariaDB"));
+  EXPECT_TRUE(super_is_free({10, 6, 12}));
+  EXPECT_FALSE(super_is_free({10, 11, 19}));
+  EXPECT_FALSE(super_is_free({11, 4, 2}));
 }
 
 TEST(Checks, binary_logs_must_outlast_a_weekend) {

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
@@ -308,16 +309,13 @@ TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {
 }
 
 TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
-  EXPECT_EQ(mysql::option_file({.socket = "/run/s", .user = "a", .password = "x\"#\\"}),
+  EXPECT_EQ(mysql::client_options("/run/s", {.user = "a", .password = "x\"#\\"}),
             "[client]\nprotocol=socket\nsocket=\"/run/s\"\nuser=\"a\"\npassword=\"x\\\"#\\\\\"\n");
-  EXPECT_EQ(mysql::option_file({.host = "h", .port = 3307}),
-            "[client]\nprotocol=tcp\nhost=\"h\"\nport=3307\nplugin-dir=/"
-            "nonexistent\nssl-verify-server-cert=0\nuser=\"root\"\n");
 }
 
 TEST(ClientProgram, has_neither_roots_rights_nor_its_environment) {
   ::setenv("SECRET_OF_ROOT", "yes", 1);
-  const auto program = mysql::ClientProgram::prepare({.host = "h", .server_user = "nobody"});
+  const auto program = mysql::ClientProgram::prepare({.server_user = "nobody"});
   ::unsetenv("SECRET_OF_ROOT");
   ASSERT_TRUE(program) << program.error().what;
   EXPECT_NE(program->command.as ? program->command.as->user : ::geteuid(), 0U);
