@@ -492,9 +492,12 @@ void RequestPolicy::advance() {
   if (!record || !reports) return;
   RequestFacts facts{
       .self = instance_.self(), .database = {*record, *reports}, .now_s = instance_.manager.wall_seconds()};
-  if (request_->stage == Stage::checking) facts.objection = port_.poll_check(request_->node);
-  AdminRequest next = next_step(*request_, facts);
+  AdminRequest next = request_->stage == Stage::checking ? *request_ : next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
+  if (next.stage == Stage::checking) {  // the check changes nothing, so it may begin before its stage is stored
+    facts.objection = port_.poll_check(next.node);
+    next = next_step(next, facts);
+  }
   const bool is_new = next != *request_;
   // The stage is stored first: a restart of this node ends its helper, and the next one must not repeat it.
   if (is_new && !instance_.manager.store_admin_request(instance_.self(), next, deadline)) return;
@@ -502,7 +505,6 @@ void RequestPolicy::advance() {
   if (is_new) {
     instance_.note("request: " + request_words(next));
     if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
-    if (next.stage == Stage::checking) port_.poll_check(next.node);
   }
   if (next.stage == Stage::restarting) restart(next, facts.database, is_new);
 }
