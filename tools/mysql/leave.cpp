@@ -30,7 +30,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration command_timeout = 1h, stop_timeout = 10min;
+constexpr Duration command_timeout = 1h, stop_timeout = 10min, finish_interval = 5s;
 
 /// A unit that runs this command again when it has ended or the machine has booted, until it is removed. The cluster
 /// cannot do that, because it no longer runs the agent here. Without systemd, the administrator has to.
@@ -47,7 +47,7 @@ class Continuation {
         "# Written by 'systole mysql leave', which also removes it.\n[Unit]\n"
         "Description=Complete 'systole mysql leave {0}'\nAfter=systole.service pacemaker.service\n"
         "StartLimitIntervalSec=infinity\nStartLimitBurst=720\n\n"
-        "[Service]\nExecStart={1} mysql leave --finish {0}\nRestart=on-failure\nRestartSec=5\n\n"
+        "[Service]\nExecStart={1} mysql leave --finish {0}\nRestart=on-abnormal\nRestartSec=5\n\n"
         "[Install]\nWantedBy=multi-user.target\n",
         resource_, program);
     if (auto written = write_file(path_, text, true); !written) return written;
@@ -283,9 +283,7 @@ Result<void> leave(const Leaving& it, Log& log) {
 }
 
 /// A command that had not taken this node out yet is withdrawn, because its checks are out of date.
-int finish(const SetupOptions& options, Log& log) {
-  // After a boot, this node's copy of the configuration may lack the command's change, but not after a later one.
-  if (const auto bumped = run_tool({"cibadmin", "--bump"}); !bumped) return refuse("leave", {bumped.error().what});
+int finish_or_withdraw(const SetupOptions& options, Log& log) {
   const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
   if (!it.listed && !it.drop_in.fault.empty()) return refuse("leave", {it.drop_in.fault});
@@ -300,16 +298,32 @@ Result<LockFile> await_setup_lock(Duration timeout) {
     if (auto lock = lock_setup(); lock || !pause_for(200ms, end)) return lock;
 }
 
+/// The unit's work. Other commands can run between its attempts.
+int finish(const SetupOptions& options, Log& log) {
+  bool is_current = false;
+  const auto attempt = [&] {
+    const auto lock = await_setup_lock(command_timeout);
+    if (!lock) return refuse("leave", {lock.error().what});
+    // After a boot, this node's copy of the configuration may lack the command's change, but not after a later one.
+    if (!is_current)
+      if (const auto bumped = run_tool({"cibadmin", "--bump"}); !bumped) return refuse("leave", {bumped.error().what});
+    is_current = true;
+    return finish_or_withdraw(options, log);
+  };
+  for (const Time end = boot_time() + command_timeout;;)
+    if (const int code = attempt(); code == exit_code::ok || !pause_for(finish_interval, end)) return code;
+}
+
 }  // namespace
 
 int mysql_leave(const SetupOptions& options) {
   if (!is_database_name(options.resource))
     return refuse("leave", {fmt::format("'{}' is not a valid database name", options.resource)});
-  const auto lock = await_setup_lock(options.finishes ? command_timeout : Duration{});
-  if (!lock) return refuse("leave", {lock.error().what});
   Log log;
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   if (options.finishes) return finish(options, log);
+  const auto lock = lock_setup();
+  if (!lock) return refuse("leave", {lock.error().what});
   const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
