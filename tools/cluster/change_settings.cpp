@@ -10,6 +10,7 @@
 #include "common/config/change_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "tools/cluster/config_command.hpp"
 #include "tools/cluster/founding.hpp"
 #include "tools/cluster/members.hpp"
 #include "tools/cluster/settings_request.hpp"
@@ -76,10 +77,12 @@ class LiveSettings final : public SettingsPort {
     return Error{Errc::refused, "'systole mysql password' has failed"};
   }
 
+  Result<void> change_cib(const std::vector<CibSetting>& settings) override { return set_in_cib(daemon_, settings); }
+
   Result<void> store(const std::optional<SettingsRequest>& request) override {
     if (request && request->refusal)
       console_.err("Taking a step back:\n");
-    else if (request && request->failed_renewals == 0)
+    else if (request && request->failures == 0)
       console_.err(fmt::format("Step {} of {}:\n", request->stage, request->stages.size() - 1));
     return deliver({.request = request ? wire::encode(*request) : ""});
   }
@@ -127,12 +130,14 @@ Result<SettingsRequest> request_for_rotation() {
 
 }  // namespace
 
-Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words, bool dry_run) {
+Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words,
+                       const std::vector<CibSetting>& in_cib, bool dry_run) {
   LiveSettings cluster(daemon, console);
   if (const auto begun = cluster.begin(); !begun) return begun.error();
   const auto own = read_file(std::string(config::default_cluster_conf));
-  const auto request = own ? request_for_words(*own, words) : own.error();
+  auto request = own ? request_for_words(*own, words) : own.error();
   if (!request) return request.error();
+  request->in_cib = in_cib;
   const auto needed = cluster.members.is_needed({.words = request->stages.back().words});
   if (dry_run || !needed || !*needed) return needed;
   if (const auto done = cluster.file_and_carry_out(*request); !done) return done.error();

@@ -3,14 +3,18 @@
 // crmd has the request finished (ADR 65).
 #pragma once
 
+#include <vector>
+
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
 #include "common/config/write_cluster_conf.hpp"
+#include "tools/cluster/settings_request.hpp"
 
 namespace systole::tools {
 
-/// Sets shared words of cluster.conf. Returns whether a member lacked them.
-Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words, bool dry_run);
+/// Sets shared words of cluster.conf. Returns whether a member lacked them; only then is `in_cib` changed, too.
+Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words,
+                       const std::vector<CibSetting>& in_cib, bool dry_run);
 /// `systole keygen --rotate`.
 int rotate_key(SocketLink& daemon, const Console& console);
 /// `systole config resume`, which crmd runs while this node has a request.

@@ -245,6 +245,15 @@ class Settings {
   Pairs tags_;  // by the id of each resource
 };
 
+Result<void> patch_cib(DaemonLink& daemon, const std::string& before, const std::string& after) {
+  const auto patch = cib::diff(before, after, false);
+  if (!patch) return patch.error();
+  const auto reply =
+      daemon.ask(wire::ipc::ChangeCib{{.kind = cib::ChangeKind::patch, .xml = *patch, .client = "systole"}});
+  if (!reply) return reply.error();
+  return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+}
+
 class ConfigCommand {
  public:
   ConfigCommand(SocketLink& daemon, const Console& console, const ConfigOptions& options, Settings now)
@@ -360,15 +369,14 @@ class ConfigCommand {
     if (const auto kept = record.empty() ? Result<void>() : write_file(last_change_file, printed(record), true, 0600);
         !kept)
       return kept;
-    if (const auto done = shared.empty() ? false : set_words(daemon_, console_, shared, false); !done)
-      return done.error();
+    std::vector<CibSetting> in_cib;
+    for (const Json& row : record)
+      if (!is_shared_word(row[0])) in_cib.push_back({row[0], row[1], row[2]});
+    const auto was_request = shared.empty() ? false : set_words(daemon_, console_, shared, in_cib, false);
+    if (!was_request) return was_request.error();
     if (document == now_.document) return {};
-    const auto patch = cib::diff(now_.document, document, false);
-    const auto reply =
-        patch ? daemon_.ask(wire::ipc::ChangeCib{{.kind = cib::ChangeKind::patch, .xml = *patch, .client = "systole"}})
-              : patch.error();
-    if (!reply) return reply.error();
-    return reply->exit_code == exit_code::ok ? await_reaction() : refusal(*reply);
+    const auto patched = *was_request ? Result<void>() : patch_cib(daemon_, now_.document, document);
+    return patched ? await_reaction() : patched;
   }
 
   Result<void> await_reaction() const {
@@ -399,7 +407,7 @@ class ConfigCommand {
     }
     tell_(lines);
     if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
-    const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, true);
+    const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, {}, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
     if (const auto seen = *document == now_.document ? Result<void>() : preview(*document); !seen) return seen.error();
@@ -420,6 +428,17 @@ class ConfigCommand {
 };
 
 }  // namespace
+
+Result<void> set_in_cib(DaemonLink& daemon, const std::vector<CibSetting>& settings) {
+  const auto now = Settings::read(daemon);
+  if (!now) return now.error();
+  Result<std::string> document = now->document;
+  for (const auto& [name, before, after] : settings) {
+    if (value_in(now->values, name) == before) document = now->with(*document, name, after);
+    if (!document) return document.error();
+  }
+  return *document == now->document ? Result<void>() : patch_cib(daemon, now->document, *document);
+}
 
 void describe_config(CLI::App& app, ConfigOptions& options) {
   auto* const config = app.add_subcommand("config", "show or change the settings of the whole cluster");

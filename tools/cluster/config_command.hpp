@@ -12,6 +12,7 @@
 
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
+#include "tools/cluster/settings_request.hpp"
 
 namespace CLI {
 class App;
@@ -29,5 +30,7 @@ struct ConfigOptions {
 void describe_config(CLI::App& app, ConfigOptions& options);
 /// Without `yes`, a change is only shown, and the exit code is needs_force.
 int config_command(SocketLink& daemon, const Console& console, const std::string& verb, const ConfigOptions& options);
+/// See SettingsPort::change_cib.
+Result<void> set_in_cib(DaemonLink& daemon, const std::vector<CibSetting>& settings);
 
 }  // namespace systole::tools

@@ -15,8 +15,9 @@ namespace {
 constexpr Duration readiness_timeout = 90s;
 /// A member that has accepted an edit can still abort its re-exec.
 constexpr int edits_max = 3;
-/// A database without a primary must not block all other changes for good. crmd retries every 10 s.
-constexpr std::uint32_t renewals_max = 30;
+/// A database without a primary, or a member with a full disk, must not block all other requests for good. crmd retries
+/// every 10 s.
+constexpr std::uint32_t failures_max = 30;
 
 /// Times that are safe beside the new ones, and beside whatever is safe beside this node's present ones.
 struct Bridge {
@@ -78,17 +79,26 @@ Result<void> end_in_failure(SettingsPort& port, const std::string& why) {
   return removed ? Error{Errc::refused, why} : removed;
 }
 
-Result<void> finish_request(SettingsRequest request, SettingsPort& port) {
+/// Counts a failure that a withdrawal cannot answer. The last one ends the request, with the advice.
+Result<void> retry_later(SettingsRequest request, SettingsPort& port, const std::string& why,
+                         const std::string& advice) {
+  if (++request.failures >= failures_max) return end_in_failure(port, why + advice);
+  const auto stored = port.store(request);
+  return stored ? Error{Errc::refused, why} : stored;
+}
+
+Result<void> finish_request(const SettingsRequest& request, SettingsPort& port) {
   if (request.refusal) return end_in_failure(port, "the change of the settings was withdrawn: " + *request.refusal);
+  if (const auto changed = request.in_cib.empty() ? Result<void>() : port.change_cib(request.in_cib); !changed)
+    return retry_later(request, port,
+                       "cluster.conf was changed, but the other settings were not: " + changed.error().what,
+                       ". Repeat 'systole config set'");
   std::string failures;
   for (const std::string& database : request.databases)
     if (!port.renew_password(database))
       failures += fmt::format(". No server can join '{0}' before 'systole mysql password {0} --yes'", database);
   if (failures.empty()) return port.store(std::nullopt);
-  const std::string why = "the key is new, but a replication password is still the old one";
-  if (++request.failed_renewals >= renewals_max) return end_in_failure(port, why + failures);
-  const auto stored = port.store(request);
-  return stored ? Error{Errc::refused, why} : stored;
+  return retry_later(request, port, "the key is new, but a replication password is still the old one", failures);
 }
 
 }  // namespace
@@ -143,7 +153,11 @@ Result<void> carry_out(SettingsRequest request, SettingsPort& port) {
   for (;;) {
     const auto next = reach_stage(request, port);
     if (!next) {
-      if (next.error().code != Errc::refused || request.refusal) return next.error();
+      if (next.error().code != Errc::refused) return next.error();
+      if (request.refusal)
+        return retry_later(request, port,
+                           "the change of the settings can be neither finished nor withdrawn: " + next.error().what,
+                           ". The members' settings differ, which is safe. Fix that member, then repeat the command");
       request.refusal = next.error().what;
     } else if (*next == SettingsStep::Kind::finish) {
       return finish_request(request, port);

@@ -28,16 +28,26 @@ struct SettingsStage {
   }
 };
 
+/// A setting in the CIB, by its name in `systole config`.
+struct CibSetting {
+  std::string name, before, after;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(name)(before)(after);
+  }
+};
+
 struct SettingsRequest {
   std::vector<SettingsStage> stages = {};   // the first has the old settings, and the last the new ones
   std::uint32_t stage = 1;                  // the one that the members are getting
   std::optional<std::string> refusal = {};  // why the request is being withdrawn
   Duration lost_after{};                    // the longest time for which a new daemon does not vote
   std::vector<std::string> databases = {};  // their replication passwords must be derived from the new key
-  std::uint32_t failed_renewals = 0;        // of these passwords
+  std::vector<CibSetting> in_cib = {};      // are changed after the last stage
+  std::uint32_t failures = 0;               // of steps after which there is no way back
   template <class Archive>
   void fields(Archive& a) {
-    a(stages)(stage)(refusal)(lost_after)(databases)(failed_renewals);
+    a(stages)(stage)(refusal)(lost_after)(databases)(in_cib)(failures);
   }
 };
 
@@ -73,6 +83,8 @@ class SettingsPort {
   virtual Result<void> renew_proof() = 0;
   /// Does nothing if the password is derived from the present key already.
   virtual Result<void> renew_password(const std::string& database) = 0;
+  /// Changes those settings that still have their old values, all at once.
+  virtual Result<void> change_cib(const std::vector<CibSetting>& settings) = 0;
   /// Stores the request durably, or removes it.
   virtual Result<void> store(const std::optional<SettingsRequest>& request) = 0;
   /// Adds a warning to `systole events`.

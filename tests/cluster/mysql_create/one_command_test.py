@@ -401,7 +401,7 @@ class Interrupted(Case):
 
     @given("three members")
     def test_new_times_survive_the_command_and_the_replica(self):
-        change = Stepped(self.pair, "n1", "config", "set", "deadtime=6000", "--yes")
+        change = Stepped(self.pair, "n1", "config", "set", "deadtime=6000", "db-vip.meta.priority=3", "--yes")
         change.run_to("changing the settings of n3")
         change.signal("CONT")
         wait_until(lambda: "deadtime: 6000" in self.pair.file("n3", CONF), PATIENCE, "the witness's turn", 0.05)
@@ -412,6 +412,7 @@ class Interrupted(Case):
         self.power_on("n2")
         self.until_ended("n1")
         self.assertEqual(self.times(), [[("deadtime", "6000")]] * 3)
+        self.assertEqual(self.systole("n2", "config", "get", "db-vip.meta.priority"), "3\n")
         self.assert_nothing_moved()
 
     @given("three members", leaves="n2 is the primary")

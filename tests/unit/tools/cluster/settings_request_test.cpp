@@ -107,7 +107,8 @@ class SimulatedMembers final : public SettingsPort {
 
   Result<void> send(const wire::ipc::EditSettings& edit) override {
     EXPECT_TRUE(std::ranges::all_of(members, &SimulatedMember::is_ready)) << "the cluster could not bear a fault";
-    if (++edits == refused_edit || has_fault()) return Error{Errc::refused, "its disk is full"};
+    if (++edits == refused_edit || (keeps_refusing && edits > refused_edit) || has_fault())
+      return Error{Errc::refused, "its disk is full"};
     return perform([&] {
       auto& member = *std::ranges::find_if(members, [&](const auto& each) { return each.info.name == edit.member; });
       if (member.is_off) return;
@@ -128,6 +129,10 @@ class SimulatedMembers final : public SettingsPort {
     return perform([&] { password = members.front().files.keys.front(); });
   }
 
+  Result<void> change_cib(const std::vector<CibSetting>&) override {
+    return perform([&] { is_cib_changed = true; });
+  }
+
   Result<void> store(const std::optional<SettingsRequest>& request) override {
     return perform([&] { stored_ = request ? wire::encode(*request) : ""; });
   }
@@ -139,7 +144,7 @@ class SimulatedMembers final : public SettingsPort {
   config::Key password = old_key;  // the key that it is derived from
   std::string warning, never_restarts;
   int cut_at = 0, refused_edit = 0, faults_left = 0, kills = 0, edits = 0;
-  bool has_primary = true;
+  bool has_primary = true, keeps_refusing = false, is_cib_changed = false;
 
  private:
   struct Killed {};
@@ -197,6 +202,7 @@ std::vector<SettingsRequest> sample_requests() {
                                                                {{"lease", "6000"}},
                                                                {{"initdead", "40000"}}})
     all.push_back(request_for_words(old_conf, words).value());
+  all.back().in_cib = {{"maintenance-mode", "", "true"}};
   return all;
 }
 
@@ -206,6 +212,7 @@ bool run_to_the_end(SimulatedMembers& cluster, const SettingsRequest& request) {
   const bool is_finished = cluster.warning.empty();
   cluster.expect_all_at(is_finished ? request.stages.back() : request.stages.front());
   EXPECT_EQ(std::vector{cluster.password}, cluster.members.front().files.keys);
+  EXPECT_EQ(cluster.is_cib_changed, is_finished && !request.in_cib.empty());
   if (!is_finished) {
     EXPECT_EQ(config::words_in(cluster.members.front().files.conf, "").value(), config::words_in(old_conf, "").value());
     EXPECT_EQ(cluster.password, old_key);
@@ -248,6 +255,14 @@ TEST(SettingsRequest, is_withdrawn_if_a_member_never_restarts) {
   cluster.never_restarts = "n2";
   EXPECT_FALSE(run_to_the_end(cluster, request));
   EXPECT_NE(cluster.warning.find("n2"), std::string::npos);
+}
+
+TEST(SettingsRequest, ends_with_a_warning_if_its_withdrawal_is_refused) {
+  SimulatedMembers cluster(sample_requests().at(1), 1);
+  cluster.refused_edit = 2;
+  cluster.keeps_refusing = true;
+  cluster.run();
+  EXPECT_NE(cluster.warning.find("its disk is full"), std::string::npos);
 }
 
 TEST(SettingsRequest, ends_with_advice_if_no_password_can_be_changed) {
