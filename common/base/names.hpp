@@ -16,6 +16,9 @@ inline constexpr std::string_view warning_attribute_prefix = "systole-warning-";
 /// For an outage that the agent has measured. The value is "MEASUREMENT out|in|both AGE_MS [SENTENCE]".
 inline constexpr std::string_view service_attribute_prefix = "systole-service-";
 
+/// A node has this private attribute while it has a request to change the settings (ADR 65).
+inline constexpr const char* settings_request_attribute = "systole-settings-request";
+
 // What crmd tells agents about fencing.
 
 /// A private node attribute. It is set while a node that was a member is known to be fenced, and ends when the node is

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "crmd/chronicle/flapping.hpp"
 

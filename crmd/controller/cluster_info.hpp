@@ -14,8 +14,6 @@ namespace systole::controller {
 inline constexpr const char* mode_attribute = "systole-mode";
 /// The same for deadtime + takeover_delay.
 inline constexpr const char* deadtime_attribute = "systole-deadtime";
-/// A node has this private attribute while it has a request to change the settings (ADR 65).
-inline constexpr const char* settings_request_attribute = "systole-settings-request";
 
 /// Returns the mode as in cluster.conf.
 std::string mode_name(const membership::Config& config);

@@ -9,6 +9,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/message_ids.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/config/key_file.hpp"
@@ -259,7 +260,7 @@ int Daemon::run() {
   config.attributes[controller::mode_attribute] = {controller::mode_name(config.membership), true};
   config.attributes[controller::deadtime_attribute] = {
       to_text(config.membership.deadtime + config.membership.takeover_delay), true};
-  config.attributes.erase(controller::settings_request_attribute);
+  config.attributes.erase(settings_request_attribute);
   config.chronicle = chronicle_keeper_.saved();
   config.was_off = chronicle_keeper_.was_off();
   chronicle_keeper_.begin();

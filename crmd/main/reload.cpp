@@ -8,10 +8,10 @@
 #include <csignal>
 
 #include "common/base/exit_codes.hpp"
+#include "common/base/names.hpp"
 #include "common/base/result.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/reload.hpp"
-#include "crmd/controller/cluster_info.hpp"
 #include "crmd/main/daemon.hpp"
 
 namespace systole {
@@ -125,7 +125,7 @@ void Daemon::store_request(const std::string& bytes, const Answer& answer) {
 
 /// The companion waits for the command's lock, so it takes over when the command ends, for whatever reason.
 void Daemon::follow_request(bool exists) {
-  ipc::SetAttribute published{controller::settings_request_attribute, "", {}, {}, true};
+  ipc::SetAttribute published{settings_request_attribute, "", {}, {}, true};
   if (exists) {
     published.value = "true";
     resumer_.want(std::vector<std::string>{"config", "resume"});

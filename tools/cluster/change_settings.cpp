@@ -15,11 +15,12 @@
 #include "tools/cluster/members.hpp"
 #include "tools/cluster/settings_request.hpp"
 #include "tools/mysql/commands.hpp"
+#include "tools/mysql/request.hpp"
 
 namespace systole::tools {
 namespace {
 
-constexpr Duration earlier_request_timeout = 5min, sample_interval = 200ms;
+constexpr Duration earlier_request_timeout = 5min, database_request_timeout = 30s, sample_interval = 200ms;
 
 Result<std::optional<SettingsRequest>> stored_request() {
   const std::string path = config::request_file_of(config::default_cluster_conf);
@@ -45,7 +46,8 @@ class LiveSettings final : public SettingsPort {
     const auto turn = members.take_turn();
     const auto earlier = turn ? stored_request() : turn.error();
     if (!earlier) return earlier.error();
-    return *earlier ? Error{Errc::refused, "the change of another command is still in progress"} : Result<void>();
+    return *earlier ? Error{Errc::refused, "the change of another command is still in progress"}
+                    : check_no_database_request();
   }
 
   Result<void> file_and_carry_out(const SettingsRequest& request) {
@@ -57,7 +59,13 @@ class LiveSettings final : public SettingsPort {
         done.error().what + ". The cluster keeps trying; 'systole status' shows the change until it has ended"};
   }
 
-  Result<std::vector<MemberSample>> sample(const SettingsStage& stage) override { return members.sample(stage); }
+  /// A request for a database that has begun at the same moment, or that repairs a replica, comes first.
+  Result<std::vector<MemberSample>> sample(const SettingsStage& stage) override {
+    const Deadline deadline = Deadline::in(database_request_timeout);
+    for (auto turn = check_no_database_request(); !turn; turn = check_no_database_request())
+      if (!pause_for(sample_interval, deadline.at())) return turn.error();
+    return members.sample(stage);
+  }
 
   Result<void> send(const wire::ipc::EditSettings& edit) override {
     console_.err(fmt::format("  - changing the settings of {}\n", edit.member));
@@ -132,6 +140,7 @@ Result<SettingsRequest> request_for_rotation() {
 
 Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words,
                        const std::vector<CibSetting>& in_cib, bool dry_run) {
+  put_own_tools_into_path();
   LiveSettings cluster(daemon, console);
   if (const auto begun = cluster.begin(); !begun) return begun.error();
   const auto own = read_file(std::string(config::default_cluster_conf));

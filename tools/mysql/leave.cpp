@@ -24,6 +24,7 @@
 #include "common/os/subprocess.hpp"
 #include "services/control/commands.hpp"
 #include "tools/mysql/datadir.hpp"
+#include "tools/mysql/request.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
 
@@ -275,10 +276,20 @@ Result<void> act(const Leaving& it) {
   return {};
 }
 
+/// The primary's helper admits no other request meanwhile, such as a switchover to this node.
+Result<void> act_in_turn(const Leaving& it, Log& log) {
+  if (!it.listed || it.last) return act(it);
+  const auto view = check_database(it.names.resource, process_environment(), log);
+  if (!view) return view.error();
+  FiledRequest request(*view, {.kind = mysql::AdminRequest::Kind::leave, .node = view->self});
+  const auto admitted = request.carry_out(*view, mysql::AdminRequest::Stage::leaving);
+  return admitted ? act(it) : admitted;
+}
+
 Result<void> leave(const Leaving& it, Log& log) {
   const Continuation continuation(it.names.resource);
   return run_steps({[&] { return it.successor.empty() ? Result<void>() : hand_over(it, log); },
-                    [&] { return continuation.install(); }, [&] { return act(it); },
+                    [&] { return continuation.install(); }, [&] { return act_in_turn(it, log); },
                     [&] { return continuation.remove(false); }});
 }
 

@@ -19,8 +19,8 @@ class FiledRequest {
   Result<void> file(const MysqlView& view);
   /// Returns the request as it was last read. One that has disappeared, or that no helper takes up, has failed.
   const mysql::AdminRequest& poll();
-  /// Files the request, and waits for its end. Ctrl-C withdraws it.
-  Result<void> carry_out(const MysqlView& view);
+  /// Files the request, and waits for its end or for that stage. Ctrl-C withdraws it.
+  Result<void> carry_out(const MysqlView& view, mysql::AdminRequest::Stage until = mysql::AdminRequest::Stage::done);
   /// Ends the request if it is open. A step that the cluster has begun is still completed.
   Result<void> withdraw();
 
@@ -34,6 +34,9 @@ class FiledRequest {
   mysql::AdminRequest request_;
   Time filed_at_{};
 };
+
+/// Errc::exists: a request for one of the databases is under way.
+Result<void> check_no_database_request();
 
 /// Files a restart or an upgrade, shows its steps, and waits for its end. Ctrl-C or a failed start withdraws it.
 Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view);

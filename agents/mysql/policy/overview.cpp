@@ -130,8 +130,9 @@ Result<std::string> switch_target(const Overview& view, const std::string& wante
 Result<LeavePlan> plan_leaving(const Overview& view, const std::vector<std::string>& copies) {
   if (copies.empty()) return LeavePlan{.dissolves = true};
   for (const auto& [node, report] : view.reports)
-    if (const auto& other = report.tasks.request)
-      return Error{Errc::exists, fmt::format("another request is under way ({})", request_words(*other))};
+    if (const auto turn = check_turn({.kind = AdminRequest::Kind::leave, .node = view.self}, report.tasks.request);
+        !turn)
+      return turn.error();
   if (view.record.primary != view.self && is_primary(view)) return LeavePlan{};
   if (view.record.primary != view.self)
     return Error{

@@ -41,6 +41,7 @@ std::int64_t timeout_s(const AdminRequest& request) {
     case Stage::switching:
     case Stage::copying:
     case Stage::renewing:
+    case Stage::leaving:
       return 60;
     case Stage::done:
     case Stage::failed:
@@ -86,6 +87,8 @@ class RequestSteps {
         return await_answer();
       case Stage::renewing:
         return await_password();
+      case Stage::leaving:
+        return runs(request_.node) ? wait(request_.node + " has not left") : enter(Stage::done);
       case Stage::done:
       case Stage::failed:
         break;
@@ -118,6 +121,8 @@ class RequestSteps {
         return begin_password();
       case AdminRequest::Kind::upgrade:
         return continue_upgrade();
+      case AdminRequest::Kind::leave:
+        return begin_leaving();
     }
     return request_;
   }
@@ -237,6 +242,12 @@ class RequestSteps {
     if (report == nullptr || report->kind != Report::Kind::primary) return wait(request_.node + " was not promoted");
     return request_.kind == AdminRequest::Kind::switchover ? enter(Stage::done, request_.node)
                                                            : enter(Stage::following, facts_.self);
+  }
+
+  AdminRequest begin_leaving() {
+    if (request_.node == facts_.self) return fail(request_.node + " is the primary");
+    const auto serving = switch_target(database_, "", facts_.self);
+    return serving ? enter(Stage::leaving, request_.node) : wait(serving.error().what);
   }
 
   AdminRequest begin_copy() {
@@ -385,6 +396,21 @@ AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
   return next;
 }
 
+AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>& current, bool is_changing_settings) {
+  if (current && (current->by == filed.by || !check_turn(filed, current))) return *current;
+  // These two repair a replica, which must not wait for a member that is offline. A new key also needs a new password.
+  const bool is_repair = filed.kind == AdminRequest::Kind::password || filed.kind == AdminRequest::Kind::reseed;
+  if (is_changing_settings && !is_repair) {
+    filed.stage = Stage::failed;
+    filed.why = "a change of the settings or the key is under way: see `systole status`";
+  }
+  return filed;
+}
+
+bool is_under_way(const AdminRequest& request, std::int64_t now_s) {
+  return request.is_open() && now_s - request.since_s <= timeout_s(request);
+}
+
 Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts) {
   request.stage = Stage::waiting;
   request.epoch = facts.record.epoch;
@@ -433,10 +459,10 @@ void RequestPolicy::request_restart(const std::map<std::string, Report>& reports
   for (const auto& each : reports)
     if (!awaits(each)) request.restarted.push_back(each.first);
   if (!may_begin(request, {*record, reports})) return;
+  const Time deadline = instance_.within(tool_timeout);
+  if (const auto is_busy = instance_.manager.is_changing_settings(deadline); !is_busy || *is_busy) return;
   probe("restart for new parameters");
-  instance_.warn_unless(
-      instance_.manager.store_admin_request(instance_.self(), request, instance_.within(tool_timeout)),
-      "the restart for the new parameters");
+  instance_.warn_unless(store(request, deadline), "the restart for the new parameters");
 }
 
 /// Passes the request on to the job `repair`, once, and answers when that has begun or refused the copy.
@@ -473,17 +499,39 @@ void RequestPolicy::take_upgrade_request(SeenServer& seen, const AdminRequest& r
   }
 }
 
+Result<void> RequestPolicy::store(const std::optional<AdminRequest>& request, Time deadline) {
+  const auto stored = instance_.manager.store_admin_request(instance_.self(), RequestSlot::current, request, deadline);
+  is_known_ = stored.has_value();
+  if (stored) request_ = request;
+  return stored;
+}
+
+/// Updates request_, and empties the inbox.
+Result<void> RequestPolicy::read(Time deadline) {
+  const Manager& manager = instance_.manager;
+  if (request_ || !is_known_) {  // a command can withdraw the current request, but cannot create one
+    const auto current = manager.admin_request(instance_.self(), RequestSlot::current, deadline);
+    if (!current) return current.error();
+    is_known_ = true;
+    request_ = *current;
+  }
+  const auto filed = manager.admin_request(instance_.self(), RequestSlot::inbox, deadline);
+  if (!filed) return filed.error();
+  if (!*filed) return {};
+  const auto is_changing_settings = manager.is_changing_settings(deadline);
+  if (!is_changing_settings) return is_changing_settings.error();
+  const AdminRequest admitted = admit_request(**filed, request_, *is_changing_settings);
+  if (const auto stored = admitted == request_ ? Result<void>() : store(admitted, deadline); !stored) return stored;
+  return manager.store_admin_request(instance_.self(), RequestSlot::inbox, std::nullopt, deadline);
+}
+
 void RequestPolicy::advance() {
   const Time deadline = instance_.within(instance_.rules.ack_timeout);
-  const auto stored = instance_.manager.admin_request(instance_.self(), deadline);
-  if (!stored) return;
-  is_known_ = true;
-  request_ = *stored;
+  if (!read(deadline)) return;
   if (!request_ || request_->stage != Stage::checking) port_.cancel_check();
   if (!is_open()) {
     if (request_ && std::abs(instance_.manager.wall_seconds() - request_->since_s) > result_kept_s(*request_))
-      instance_.warn_unless(instance_.manager.store_admin_request(instance_.self(), std::nullopt, deadline),
-                            "the finished request");
+      instance_.warn_unless(store(std::nullopt, deadline), "the finished request");
     return;
   }
 
@@ -500,8 +548,7 @@ void RequestPolicy::advance() {
   }
   const bool is_new = next != *request_;
   // The stage is stored first: a restart of this node ends its helper, and the next one must not repeat it.
-  if (is_new && !instance_.manager.store_admin_request(instance_.self(), next, deadline)) return;
-  request_ = next;
+  if (is_new && !store(next, deadline)) return;
   if (is_new) {
     instance_.note("request: " + request_words(next));
     if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");

@@ -35,6 +35,12 @@ struct RequestFacts {
 /// Returns the request in its next stage, or as it is.
 AdminRequest next_step(AdminRequest request, const RequestFacts& facts);
 
+/// Returns a node's current request after its helper has found `filed` in the inbox. One runs at a time, so `filed` is
+/// dropped if another one is open, and fails if it would disturb a change of the settings.
+AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>& current, bool is_changing_settings);
+/// Returns false also for an open request that no helper has continued in time.
+bool is_under_way(const AdminRequest& request, std::int64_t now_s);
+
 /// The dry run: fails with the reason if the request could not take its first step now.
 Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts);
 
@@ -61,6 +67,8 @@ class RequestPolicy {
   void step(SeenServer& seen, const std::map<std::string, Report>& reports);
 
  private:
+  Result<void> read(Time deadline);
+  Result<void> store(const std::optional<AdminRequest>& request, Time deadline);
   void advance();
   void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
   void request_restart(const std::map<std::string, Report>& reports);
@@ -70,7 +78,7 @@ class RequestPolicy {
 
   const Instance& instance_;
   RequestPort& port_;
-  bool is_known_ = false;                // the request was read at least once
+  bool is_known_ = false;                // request_ is what the manager has
   std::optional<AdminRequest> request_;  // a closed one stays for a while, so that its command can read the result
   std::optional<Time> read_at_, restart_awaited_since_;
   Time next_ban_{}, next_upgrade_{};

@@ -16,10 +16,10 @@ namespace systole::mysql {
 namespace {
 
 // In the order of the enumerations.
-constexpr std::array<std::string_view, 5> request_kinds{"switch", "restart", "reseed", "password", "upgrade"};
-constexpr std::array<std::string_view, 11> request_stages{"filed",     "waiting",   "restarting", "checking",
+constexpr std::array<std::string_view, 6> request_kinds{"switch", "restart", "reseed", "password", "upgrade", "leave"};
+constexpr std::array<std::string_view, 12> request_stages{"filed",     "waiting",   "restarting", "checking",
                                                           "switching", "following", "copying",    "renewing",
-                                                          "upgrading", "done",      "failed"};
+                                                          "upgrading", "leaving",   "done",       "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
 
@@ -51,8 +51,8 @@ std::optional<PasswordRound> parse_password_round(std::string_view text) {
   return PasswordRound{*number, std::string(file)};
 }
 
-std::string request_attribute(std::string_view resource) {
-  return fmt::format("{}-request", resource);
+std::string request_attribute(std::string_view resource, RequestSlot slot) {
+  return fmt::format("{}-{}", resource, slot == RequestSlot::inbox ? "inbox" : "request");
 }
 
 std::string to_string(const AdminRequest& request) {
@@ -93,6 +93,13 @@ std::string request_words(const AdminRequest& request) {
                      : request.stage == switching || request.stage == copying  ? " to " + request.node
                      : request.stage == failed                                 ? ", because " + request.why
                                                                                : "");
+}
+
+Result<void> check_turn(const AdminRequest& wanted, const std::optional<AdminRequest>& other) {
+  if (!other || !other->is_open()) return {};
+  // A node runs one `leave` at a time, so the command of the earlier one is dead.
+  if (wanted.kind == AdminRequest::Kind::leave && other->kind == wanted.kind && other->node == wanted.node) return {};
+  return Error{Errc::exists, fmt::format("another request is under way ({})", request_words(*other))};
 }
 
 }  // namespace systole::mysql

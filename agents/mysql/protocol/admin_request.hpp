@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What an administrator asks of a database (ADR 68). A command files the request on the node of the primary, as the
-// private attribute RESOURCE-request, and that node's helper carries it out. It disappears with that node.
+// What an administrator asks of a database (ADR 68). A command files the request on the node of the primary, as a
+// private attribute, and that node's helper carries it out. It disappears with that node.
 #pragma once
 
 #include <compare>
@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "common/base/result.hpp"
 
 namespace systole::mysql {
 
@@ -32,6 +34,7 @@ struct AdminRequest {
     reseed,      // a replica gets a new copy
     password,    // all nodes get a new replication password
     upgrade,     // as `restart`, but into another release series, too; and old tables are upgraded
+    leave,       // a replica leaves. Its command does the work; the request keeps others from beginning
   };
   enum class Stage {
     filed,       // no helper has seen it yet
@@ -43,6 +46,7 @@ struct AdminRequest {
     copying,     // until `node` has accepted that it gets a new copy
     renewing,    // until only the new password is used and valid
     upgrading,   // the tables on `node`
+    leaving,     // until the server on `node` has stopped
     done,
     failed,
   };
@@ -62,13 +66,20 @@ struct AdminRequest {
   bool is_open() const { return stage != Stage::done && stage != Stage::failed; }
 };
 
+/// A node has one attribute for each of these, so a command cannot overwrite a request that has begun.
+enum class RequestSlot {
+  inbox,    // commands file their requests here, and the helper empties it
+  current,  // only the helper puts a request here
+};
 /// Returns the name of the attribute.
-std::string request_attribute(std::string_view resource);
+std::string request_attribute(std::string_view resource, RequestSlot slot = RequestSlot::current);
 /// The text has no quotes, which the cluster's tools would not return as they are.
 std::string to_string(const AdminRequest& request);
 /// nullopt: the text is empty, or not a request that this version knows.
 std::optional<AdminRequest> parse_admin_request(std::string_view text);
 /// For the status: "restart by root@n1: restarting n2".
 std::string request_words(const AdminRequest& request);
+/// Errc::exists: `wanted` must not begin because of `other`.
+Result<void> check_turn(const AdminRequest& wanted, const std::optional<AdminRequest>& other);
 
 }  // namespace systole::mysql

@@ -210,10 +210,13 @@ class Manager {
   /// Has the stopped instance on that node probed.
   virtual Result<void> have_probed(const std::string& node, Time deadline) const = 0;
 
-  /// Returns the request that is filed on the node; nullopt: none.
-  virtual Result<std::optional<AdminRequest>> admin_request(const std::string& node, Time deadline) const = 0;
-  virtual Result<void> store_admin_request(const std::string& node, const std::optional<AdminRequest>& request,
-                                           Time deadline) const = 0;
+  /// Returns whether a node has a request to change the members' settings or key (ADR 65).
+  virtual Result<bool> is_changing_settings(Time deadline) const = 0;
+  /// Returns the request that the node has in this slot; nullopt: none.
+  virtual Result<std::optional<AdminRequest>> admin_request(const std::string& node, RequestSlot slot,
+                                                            Time deadline) const = 0;
+  virtual Result<void> store_admin_request(const std::string& node, RequestSlot slot,
+                                           const std::optional<AdminRequest>& request, Time deadline) const = 0;
 };
 
 /// What this node keeps beside the database.

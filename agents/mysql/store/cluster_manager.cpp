@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ctime>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -137,15 +138,23 @@ Result<void> ClusterManager::have_probed(const std::string& node, Time deadline)
   return agents::probe_again(env_, resource_, node, deadline);
 }
 
-Result<std::optional<AdminRequest>> ClusterManager::admin_request(const std::string& node, Time deadline) const {
-  const auto text = attributes_.transient(request_attribute(resource_), node, deadline);
+Result<bool> ClusterManager::is_changing_settings(Time deadline) const {
+  const auto nodes = attributes_.everywhere(settings_request_attribute, deadline);
+  if (!nodes && nodes.error().code != Errc::not_found) return nodes.error();
+  return nodes && std::ranges::any_of(*nodes, [](const auto& each) { return !each.second.empty(); });
+}
+
+Result<std::optional<AdminRequest>> ClusterManager::admin_request(const std::string& node, RequestSlot slot,
+                                                                  Time deadline) const {
+  const auto text = attributes_.transient(request_attribute(resource_, slot), node, deadline);
   if (!text && text.error().code != Errc::not_found) return text.error();
   return text ? parse_admin_request(*text) : std::nullopt;
 }
 
-Result<void> ClusterManager::store_admin_request(const std::string& node, const std::optional<AdminRequest>& request,
-                                                 Time deadline) const {
-  return attributes_.set_private(request_attribute(resource_), request ? to_string(*request) : "", node, deadline);
+Result<void> ClusterManager::store_admin_request(const std::string& node, RequestSlot slot,
+                                                 const std::optional<AdminRequest>& request, Time deadline) const {
+  return attributes_.set_private(request_attribute(resource_, slot), request ? to_string(*request) : "", node,
+                                 deadline);
 }
 
 Result<void> ClusterManager::publish(const Report& report, Time deadline) const {

@@ -39,9 +39,11 @@ class ClusterManager : public Manager {
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
   Result<void> have_probed(const std::string& node, Time deadline) const override;
-  Result<std::optional<AdminRequest>> admin_request(const std::string& node, Time deadline) const override;
-  Result<void> store_admin_request(const std::string& node, const std::optional<AdminRequest>& request,
-                                   Time deadline) const override;
+  Result<bool> is_changing_settings(Time deadline) const override;
+  Result<std::optional<AdminRequest>> admin_request(const std::string& node, RequestSlot slot,
+                                                    Time deadline) const override;
+  Result<void> store_admin_request(const std::string& node, RequestSlot slot,
+                                   const std::optional<AdminRequest>& request, Time deadline) const override;
 
   /// Returns the address of an IPaddr or IPaddr2 resource that must run where the database is promoted; "": none.
   Result<std::string> clients_address(Time deadline) const;

@@ -8,6 +8,7 @@ import itertools
 import os
 import re
 import sys
+import time
 import unittest
 
 from harness.cases import PATIENCE
@@ -71,8 +72,8 @@ class Requests(unittest.TestCase):
         done = self.pair.at(node, *command, check=False)
         return done.stdout + done.stderr
 
-    def requests(self, node):
-        return self.said(node, "attrd_updater", "--query", "--all", "--name", "db-request")
+    def requests(self, node, attribute="db-request"):
+        return self.said(node, "attrd_updater", "--query", "--all", "--name", attribute)
 
     def is_at_rest(self):
         is_open = re.search(r'value="\w+ (?!done|failed)', self.requests("n1"))
@@ -179,6 +180,24 @@ class Requests(unittest.TestCase):
         self.assertEqual(self.primary, replica)
         for node, server in before.items():
             self.assertNotEqual(self.pair.server(node), server, node)
+
+    def test_a_command_that_files_late_overwrites_nothing(self):
+        before, epoch = self.servers(), self.pair.record(self.primary)["e"]
+        self.reach(0, "restart", "--yes")
+        self.pair.at(self.replica, "attrd_updater", "--private", "--node", self.primary, "--name", "db-inbox",
+                     "--update", f"switch filed late@n1:1 {epoch} {int(time.time())} unchecked - - -")
+        self.assert_nothing_lost_or_left()
+        self.assertNotIn("late@", self.requests("n1") + self.requests("n1", "db-inbox"))
+        self.assertEqual(before.items() & self.servers().items(), set())
+
+    def test_one_of_two_simultaneous_commands_is_refused(self):
+        epoch = int(self.pair.record(self.primary)["e"])
+        for node in self.pair.names:
+            self.pair.background(f"restart-{node}", node, self.pair.tool, "mysql", "restart", "--yes")
+        codes = [self.pair.children.pop(f"restart-{node}").wait(PATIENCE) for node in self.pair.names]
+        self.assertEqual(sorted(codes), [0, 1])
+        self.assert_nothing_lost_or_left()
+        self.assertEqual(int(self.pair.record(self.primary)["e"]), epoch + 1)
 
     def test_an_upgrade_is_typed_once_and_outlives_its_command(self):
         replica = self.replica

@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import re
+import time
 import unittest
 
 from harness.cluster import VIP, Cluster
@@ -397,6 +398,23 @@ class Interrupted(Case):
         self.until_ended("n1")
         self.assertEqual((self.times(), self.keys()), before)
         self.assertIn("withdrawn: n3", self.systole("n2", "events"))
+        self.assert_nothing_moved()
+
+    @given("three members")
+    def test_settings_and_database_requests_exclude_each_other(self):
+        change = Stepped(self.pair, "n1", "config", "set", "initdead=44000", "--yes")
+        change.run_to("changing the settings of n2")
+        for verb in ("switch", "restart", "leave"):
+            self.assertIn("change of the settings", self.systole("n2", "mysql", verb, "--yes", code=1))
+        self.assertEqual(change.finish(), 0)
+        self.until_ended("n1")
+
+        def set_request(text):
+            self.pair.at("n1", "attrd_updater", "--private", "--name", "db-request", "--update", text)
+        set_request(f"leave leaving root@n2:1 {self.epoch} {int(time.time())} checked n2 - -")
+        self.assertIn("leave by root@n2", self.systole("n1", "keygen", "--rotate", code=108))
+        self.assertIn("leave by root@n2", self.systole("n1", "mysql", "switch", "--yes", code=1))
+        set_request("")
         self.assert_nothing_moved()
 
     @given("three members")

@@ -173,8 +173,11 @@ void World::end_move() {
 
 std::map<std::string, mysql::AdminRequest> World::requests(int n) {
   std::map<std::string, mysql::AdminRequest> all;
-  for (const auto& [name, text] : cluster_.attribute(n, mysql::request_attribute(resource)))
-    if (const auto request = mysql::parse_admin_request(text)) all[name] = *request;
+  for (const auto slot : {mysql::RequestSlot::current, mysql::RequestSlot::inbox})
+    for (const auto& [name, text] : cluster_.attribute(n, mysql::request_attribute(resource, slot)))
+      if (const auto request = mysql::parse_admin_request(text);
+          request && !(all.contains(name) && all[name].is_open()))
+        all[name] = *request;
   return all;
 }
 
@@ -189,13 +192,17 @@ void World::file_request(int n, mysql::AdminRequest::Kind kind) {
 void World::submit(int n, mysql::AdminRequest request) {
   const Record record = cluster_.record(n);
   if (!node(n).up || !record.exists()) return;
-  if (std::ranges::any_of(requests(n), [](const auto& each) { return each.second.is_open(); })) return;
+  // A request on the primary may have begun just after the command has looked.
+  const auto is_noticed = [&](const auto& each) { return each.first != record.primary && each.second.is_open(); };
+  if (std::ranges::any_of(requests(n), is_noticed)) return;
   request.by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch()));
   request.epoch = record.epoch;
   request.since_s = to_ms(now_.time_since_epoch()) / 1000;
   note_statement(n, request_words(request).substr(0, request_words(request).find(' ')));
   cluster_.ask(
-      n, wire::ipc::SetAttribute{mysql::request_attribute(resource), record.primary, to_string(request), {}, true});
+      n,
+      wire::ipc::SetAttribute{
+          mysql::request_attribute(resource, mysql::RequestSlot::inbox), record.primary, to_string(request), {}, true});
 }
 
 void World::connect_outsider(int n) {

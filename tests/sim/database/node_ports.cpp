@@ -158,18 +158,20 @@ Result<void> PortProcess::have_probed(const std::string& node, Time deadline) co
   return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
 }
 
-Result<std::optional<mysql::AdminRequest>> PortProcess::admin_request(const std::string& node, Time deadline) const {
-  auto all = everywhere("admin_request", mysql::request_attribute(resource), deadline);
+Result<std::optional<mysql::AdminRequest>> PortProcess::admin_request(const std::string& node, mysql::RequestSlot slot,
+                                                                      Time deadline) const {
+  auto all = everywhere("admin_request", mysql::request_attribute(resource, slot), deadline);
   if (!all) return all.error();
   return mysql::parse_admin_request((*all)[node]);
 }
 
-Result<void> PortProcess::store_admin_request(const std::string& node,
+Result<void> PortProcess::store_admin_request(const std::string& node, mysql::RequestSlot slot,
                                               const std::optional<mysql::AdminRequest>& request, Time deadline) const {
   if (request) world_.check_restarts(*request);
-  return tell("store_admin_request",
-              ipc::SetAttribute{mysql::request_attribute(resource), node, request ? to_string(*request) : "", {}, true},
-              deadline);
+  return tell(
+      "store_admin_request",
+      ipc::SetAttribute{mysql::request_attribute(resource, slot), node, request ? to_string(*request) : "", {}, true},
+      deadline);
 }
 
 std::optional<std::string> PortProcess::poll_check(const std::string&) {

@@ -158,6 +158,33 @@ TEST(PasswordRounds, name_only_files_that_root_has_offered) {
     EXPECT_EQ(parse_password_round(text), std::nullopt) << text;
 }
 
+TEST_F(AdminRequests, are_admitted_once_and_one_at_a_time) {
+  const AdminRequest filed = request, other{.by = "root@n1:8"};
+  EXPECT_EQ(admit_request(filed, std::nullopt, false), filed);
+  request.stage = Stage::switching;
+  EXPECT_EQ(admit_request(other, request, false), request);
+  request.stage = Stage::done;
+  EXPECT_EQ(admit_request(filed, request, false), request);
+  EXPECT_EQ(admit_request(other, request, false), other);
+}
+
+TEST_F(AdminRequests, only_repair_while_the_settings_change) {
+  using enum AdminRequest::Kind;
+  for (const auto kind : {switchover, restart, upgrade, leave, password, reseed})
+    EXPECT_EQ(admit_request({.kind = kind}, std::nullopt, true).is_open(), kind == password || kind == reseed);
+}
+
+TEST_F(AdminRequests, to_leave_exclude_others_until_the_server_stops) {
+  request.kind = AdminRequest::Kind::leave;
+  request.node = "n2";
+  advance_to(Stage::leaving);
+  EXPECT_EQ(step_while_healthy(), Stage::leaving);
+  EXPECT_FALSE(check_turn({.node = "n2"}, request));
+  EXPECT_FALSE(check_turn({.kind = request.kind, .node = "n3"}, request));
+  EXPECT_TRUE(check_turn({.kind = request.kind, .node = "n2"}, request));
+  EXPECT_EQ(step(before, "primary 3.1", ""), Stage::done);
+}
+
 TEST_F(AdminRequests, do_not_begin_long_after_they_were_filed) {
   facts.now_s += 301;
   EXPECT_EQ(step_while_healthy(), Stage::failed);
