@@ -103,6 +103,9 @@ class WholeCore final : public Machine {
             },
             [&](const Carrier& carrier) { take(core_.step(now, controller::CarrierChecked{carrier.is_there})); },
             [&](const Answered& answered) { answer(now, answered); },
+            [&](const SettingsApplied& done) {
+              take(core_.step(now, controller::SettingsApplied{done.asker, done.client, {done.exit_code, ""}}));
+            },
         },
         input);
     // The number of an order is (term << 32 | count). An order accepted in this step must not be from an older term
@@ -167,18 +170,23 @@ class WholeCore final : public Machine {
   static std::string proof_of(const std::string& text) { return std::to_string(std::hash<std::string>()(text)); }
   static std::string name_of(NodeId node) { return fmt::format("node{}", node.value); }
 
-  static controller::DocumentRules rules_for(bool witness) {
+  static controller::DocumentRules rules_for(bool witness, const Disk& disk) {
     return {.parse = [](const std::string& document) { return cib::parse_configuration(document); },
             .apply = [](const std::string& document, const cib::Header& header, const cib::Status& status,
                         const cib::Change& request,
                         std::int64_t epoch_s) { return cib::apply(document, header, status, request, epoch_s); },
-            .prove = [witness](const std::string& text) { return witness ? "forged" : proof_of(text); },
-            .is_proven = [](const std::string& text, const std::string& proof) { return proof == proof_of(text); }};
+            .prove = [witness, keys = disk.keys](
+                         const std::string& text) { return witness ? "forged" : proof_of(keys->front() + text); },
+            .is_proven =
+                [keys = disk.keys](const std::string& text, const std::string& proof) {
+                  return std::ranges::any_of(*keys,
+                                             [&](const std::string& key) { return proof == proof_of(key + text); });
+                }};
   }
 
   static controller::Core make(membership::Config&& config, std::uint64_t boot, const Disk& disk, Dice dice, Now now,
                                std::string first) {
-    const controller::DocumentRules rules = rules_for(of(config).witness);
+    const controller::DocumentRules rules = rules_for(of(config).witness, disk);
     const Duration deadtime = config.deadtime;
     controller::Config whole{.membership = std::move(config),
                              .run_directory = "/run/sim",
@@ -262,7 +270,9 @@ class WholeCore final : public Machine {
               [&](const controller::Reconfigured& done) {
                 out_.push_back(Reloaded{reloading_, done.refused});
               },
-              [&](const controller::ApplySettings&) { ensure(false); },  // the administrator reloads files instead
+              [&](const controller::ApplySettings& wanted) {
+                out_.push_back(ApplySettings{wanted.asker, wanted.client, wanted.edit});
+              },
               [&](const controller::Ended& ended) { out_.push_back(Left{ended.reason}); },
           },
           effect);
@@ -291,7 +301,7 @@ class WholeCore final : public Machine {
   bool is_witness_;
   std::vector<membership::Member> reloading_;
   controller::Core core_;
-  controller::Decider decider_{rules_for(false)};
+  controller::Decider decider_{rules_for(false, {})};
   std::map<std::uint64_t, Question> questions_;
   std::uint64_t last_question_ = 0;
   struct {

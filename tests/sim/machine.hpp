@@ -63,9 +63,14 @@ struct Answered {  // the process that decides has answered this question, or di
 struct Carrier {  // the node's cable was pulled or plugged in
   bool is_there = true;
 };
+struct SettingsApplied {  // answers ApplySettings
+  NodeId asker;
+  std::uint64_t client = 0;
+  int exit_code = 0;
+};
 using Input = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentFailed, AgentDone, WatchEnded, Write, Resign, Reexec, Leave,
-                           ToolAsks, Inherited, Dropped, Reload, Edit, Answered, Carrier>;
+                           ToolAsks, Inherited, Dropped, Reload, Edit, Answered, Carrier, SettingsApplied>;
 
 // ---- outputs
 struct StoreDocument {
@@ -107,10 +112,15 @@ struct Broken {  // the machine itself detected the violation of an invariant
 struct Rare {  // a rare branch was taken; the simulation counts them
   std::string what;
 };
-using Output =
-    std::variant<membership::Transmit, membership::StoreVote, membership::Note, StoreDocument, Acknowledged, Left,
-                 ProcessReplaced, Guard, RenewLease, KeepAttributes, Reloaded, Obeyed, executor::RunAgent,
-                 executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked, Broken, Rare, ToolAnswer>;
+struct ApplySettings {  // for the shell, which has cluster.conf and the keys
+  NodeId asker;
+  std::uint64_t client = 0;
+  wire::ipc::EditSettings edit;
+};
+using Output = std::variant<membership::Transmit, membership::StoreVote, membership::Note, StoreDocument, Acknowledged,
+                            Left, ProcessReplaced, Guard, RenewLease, KeepAttributes, Reloaded, Obeyed,
+                            executor::RunAgent, executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked,
+                            Broken, Rare, ToolAnswer, ApplySettings>;
 
 class Machine {
  public:
@@ -138,6 +148,8 @@ struct Disk {  // what survives a crash of the daemon
   Vote vote;
   replica::Stamped document;
   attributes::OfNode attributes = {};  // in memory: lost with the power, and void when the node's lease ends
+  /// The keys for the proofs of documents, of which the first one is used. A running daemon sees changes.
+  std::shared_ptr<std::vector<std::string>> keys = std::make_shared<std::vector<std::string>>(1);
 };
 
 using Factory = std::function<std::unique_ptr<Machine>(membership::Config, std::uint64_t boot, const Disk&, Dice, Now)>;

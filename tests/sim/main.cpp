@@ -13,6 +13,7 @@
 
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
+#include "tests/sim/settings.hpp"
 #include "tests/sim/world.hpp"
 
 namespace {
@@ -21,18 +22,22 @@ using namespace systole;
 using namespace systole::sim;
 
 constexpr const char* usage =
-    "usage: sim [--core|--edits|--fencing|--liar] [--seeds A..B] [--nodes N] [--mode majority|ping|none] [--jobs N] "
+    "usage: sim [--core|--edits|--fencing|--liar|--settings] [--seeds A..B] [--nodes N] [--mode majority|ping|none] "
+    "[--jobs N] "
     "[--no-rare]\n"
     "           [--until-failure]\n"
-    "       sim [--core|--edits|--fencing|--liar] --seed N [--trace] [--nodes N] [--mode majority|ping|none]\n"
+    "       sim [--core|--edits|--fencing|--liar|--settings] --seed N [--trace] [--nodes N] [--mode "
+    "majority|ping|none]\n"
     "--core: nodes run the whole core of crmd with agents; without it membership and replica under a toy controller\n"
     "--edits: the same, and resources are edited while they run\n"
     "--fencing: the same as --core, with fencing devices or watchdog_fencing\n"
-    "--liar: the same as --core, with a witness that lies\n";
+    "--liar: the same as --core, with a witness that lies\n"
+    "--settings: the same as --core, while requests change the times and the key\n";
 
 struct Options {
   std::uint64_t first = 1, last = 1000;
-  bool trace = false, rare = true, core = false, edits = false, fencing = false, liar = false, until_failure = false;
+  bool trace = false, rare = true, core = false, edits = false, fencing = false, liar = false, settings = false,
+       until_failure = false;
   std::optional<std::size_t> nodes;
   std::optional<membership::Mode> mode;
   unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
@@ -89,6 +94,14 @@ constexpr const char* rare_branches_of_liar[] = {
     "witness sends an implausible term",
     "witness is ahead of the nodes",
     "node stops following a witness",
+};
+constexpr const char* rare_branches_of_settings[] = {
+    "settings: new times",
+    "settings: new key",
+    "settings: withdrawn",
+    "settings: the process is cut off",
+    "re-exec",
+    "teardown",
 };
 constexpr const char* rare_branches_of_core[] = {
     "leader hears too few nodes",
@@ -233,6 +246,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.core = options.fencing = true;
     } else if (name == "--liar") {
       options.core = options.liar = true;
+    } else if (name == "--settings") {
+      options.core = options.settings = true;
     } else if (name == "--edits") {
       options.core = options.edits = true;
     } else {
@@ -266,7 +281,8 @@ Plan plan_of(const Options& options, std::uint64_t seed) {
   plan.extra_time = 20s;
   plan.edits = options.edits;
   plan.fencing = options.fencing;
-  draw_rest(plan);
+  if (!options.settings) draw_rest(plan);
+  if (options.settings && plan.mode == membership::Mode::ping) plan.mode = membership::Mode::none;
   return plan;
 }
 
@@ -276,13 +292,17 @@ Factory factory_of(const Options& options, const Plan& plan) {
   return core_machine(core_configuration(!plan.edits || plan.fencing), fencing);
 }
 
+Report run_plan(const Options& options, const Plan& plan, const std::function<void(const std::string&)>& trace) {
+  const Factory factory = factory_of(options, plan);
+  return options.settings ? run_with_settings(plan, factory, trace) : World(plan, factory, trace).run();
+}
+
 void story_of(const Options& options, const Plan& plan, std::size_t lines) {
   std::deque<std::string> end;
-  World world(plan, factory_of(options, plan), [&](const std::string& line) {
+  run_plan(options, plan, [&](const std::string& line) {
     end.push_back(line);
     if (end.size() > lines) end.pop_front();
   });
-  world.run();
   for (const std::string& line : end) fmt::print("{}\n", line);
 }
 
@@ -290,7 +310,7 @@ void run_one(const Options& options, std::uint64_t seed, Total& total) {
   const Plan plan = plan_of(options, seed);
   std::function<void(const std::string&)> trace;
   if (options.trace) trace = [](const std::string& line) { fmt::print("{}\n", line); };
-  const Report report = World(plan, factory_of(options, plan), trace).run();
+  const Report report = run_plan(options, plan, trace);
   const std::lock_guard lock(total.mutex);
   for (const auto& [what, times] : report.rare) total.rare[what] += times;
   total.steps += report.steps;
@@ -305,11 +325,12 @@ void run_one(const Options& options, std::uint64_t seed, Total& total) {
   if (!options.trace && total.failures == 1) story_of(options, plan, 60);
   fmt::print("FAILED at {:.4f} s: {}\n  {}\n  replay: sim{} --seed {} --trace{}{}\n",
              std::chrono::duration<double>(report.at.time_since_epoch()).count(), *report.verdict, plan.text(),
-             options.fencing ? " --fencing"
-             : options.liar  ? " --liar"
-             : options.edits ? " --edits"
-             : options.core  ? " --core"
-                             : "",
+             options.fencing    ? " --fencing"
+             : options.liar     ? " --liar"
+             : options.settings ? " --settings"
+             : options.edits    ? " --edits"
+             : options.core     ? " --core"
+                                : "",
              seed, options.nodes ? fmt::format(" --nodes {}", *options.nodes) : "",
              options.mode ? fmt::format(" --mode {}", *options.mode == membership::Mode::none   ? "none"
                                                       : *options.mode == membership::Mode::ping ? "ping"
@@ -350,6 +371,8 @@ int main(int argc, char** argv) {
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
   const std::span<const char* const> names = options->fencing ? std::span<const char* const>(rare_branches_of_fencing)
                                              : options->liar  ? std::span<const char* const>(rare_branches_of_liar)
+                                             : options->settings
+                                                 ? std::span<const char* const>(rare_branches_of_settings)
                                              : options->edits ? std::span<const char* const>(rare_branches_of_edits)
                                              : options->core  ? std::span<const char* const>(rare_branches_of_core)
                                                               : std::span<const char* const>(rare_branches);

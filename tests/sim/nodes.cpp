@@ -38,6 +38,7 @@ void World::start(Node& node) {
   }
   const membership::Config config = config_of(node);
   node.list = node.listed;
+  node.lost_after = config.deadtime + config.takeover_delay;
   notify(fmt::format("node {} starts; its disk knows term {} and document ({}, {})", node.id.value,
                      node.disk.vote.number, node.disk.document.stamp.term.number, node.disk.document.stamp.index));
   if (node.page <= local(node)) node.disk.attributes.clear();

@@ -74,6 +74,7 @@ class Small final : public Machine {
                    [&](const Edit&) {},
                    [&](const Answered&) {},
                    [&](const Carrier&) {},
+                   [&](const SettingsApplied&) {},
                },
                input);
     if (now.at >= retry_at_) {

@@ -370,8 +370,7 @@ void World::check_for_ghosts(const Node& node) {
   for (const NodeId peer : up) {
     if (active.contains(peer)) continue;
     const auto heard = node.heard.find(peer);
-    if (peer == node.id || (heard != node.heard.end() && now_ <= heard->second + plan_.lost_after() * 102 / 100))
-      continue;
+    if (peer == node.id || (heard != node.heard.end() && now_ <= heard->second + node.lost_after * 102 / 100)) continue;
     judge_.broken(fmt::format("node {} counts node {} as up, from which nothing has come for more than a deadtime",
                               node.id.value, peer.value));
   }
@@ -399,6 +398,7 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  [&](StoreDocument& document) { store(node, {std::move(document.document)}); },
                  [&](const Acknowledged& write) { acknowledged(node, write.write); },
                  [&](ToolAnswer& answer) { answer_tool(answer); },
+                 [&](const ApplySettings& wanted) { apply_settings(node, wanted); },
                  [&](const Left& left) { this->left(node, left); },
                  [&](const ProcessReplaced&) { replace_process(node); },
                  [&](const Guard& list) { report_guardian(node, list.active); },
@@ -447,7 +447,7 @@ std::string describe(const wire::Packet& packet) {
 }
 
 void World::transmit(Node& node, const membership::Transmit& transmit) {
-  judge_.sent(transmit, node.disk.vote, now_ - node.started < plan_.lost_after() * 98 / 100);
+  judge_.sent(transmit, node.disk.vote, now_ - node.started < node.lost_after * 98 / 100);
   const auto& ballot = transmit.packet.ballot;
   if (ballot && ballot->kind == wire::Ballot::Kind::vote_reply && !ballot->granted) count("vote refused");
   if (ballot && ballot->kind == wire::Ballot::Kind::pre_vote_reply && !ballot->granted) count("pre-vote refused");

@@ -151,6 +151,7 @@ class World {
     Term was_leading;
     std::uint64_t committed = 0;  // as last reported by its replica
     Time started{}, check_again{};
+    Duration lost_after{};         // of its daemon
     std::map<NodeId, Time> heard;  // when it last processed a packet that came from the peer itself, not a replayed one
   };
   struct Happening {
@@ -175,7 +176,7 @@ class World {
   void switch_off();
 
   // ---- nodes
-  membership::Config config_of(const Node& node) const;
+  virtual membership::Config config_of(const Node& node) const;
   virtual void start(Node& node);
   void lose_disk(Node& node);
   virtual void crash(Node& node, bool power_off);
@@ -204,6 +205,9 @@ class World {
   }
   void carry_out(Node& node, Output& output, std::uint64_t known_term);
   virtual void answer_tool(ToolAnswer&) {}
+  virtual void apply_settings(Node&, const ApplySettings&) {
+    judge_.broken("an edit of the settings that no tool has sent");
+  }
   void decide(Node& node, std::uint64_t question);
   void transmit(Node& node, const membership::Transmit& transmit);
   void send(NodeId from, const membership::Transmit& transmit);
