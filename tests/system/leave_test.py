@@ -3,16 +3,18 @@
 """`systole mysql leave` is finished or withdrawn without a person, if it is killed or its machine loses power.
 
 usage: leave_test.py FOLDER, with the packages or with a build; exits with 77 if there is no mirror."""
+import re
 import unittest
 
 from harness.programs import build_folder
-from harness.scenarios import NEW, Scenarios, given
+from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system.packages import make_packages
 from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
 
 FOLDER = build_folder("build/release")
 UNIT = "/etc/systemd/system/systole-leave-db.service"
+REQUESTS = "PATH=/usr/lib/systole/bin:$PATH attrd_updater --query --all --name db-request"
 # Stands in for systemctl, and stops its caller after one kind of call.
 TRAP = """#!/bin/sh
 /bin/systemctl "$@" || exit
@@ -36,9 +38,9 @@ class Leave(ShopCase, Scenarios):
                        f"echo $! >/run/command; until [ -e /run/trapped ] || {condition}; do kill -0 $! || break; "
                        "sleep 0.01; done; cat /run/said; kill -STOP $!")
 
-    def lose_power(self):
-        self.shop.machine("db2").pull_plug()
-        self.shop.plug_in(["db2"])
+    def lose_power(self, name="db2"):
+        self.shop.machine(name).pull_plug()
+        self.shop.plug_in([name])
 
     def until_ended(self):
         wait_until(lambda: self.holds(f"! test -e {UNIT}"), PATIENCE, "the command to be finished or withdrawn",
@@ -86,6 +88,31 @@ class Leave(ShopCase, Scenarios):
             self.leave_until(*step)
             self.lose_power()
             self.assert_left_and_join()
+
+    def lose_power_while_the_primary_leaves(self, victim, *step):
+        """Whether the node leaves depends on the moment, but it must be wholly in or wholly out."""
+        wait_until(lambda: self.holds("systole mysql switch --to db2 --yes"), PATIENCE, "db2 to be the primary")
+        self.until_well("db2")
+        self.leave_until(*step)
+        self.lose_power(victim)
+        if victim == "db1":
+            wait_until(lambda: not self.holds("kill -CONT $(cat /run/command)"), PATIENCE, "the end of the command")
+        self.until_ended()
+        self.until_ordered()
+        if self.holds("systemctl is-enabled mariadb"):
+            return self.assert_left_and_join()
+        primary = re.search(r"Promoted (\w+)", self.until_status("db1", 0, "2 usable copies", "Promoted"))[1]
+        self.until_rejoined("db1" if primary == "db2" else "db2", primary)
+        self.nothing_lost()
+
+    @given("a pair", leaves=SPENT)
+    def test_power_fails_at_each_step_while_the_primary_leaves(self):
+        def has_request(words):
+            return "enable mariadb", f"{REQUESTS} | grep -Eq '{words}'"
+        for step in (has_request("switch (switching|done).* db1 "), ("start systole-leave",),
+                     has_request("leave (leaving|done)"), ("enable mariadb",)):
+            for victim in ("db2", "db1"):
+                self.lose_power_while_the_primary_leaves(victim, *step)
 
 
 if __name__ == "__main__":

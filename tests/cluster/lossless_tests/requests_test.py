@@ -4,6 +4,7 @@
 when either machine loses power at one of their steps.
 
 usage: requests_test.py BUILD_FOLDER [--pacemaker] [--mysql] [unittest's arguments]"""
+import contextlib
 import itertools
 import os
 import re
@@ -26,10 +27,10 @@ ln -sf ${{program%/*/*}}/lib ${{program%/*/*}}/share {PACKAGE}; cp $program {SER
 numbers = itertools.count(1)
 
 
-class Requests(unittest.TestCase):
+class Case(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        place = (BUILD, f"req{os.getpid() % 10000}", BUILD / f"requests{''.join(KIND)}-logs")
+        place = (BUILD, f"req{os.getpid() % 10000}", BUILD / f"{cls.__name__.lower()}{''.join(KIND)}-logs")
         cls.pair = PacemakerGrounds(*place, 3000) if "--pacemaker" in KIND else CrmdGrounds(*place, "none", 3000, 2)
         if cls.pair.missing():
             raise unittest.SkipTest(cls.pair.missing())
@@ -66,7 +67,8 @@ class Requests(unittest.TestCase):
         return wait_until(condition, PATIENCE, what, every, self.state)
 
     def state(self):
-        return self.pair.words_of_manager("n1") + self.said("n1", self.pair.tool, "mysql", "status")
+        node = next(node for node in self.pair.names if self.pair.rig.pid(node))
+        return self.pair.words_of_manager(node) + self.said(node, self.pair.tool, "mysql", "status")
 
     def said(self, node, *command):
         done = self.pair.at(node, *command, check=False)
@@ -141,6 +143,8 @@ class Requests(unittest.TestCase):
         left = r'<rsc_location|#takeover|name="master-db" value="\+?(INFINITY|1000000)'
         self.wait(lambda: not re.search(left, self.said("n1", "cibadmin", "--query")), "no constraint, ban or score")
 
+
+class Requests(Case):
     def reach(self, step, *command):
         """Types the command on the replica, and kills it when the request has come at least as far as the step."""
         stages = ["switching", "following", f"restarting .* {self.primary} \\d+ ", "copying", "renewing", "done"]
@@ -311,6 +315,80 @@ class Requests(unittest.TestCase):
 
     def test_power_fails_while_the_former_primary_is_restarted(self):
         self.lose_power_at(3, "restart", "--yes")
+
+
+class Overrides(Case):
+    """`standby`, `move` and `force` are one write each. The cluster must complete what follows from it."""
+
+    def set_standby(self, node, value):
+        command = ("crm_attribute", "--node", node, "--name", "standby", "--update", value)
+        self.wait(lambda: self.pair.at(node, *command, check=False).returncode == 0, f"standby {value}")
+
+    def is_recorded(self, node):
+        return (self.pair.record(node) or {}).get("p") == node
+
+    def cycle_power(self, node):
+        self.pair.rig.poweroff(node)
+        self.pair.rig.poweron(node)
+
+    def lose_power_while_the_primary_moves(self, command, stored, undo):
+        steps = (lambda: re.search(stored, self.said(self.replica, "cibadmin", "--query")),
+                 lambda: self.pair.role(self.primary) != "primary", lambda: self.is_recorded(self.replica))
+        for step, victim in itertools.product(steps, ("primary", "replica")):
+            child = self.pair.background("command", self.primary, *command())
+            self.wait(step, "the step", 0.02)
+            self.cycle_power(getattr(self, victim))
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(child.pid, 9)
+            self.pair.children.pop("command").wait()
+            self.wait(lambda: self.pair.primary() == self.replica or self.is_held_back(), "the new primary")
+            undo()
+            self.restore()
+        self.assert_nothing_lost_or_left()
+
+    def is_held_back(self):
+        """A replica that has lost power may lack writes, and is rightly not promoted."""
+        record = self.pair.record(self.replica) or {}
+        return (record.get("p"), record.get("s")) == (self.primary, "-")
+
+    def test_power_fails_at_each_step_of_a_standby(self):
+        command = ("crm_standby", "-v", "on", "-N") if "--pacemaker" in KIND else ("systole", "standby")
+        self.lose_power_while_the_primary_moves(lambda: (*command, self.primary), r'"standby" value="(on|true)',
+                                                lambda: self.set_standby(self.primary, "off"))
+
+    def test_power_fails_at_each_step_of_a_move(self):
+        command = (("crm_resource", "--move", "--promoted", "-r", "db-clone", "-N") if "--pacemaker" in KIND else
+                   ("systole", "move", "db-clone"))
+
+        def is_cleared():
+            self.said(self.replica, "cibadmin", "--delete", "--xpath", "//rsc_location")
+            return all(re.search("<rsc_order", cib) and "<rsc_location" not in cib
+                       for cib in (self.said(node, "cibadmin", "--query") for node in self.pair.names))
+        self.lose_power_while_the_primary_moves(lambda: (*command, self.replica), "<rsc_location",
+                                                lambda: self.wait(is_cleared, "the end of the move"))
+
+    def test_power_fails_at_each_step_of_a_forced_promotion(self):
+        """The other machine is off all the time. It has no write that the replica lacks, but cannot say so."""
+        steps = (lambda: True, lambda: self.is_recorded(self.replica), lambda: self.pair.primary() == self.replica)
+        for number, step in enumerate(steps, 1):
+            self.end_writers()
+            self.set_standby(self.replica, "on")
+            self.wait(lambda: self.is_held_back() and not self.pair.server(self.replica), "an outdated replica")
+            self.pair.rig.poweroff(self.primary)
+            self.set_standby(self.replica, "off")
+            self.wait(lambda: self.pair.role(self.replica) and "MAY LACK" in self.said(
+                self.replica, self.pair.tool, "mysql", "force"), "the replica to run alone")
+            self.assertIsNone(self.pair.primary())
+            self.pair.at(self.replica, self.pair.tool, "mysql", "force", "--yes")
+            self.wait(step, "the step", 0.02)
+            self.cycle_power(forced := self.replica)
+            self.wait(lambda: self.pair.primary() == forced, "the promotion, without a second command")
+            before = len(self.pair.acknowledged())
+            self.pair.start_writers(writers=2, rate=10, first=2 * number)
+            self.wait(lambda: len(self.pair.acknowledged()) > before, "a write")
+            self.restore()
+            self.assertEqual(self.primary, forced)
+        self.assert_nothing_lost_or_left()
 
 
 if __name__ == "__main__":

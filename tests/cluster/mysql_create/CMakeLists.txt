@@ -22,5 +22,7 @@ add_test(NAME one_command_interrupted COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_
 set_tests_properties(one_command_interrupted PROPERTIES COST 200 LABELS full TIMEOUT 1800)
 add_test(NAME one_command_killed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Killed)
 set_tests_properties(one_command_killed PROPERTIES COST 400 LABELS all TIMEOUT 3600)
+add_test(NAME one_command_power_loss COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} PowerLoss)
+set_tests_properties(one_command_power_loss PROPERTIES COST 1000 LABELS all TIMEOUT 3600)
 add_test(NAME mysql_leave COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product})
 set_tests_properties(mysql_leave PROPERTIES COST 70 LABELS cluster TIMEOUT 900)

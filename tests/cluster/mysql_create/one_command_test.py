@@ -360,7 +360,7 @@ class Modes(Case):
         self.assert_nothing_moved()
 
 
-class Interrupted(Case):
+class Unattended(Case):
     """No command is repeated here: the cluster finishes or withdraws each change by itself."""
 
     def power_on(self, node):
@@ -378,8 +378,11 @@ class Interrupted(Case):
     def keys(self):
         return [re.findall(r"(?m)^\w{64}$", self.pair.file(node, KEY)) for node in MEMBERS]
 
-    @given(NEW, leaves="three members")
-    def test_three_members_begin_alike(self):
+    def passwords(self):
+        return {re.search(r"(?s)systole-replication].*?password *= *(\S+)", self.pair.file(node, CREDENTIALS))[1]
+                for node in ("n1", "n2")}
+
+    def make_three_members(self):
         node, witness = self.tokens("n1", *INIT)
         self.systole("n2", "join", node)
         self.systole("n3", "join", "--witness", witness)
@@ -387,6 +390,12 @@ class Interrupted(Case):
         self.assertEqual(self.keys()[0], self.keys()[1])
         type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.record()["e"]
         self.pair.start_writers(rate=40, writers=2)
+
+
+class Interrupted(Unattended):
+    @given(NEW, leaves="three members")
+    def test_three_members_begin_alike(self):
+        self.make_three_members()
 
     @given("three members")
     def test_a_change_that_a_member_refuses_is_withdrawn(self):
@@ -435,9 +444,7 @@ class Interrupted(Case):
 
     @given("three members", leaves="n2 is the primary")
     def test_a_rotation_survives_a_power_loss_of_its_node(self):
-        def passwords():
-            return {self.pair.file(node, CREDENTIALS).partition("[systole-replication]")[2] for node in ("n1", "n2")}
-        old_keys, old_passwords = self.keys(), passwords()
+        old_keys, old_passwords = self.keys(), self.passwords()
         Stepped(self.pair, "n1", "keygen", "--rotate").run_to("Step 2.*changing the settings of n3")
         self.pair.rig.poweroff("n1")
         self.assertEqual(self.pair.rig.disk("n1", REQUEST).stat().st_mode & 0o777, 0o600)
@@ -450,7 +457,7 @@ class Interrupted(Case):
         self.assertEqual(of_nodes, [[new]] * 2)
         self.assertNotIn(of_witness, (new, *old_keys[2]))
         self.assertNotIn(new, self.pair.cib())
-        self.assertEqual(passwords() & old_passwords, set())
+        self.assertEqual(self.passwords() & old_passwords, set())
 
     @given("n2 is the primary", leaves=SPENT)
     def test_removing_a_dead_member_lets_a_change_finish(self):
@@ -463,6 +470,69 @@ class Interrupted(Case):
         self.systole("n2", "node", "remove", "n3", "--yes")
         self.until_ended("n1")
         self.assertIn("initdead: 45000", self.pair.file("n1", CONF))
+
+
+class PowerLoss(Unattended):
+    """Each member loses power at each edit of a request that is typed on n1."""
+
+    @given(NEW, leaves="three members")
+    def test_three_members_begin_alike(self):
+        self.make_three_members()
+
+    def cycle_power(self, node):
+        """The other two members must serve, whichever stages they have."""
+        self.pair.rig.poweroff(node)
+        wait_until(self.pair.primary, PATIENCE, f"a primary without {node}")
+        before = len(self.pair.acknowledged())
+        wait_until(lambda: len(self.pair.acknowledged()) > before + 5, PATIENCE, f"writes without {node}")
+        self.power_on(node)
+        self.until_status("2 usable copies", r"(?is)\A(?!.*(offline|joining))")
+
+    def lose_power_at_each_edit(self, edits, command, check):
+        """command() returns the words for a new request, and check() checks its result."""
+        change = Stepped(self.pair, "n1", *command())
+        for number in range(1, edits + 1):
+            change.run_to(f"(changing the settings.*){{{number}}}")
+            for node in ("n2", "n3"):
+                self.cycle_power(node)
+        change.finish()
+        self.until_ended("n1")
+        check()
+        for number in range(1, edits + 1):
+            change = Stepped(self.pair, "n1", *command())
+            change.run_to(f"(changing the settings.*){{{number}}}")
+            change.signal("CONT")
+            self.cycle_power("n1")
+            self.pair.children.pop("stepped").wait()
+            self.until_ended("n1")
+            check()
+        self.pair.end_children("writers", seconds=60)
+        self.assertEqual([counts["lost"] for counts in self.pair.verify(nodes=["n1", "n2"]).values()], [0, 0])
+
+    @given("three members", leaves=SPENT)
+    def test_new_times_survive_each_power_loss(self):
+        values = ["5000"]
+
+        def command():
+            values.append("4000" if values[-1] == "5000" else "5000")
+            return "config", "set", f"deadtime={values[-1]}", f"db-vip.meta.priority={len(values)}", "--yes"
+
+        def check():
+            self.assertEqual(self.times(), [[("deadtime", values[-1])]] * 3)
+            self.assertEqual(self.systole("n2", "config", "get", "db-vip.meta.priority"), f"{len(values)}\n")
+        self.lose_power_at_each_edit(6, command, check)
+
+    @given("three members", leaves=SPENT)
+    def test_a_new_key_survives_each_power_loss(self):
+        used = set()
+
+        def check():
+            secrets = {*itertools.chain(*self.keys()), *self.passwords()}
+            self.assertEqual(len(secrets), 3, "the nodes' key, the witness's key, and one password")
+            self.assertEqual(secrets & used, set())
+            used.update(secrets)
+        check()
+        self.lose_power_at_each_edit(9, lambda: ("keygen", "--rotate"), check)
 
 
 class Killed(Case):
