@@ -33,6 +33,8 @@ struct Timing {
   Duration takeover_delay{}, lease{}, guard{}, teardown{}, watchdog{};
   Duration lost_after{};     // deadtime + takeover_delay
   bool keeps_order = false;  // whether the inequality holds
+
+  Duration stopped_after() const { return lease + guard + teardown + watchdog; }
 };
 
 /// Fails if the configured lease violates the inequality, or if too little time is left to renew one.

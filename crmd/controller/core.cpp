@@ -699,7 +699,10 @@ void Core::Impl::settings_wanted(Now now, NodeId from, const SettingsWanted& wan
   if (is_witness(from)) return;
   if (!wanted.edit.asks_if_ready) return out.push_back(ApplySettings{from, wanted.client, wanted.edit});
   const bool is_connected = members.leader() && members.up().size() == config.membership.nodes.size();
-  const bool is_ready = is_connected && members.can_vote(now.at) && !reexec.is_pending() && !leaving && !lapsed;
+  // The next edit may shorten a deadtime, which a lease from before this node's re-exec would outlast.
+  const bool has_longer_lease = lease_until() > now.at + config.membership.lease;
+  const bool is_ready =
+      is_connected && !has_longer_lease && members.can_vote(now.at) && !reexec.is_pending() && !leaving && !lapsed;
   send(from, SettingsAnswered{wanted.client, is_ready ? exit_code::ok : exit_code::needs_force, ""});
 }
 

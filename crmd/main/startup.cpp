@@ -292,6 +292,7 @@ controller::Config core_config(const Setting& setting, const Options& options) {
   core.membership.wait_for_all = conf.wait_for_all;
   core.membership.takeover_delay = setting.timing.takeover_delay;
   core.membership.lease = setting.timing.lease;
+  core.membership.stopped_after = setting.timing.stopped_after();
   core.membership.fences = conf.fences;
   core.watchdog_fences = conf.guardian.watchdog_fencing;
   core.pings = !conf.ping_targets.empty();

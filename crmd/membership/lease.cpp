@@ -30,7 +30,8 @@ std::optional<Desertion> desertion_of(const Config& config) {
 Lease::Lease(const Config& config)
     : needs_no_votes_(config.mode == Mode::none || config.nodes.size() == 1),
       length_(config.lease),
-      restart_length_(config.lease + (config.deadtime + config.takeover_delay) * 98 / 100),
+      restart_length_(config.lease +
+                      std::min((config.deadtime + config.takeover_delay) * 98 / 100, config.stopped_after)),
       others_needed_(config.nodes.size() / 2) {}
 
 void Lease::reconfigure(const Config& config) {

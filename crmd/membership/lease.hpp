@@ -34,6 +34,8 @@
 // its promise because its own daemon restarts does no harm: it votes deadtime + takeover_delay after its start at the
 // earliest, and the leader that it elects waits as long again for leases that the previous one may have granted. The
 // restarting node may be that previous leader, so a new process vouches for the end of no lease until twice that time.
+// While the times are being changed, a member's deadtime may be shorter than this node's. So the extension is also at
+// most the left side of the inequality above, which holds for every member's deadtime.
 #pragma once
 
 #include <map>

@@ -59,8 +59,10 @@ struct Config {
   std::vector<Member> nodes;  // all configured nodes, including this one
   Mode mode = Mode::majority;
   Duration keepalive = 200ms, deadtime = 1s, initdead = 10s;
-  Duration takeover_delay{};        // how long after deadtime a silent node may run resources
-  Duration lease = 500ms;           // how long a grant lasts; see lease.hpp
+  Duration takeover_delay{};  // how long after deadtime a silent node may run resources
+  Duration lease = 500ms;     // how long a grant lasts; see lease.hpp
+  /// The lease and the time to stop all resources. Each member waits that long, also one with a shorter deadtime.
+  Duration stopped_after = Duration::max();
   bool wait_for_all = false;        // modes ping and none: no solo term before the peer was seen once
   bool may_have_forgotten = false;  // the stored document replaces a damaged one that may have been newer
   bool fences = false;  // mode none: nothing is taken over from a node until it is fenced; users call this mode fencing

@@ -195,6 +195,7 @@ class SettingsWorld final : private World, private tools::SettingsPort {
     made.deadtime = conf.deadtime;
     made.takeover_delay = timing.takeover_delay;
     made.lease = timing.lease;
+    made.stopped_after = timing.stopped_after();
     return made;
   }
 

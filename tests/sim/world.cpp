@@ -288,7 +288,8 @@ void World::switch_off() {
   switching_off_ = true;
   for (Node& node : nodes_) at(now_ + some({}, plan_.deadtime * 2), [this, &node] { feed(node, Leave{}); });
   const Time begun = now_;
-  const Time bound = begun + 10s;
+  // The last node is asked after two deadtimes, and needs another to notice that it has no leader.
+  const Time bound = begun + 7s + 3 * std::max<Duration>(plan_.deadtime, 1s);
   const auto here = [](const Node& node) { return node.machine != nullptr; };
   while (!judge_.verdict() && std::ranges::any_of(nodes_, here) && now_ < bound) run_until(now_ + plan_.keepalive);
   for (const Node& node : nodes_)

@@ -57,7 +57,7 @@ Result<SettingsStep::Kind> reach_stage(const SettingsRequest& request, SettingsP
     const auto [kind, member] = next_step(request, *members);
     switch (kind) {
       case SettingsStep::Kind::wait:
-        if (port.pause() < readiness_timeout + request.lost_after) break;
+        if (port.pause() < readiness_timeout + 2 * request.lost_after) break;  // a re-exec doubles a lease
         return Error{Errc::timeout, member.name + " is not ready for the next step"};
       case SettingsStep::Kind::edit:
         if (++edits[member.name] > edits_max)
