@@ -136,6 +136,25 @@ int refuse_to_end(ToolContext& here, const std::vector<health::Ending>& endings,
   return exit_code::needs_force;
 }
 
+/// Returns exit code 107 and prints the reason if a selected database would be moved to a replica that is far behind.
+/// That one is promoted only when it has caught up.
+int refuse_long_switchover(ToolContext& here, const health::Situation& situation,
+                           const std::function<bool(const std::string& id, const std::string& primary)>& moves) {
+  constexpr std::int64_t lag_max_s = 10;
+  for (const auto& [id, facts] : situation.databases) {
+    const auto replica = facts.reports.find(facts.record.in_sync);
+    if (replica == facts.reports.end() || !moves(id, facts.record.primary)) continue;
+    const std::int64_t lag_s = std::max<std::int64_t>(replica->second.behind_s, replica->second.metrics.lag_s);
+    if (lag_s < lag_max_s) continue;
+    here.err += fmt::format(
+        "{}: {} is {} s or more behind, and the clients of {} would wait until it has caught up.\n"
+        "Nothing was changed. Wait for that, or add --force.\n",
+        systole_tool, replica->first, lag_s, id);
+    return exit_code::needs_force;
+  }
+  return exit_code::ok;
+}
+
 /// Waits until the cluster is idle and everything that worked before works again.
 int wait_for_service(ToolContext& here, Duration timeout, const Pause& pause, const health::StatusView& before) {
   return wait_until(here, timeout, pause, [&](const health::StatusView& now) -> std::string {
@@ -252,6 +271,12 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
         systole_tool, target->id, options.node, why);
     return exit_code::needs_force;
   }
+  const auto moves = [&](const std::string& id, const std::string& primary) {
+    const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
+    return !options.force && options.checks_lag && primary != options.node && top != nullptr &&
+           cib::id_of(*top).value == target->id;
+  };
+  if (const int code = refuse_long_switchover(here, *situation, moves); code != 0) return code;
   if (options.dry_run) {
     situation->configuration.locations.push_back(wanted);
     return options.dry_run(*situation);
@@ -295,6 +320,10 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
                                        fmt::format("standby of {}", attribute.node));
         code != 0)
       return code;
+  const auto moves = [&](const std::string&, const std::string& primary) {
+    return !options.off && !options.force && primary == attribute.node;
+  };
+  if (const int code = refuse_long_switchover(here, *situation, moves); code != 0) return code;
   if (options.dry_run) return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
   if (const int code = keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node); code != 0)
     return code;

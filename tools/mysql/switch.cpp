@@ -101,7 +101,8 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
   if (!crmd_answers()) return {};
   const auto clone = clone_of(view.resource);
   if (!clone) return clone.error();
-  const control::MoveOptions trial{.resource = *clone, .node = target, .dry_run = [](const auto&) { return 0; }};
+  const control::MoveOptions trial{
+      .resource = *clone, .node = target, .checks_lag = false, .dry_run = [](const auto&) { return 0; }};
   // The manager may learn only a moment later that the replica can be promoted.
   for (const Time end = boot_time() + refusal_timeout;;)
     if (auto possible = run_command([&](ToolContext& here) { return control::move_resource(here, trial, {}); });

@@ -60,7 +60,8 @@ std::string to_string(const Fault& fault);
 /// A kind that only another version knows becomes Kind::other.
 std::optional<Fault> parse_fault(std::string_view text);
 
-/// For displays; no decision depends on these. Times are in seconds since 1970, and 0 means unknown.
+/// For displays and for warnings of commands; the protocol does not use these. Times are in seconds since 1970, and 0
+/// means unknown.
 struct Metrics {
   std::int64_t since_s = 0;    // when the helper first saw the present primary and in-sync replica
   std::int64_t lag_s = 0;      // of a replica

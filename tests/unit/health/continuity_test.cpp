@@ -57,6 +57,15 @@ TEST_F(EndingTest, standby_of_the_primary_is_refused_without_a_successor) {
   EXPECT_EQ(to_standby("n2"), 0) << "a replica may always go\n" << here.err;
 }
 
+TEST_F(EndingTest, switchover_to_a_lagging_replica_needs_force) {
+  record("n2");
+  notify("n2", "replica 3.7 streams behind=20");
+  EXPECT_EQ(to_standby("n1"), 107);
+  EXPECT_TRUE(has_facts(here.err, {"n2", "20 s", "would wait"}));
+  EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_EQ(to_standby("n1", true), 0) << here.err;
+}
+
 TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
   record("-");
   EXPECT_EQ(to_standby("n1", true), 0) << here.err;
