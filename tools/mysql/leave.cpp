@@ -145,6 +145,7 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   if (!it.listed && !it.drop_in.ours)
     it.faults.push_back(
         fmt::format("the server on {} does not belong to the cluster's '{}'", it.cluster.self, options.resource));
+  if (const auto managed = check_no_maintenance(); !managed) it.faults.push_back(managed.error().what);
   if (it.listed) check_others(it);
   return it;
 }
@@ -241,8 +242,10 @@ Result<void> act(const Leaving& it) {
   // An earlier run that started the service has done this already.
   const auto services_now = find_services();
   if (!services_now) return services_now.error();
-  if (is_absent(mysql::ServerProcess::find(it.server.settings.place())) ||
-      std::ranges::none_of(*services_now, &OwnService::active))
+  const bool is_stopped = is_absent(mysql::ServerProcess::find(it.server.settings.place()));
+  if (!is_stopped && std::ranges::none_of(*services_now, &OwnService::active))
+    return Error{Errc::exists, "the cluster has not stopped the server: see 'systole status'"};
+  if (is_stopped)
     if (const auto done = forget_replication(it); !done) return done;
   const bool ended = it.last || !it.cluster.cib.resource;
   if (const auto done = forget_records(it.names, it.server.settings, it.cluster.self, ended); !done) return done;

@@ -36,10 +36,21 @@ FiledRequest::FiledRequest(const MysqlView& view, mysql::AdminRequest request)
   request_.since_s = manager_.wall_seconds();
 }
 
+Result<void> check_no_maintenance() {
+  const auto is_on = is_in_maintenance(process_environment(), tool_deadline());
+  if (!is_on) return is_on.error();
+  if (!*is_on) return {};
+  return Error{Errc::refused, "the cluster is in maintenance, so it stops and starts no server: end that first"};
+}
+
 Result<void> FiledRequest::file(const MysqlView& view) {
+  if (request_.kind != mysql::AdminRequest::Kind::password)
+    if (const auto managed = check_no_maintenance(); !managed) return managed;
   for (const auto& [node, report] : view.reports) {
     const auto other = manager_.admin_request(node, RequestSlot::current, tool_deadline());
     if (!other) return other.error();
+    // Without a server, there is no helper that would end it.
+    if (*other && !has_server(report) && !is_under_way(**other, manager_.wall_seconds())) continue;
     if (const auto turn = check_turn(request_, *other); !turn) return turn;
   }
   filed_at_ = boot_time();

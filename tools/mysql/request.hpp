@@ -41,4 +41,7 @@ Result<void> check_no_database_request();
 /// Files a restart or an upgrade, shows its steps, and waits for its end. Ctrl-C or a failed start withdraws it.
 Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view);
 
+/// Errc::refused: the cluster is in maintenance.
+Result<void> check_no_maintenance();
+
 }  // namespace systole::tools

@@ -17,7 +17,8 @@ using Stage = AdminRequest::Stage;
 
 constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, stray_request_read_every = 30s;
 constexpr Duration ban_again = 10s, upgrade_again = 5s;
-constexpr Duration reload_timeout = 5s;  // until all nodes have the same parameters
+constexpr Duration reload_timeout = 5s;   // until all nodes have the same parameters
+constexpr std::int64_t late_step_s = 10;  // a running helper notices a timeout within this time
 constexpr std::string_view helper_user = "systole@";
 
 /// The helper files no request while the result of another one is kept, so this delays the repetition of its own.
@@ -67,6 +68,11 @@ class RequestSteps {
   AdminRequest next() {
     if (!request_.is_open()) return request_;
     if (const std::string why = why_void(); !why.empty()) return fail(why);
+    // The commands no longer wait for it, so another request may be under way. But this node's own restart is the last
+    // step, and may take long.
+    if (request_.stage != Stage::filed && request_.stage != Stage::restarting &&
+        !is_under_way(request_, facts_.now_s - late_step_s))
+      return fail("it has expired while no helper ran on " + facts_.self);
     switch (request_.stage) {
       case Stage::filed:
         return is_overdue() ? fail("it was filed more than 5 minutes ago, or the nodes' clocks differ")

@@ -258,6 +258,15 @@ class Requests(Case):
         self.assert_one_password()
         self.assertEqual(self.said(self.primary, "cat", CREDENTIALS), before)
 
+    def test_a_request_is_refused_during_maintenance(self):
+        self.pair.at(self.primary, "crm_attribute", "--name", "maintenance-mode", "--update", "true")
+        said = [self.said(self.primary, self.pair.tool, "mysql", *command.split(), "--yes")
+                for command in (f"reseed --node {self.replica}", "restart", "switch")]
+        self.pair.at(self.primary, "crm_attribute", "--name", "maintenance-mode", "--delete")
+        for each in said:
+            self.assertIn("maintenance", each)
+        self.assert_nothing_lost_or_left()
+
     def test_a_single_server_is_restarted_for_an_option(self):
         def set_instances(count):
             self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text", '<meta_attributes id="db-clone-meta">'

@@ -190,6 +190,14 @@ TEST_F(AdminRequests, do_not_begin_long_after_they_were_filed) {
   EXPECT_EQ(step_while_healthy(), Stage::failed);
 }
 
+TEST_F(AdminRequests, do_not_continue_after_they_have_expired) {
+  request.kind = AdminRequest::Kind::restart;
+  request.stage = Stage::switching;
+  request.node = "n2";
+  facts.now_s += 600;
+  EXPECT_EQ(step(after, "replica 4.1 streams", "primary 4.1"), Stage::failed);
+}
+
 TEST_F(AdminRequests, of_another_version_or_damaged_are_none) {
   for (const char* const text : {"", "switch", "dance filed a 3 1 checked - 0 -", "switch filed a x 1 checked - 0 -"})
     EXPECT_EQ(parse_admin_request(text), std::nullopt) << text;
