@@ -38,7 +38,7 @@ std::string who_has_all(const mysql::Overview& view) {
     return fmt::format(
         "NO PRIMARY: {0} If 'systole status' shows a promotion, wait for it. Otherwise switch {1} on, or repair its "
         "network. Only if it is gone for good, run 'systole mysql force' on {2}, which gives those writes up.",
-        doubt_about(view, named[0]), mysql::other_node(record, named[0]), named[0]);
+        why_it_may_lack_writes(view, named[0]), mysql::other_node(record, named[0]), named[0]);
   if (!online.empty() && view.maintenance)
     return fmt::format(
         "NO PRIMARY: {} {} every acknowledged write, but the cluster is in maintenance and promotes nothing until that "

@@ -11,7 +11,7 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration address_valid = 60s, address_valid_in_doubt = 2s, replica_checked_every = 3s;
+constexpr Duration address_valid = 60s, address_valid_after_failure = 2s, replica_checked_every = 3s;
 constexpr unsigned failures_of_closed_port = 2, overflow_id = 65534;
 constexpr std::size_t unreported_max = 100;
 
@@ -19,7 +19,7 @@ bool is_replica(const std::pair<const std::string, Report>& reported) {
   return reported.second.kind == Report::Kind::replica;
 }
 
-std::optional<ProcessUser> visiting_user(const Settings& settings) {
+std::optional<ProcessUser> probing_user(const Settings& settings) {
   if (::geteuid() != 0) return std::nullopt;
   const auto user = Owner(settings).user();
   return user ? *user : ProcessUser{.user = overflow_id, .group = overflow_id, .groups = {}};
@@ -29,7 +29,7 @@ std::optional<ProcessUser> visiting_user(const Settings& settings) {
 
 ClientView::ClientView(LocalInstance& local)
     : here_(local),
-      visitor_(visiting_user(local.settings)),
+      client_(probing_user(local.settings)),
       own_is_closed_(local.settings.canary && state_file(local.call).read_or_empty().port_is_closed) {
   if (local.settings.canary) return;
   unreported_.push_back({.works = true, .at = boot_time()});  // it may have been turned off because it failed
@@ -55,7 +55,7 @@ void ClientView::step(const SeenServer& seen, const Record& record, std::optiona
                                    (others_.contains(record.in_sync) && is_replica(*others_.find(record.in_sync))));
   const bool observes = leads ? other == others_.end() : seen.alive && !has_better_replica;
   if (canary_.has_value() != observes || epoch_ != record.epoch) {
-    visitor_.end();
+    client_.end();
     canary_.reset();
     failures_.clear();
     is_control_ = false;
@@ -71,27 +71,27 @@ void ClientView::step(const SeenServer& seen, const Record& record, std::optiona
 void ClientView::run_canary(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
   const Time now = boot_time();
   Canary::Seen known = evidence(seen, record, disk_fails_since);
-  const bool fails = known.result && known.result->kind > VisitResult::Kind::served;
-  if (fails) next_address_ = std::min(next_address_, now + address_valid_in_doubt);
+  const bool fails = known.result && known.result->kind > AttemptResult::Kind::served;
+  if (fails) next_address_ = std::min(next_address_, now + address_valid_after_failure);
   Canary::Effects effects = canary_->step(now, known);
   unreported_.insert(unreported_.end(), effects.changes.begin(), effects.changes.end());
   // Beginnings and ends alternate, so this joins two outages.
   if (unreported_.size() > unreported_max) unreported_.erase(unreported_.begin() + 1, unreported_.begin() + 3);
-  if (!effects.visit) return;
+  if (!effects.attempt) return;
   if (now >= next_address_) {
     hosts_.clear();
     const auto address = here_.manager.clients_address(now + 1s);
     next_address_ = now + (address ? address_valid : tool_timeout);
-    if (address && std::exchange(address_, *address) != *address) effects.visit->logs_in = true;
+    if (address && std::exchange(address_, *address) != *address) effects.attempt->logs_in = true;
   }
-  if (address_) begin_visit(*effects.visit, record.primary, *address_);
+  if (address_) begin_attempt(*effects.attempt, record.primary, *address_);
 }
 
 Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
   const Time now = boot_time();
-  Canary::Seen known{.result = visitor_.is_busy()
-                                   ? visitor_.result()
-                                   : VisitResult{.why = "the address or the certificate of the primary is unknown"}};
+  Canary::Seen known{.result = client_.is_busy()
+                                   ? client_.result()
+                                   : AttemptResult{.why = "the address or the certificate of the primary is unknown"}};
   if (record.primary == here_.cluster.self()) {
     known.has_contact = true;
     if (seen.answers) known.writes_arrive = std::exchange(received_, seen.logged) != seen.logged;
@@ -111,7 +111,7 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
 }
 
 /// The server at the address must prove its identity as it does for replication.
-void ClientView::begin_visit(const Visit& visit, const std::string& node, const std::string& address) {
+void ClientView::begin_attempt(const Attempt& attempt, const std::string& node, const std::string& address) {
   const Settings& settings = here_.settings;
   std::string& host = hosts_[node];
   if (host.empty()) {
@@ -123,7 +123,7 @@ void ClientView::begin_visit(const Visit& visit, const std::string& node, const 
   sql::Endpoint endpoint = settings.peer(host, is_control_ ? settings.peer_port() : settings.replication_port);
   if (!address.empty()) endpoint.host = address;
   endpoint.tls.is_pinned = !address.empty() && !settings.tls.is_used() && endpoint.tls.verifies_host;
-  visitor_.begin(visit, endpoint, settings.replication, canary_.has_value());
+  client_.begin(attempt, endpoint, settings.replication, canary_.has_value());
 }
 
 void ClientView::report_changes() {
@@ -141,29 +141,29 @@ void ClientView::report_changes() {
   }
 }
 
-/// After a failure, the port for replication is visited. If that fails, too, the server or the network has another
+/// After a failure, the port for replication is probed. If that fails, too, the server or the network has another
 /// problem.
 void ClientView::check_replicas() {
-  using enum VisitResult::Kind;
-  if (const auto result = visitor_.result()) {
+  using enum AttemptResult::Kind;
+  if (const auto result = client_.result()) {
     const bool was_control = std::exchange(is_control_, false);
     if (result->kind == no_connection && !was_control) {
       is_control_ = true;
-      return begin_visit({}, visited_, "");
+      return begin_attempt({}, probed_, "");
     }
-    failures_[visited_] = was_control && result->kind == served ? failures_[visited_] + 1 : 0;
+    failures_[probed_] = was_control && result->kind == served ? failures_[probed_] + 1 : 0;
     if (was_control) hosts_.clear();
   }
   std::erase_if(failures_, [&](const auto& each) {
     const auto reported = others_.find(each.first);
     return reported == others_.end() || !is_replica(*reported);
   });
-  if (visitor_.is_busy() || boot_time() < next_check_) return;
+  if (client_.is_busy() || boot_time() < next_check_) return;
   next_check_ = boot_time() + replica_checked_every;
-  auto next = std::find_if(others_.upper_bound(visited_), others_.end(), is_replica);
+  auto next = std::find_if(others_.upper_bound(probed_), others_.end(), is_replica);
   if (next == others_.end()) next = std::ranges::find_if(others_, is_replica);
   is_control_ = false;
-  if (next != others_.end()) begin_visit({}, visited_ = next->first, "");
+  if (next != others_.end()) begin_attempt({}, probed_ = next->first, "");
 }
 
 void ClientView::note_own(bool closed) {

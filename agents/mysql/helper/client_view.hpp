@@ -10,7 +10,7 @@
 #include <string>
 
 #include "agents/mysql/helper/instance.hpp"
-#include "agents/mysql/jobs/visitor.hpp"
+#include "agents/mysql/jobs/client_probe.hpp"
 
 namespace systole::mysql {
 
@@ -31,27 +31,27 @@ class ClientView {
  private:
   void run_canary(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
   Canary::Seen evidence(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
-  void begin_visit(const Visit& visit, const std::string& node, const std::string& address);
+  void begin_attempt(const Attempt& attempt, const std::string& node, const std::string& address);
   void report_changes();
   void check_replicas();
   void note_own(bool closed);
 
   LocalInstance& here_;
-  Visitor visitor_;
+  ClientProbe client_;
   std::map<std::string, Report> others_;
   bool has_heard_ = false;
   std::map<std::string, std::string> hosts_;  // by node; they are looked up again after a failure
 
   std::optional<Canary> canary_;
-  std::uint64_t epoch_ = 0;             // of the primary that it visits
+  std::uint64_t epoch_ = 0;             // of the primary that it probes
   std::optional<std::string> address_;  // of the clients; "": they use the node's own; nullopt: unknown
   Time next_address_{}, next_report_{};
   History received_;
   std::deque<Canary::Change> unreported_;
 
-  std::string visited_;                       // the replica that was visited last
-  std::map<std::string, unsigned> failures_;  // by replica: visits in a row that have failed
-  bool is_control_ = false;                   // the visit is to its port for replication
+  std::string probed_;                        // the replica that was probed last
+  std::map<std::string, unsigned> failures_;  // by replica: attempts in a row that have failed
+  bool is_control_ = false;                   // the attempt uses its port for replication
   Time next_check_{};
   // Only other nodes can test this node's port. Their last result stays valid when they fail and this node takes over.
   bool own_is_closed_;

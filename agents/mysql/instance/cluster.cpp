@@ -49,7 +49,7 @@ std::string address_towards(const std::string& peer) {
   return to_text(own) == peer ? std::string{} : to_text(own);
 }
 
-constexpr std::int64_t memo_is_old_s = 300;
+constexpr std::int64_t repeat_after_s = 300;
 
 }  // namespace
 
@@ -96,7 +96,7 @@ Time Cluster::tool_deadline() const {
 }
 
 bool Cluster::is_time_to_repeat() const {
-  return last_known_.sent_s == 0 || boot_seconds() - last_known_.sent_s > memo_is_old_s;
+  return last_known_.sent_s == 0 || boot_seconds() - last_known_.sent_s > repeat_after_s;
 }
 
 void Cluster::note_primary(const std::string& node, const std::string& host) {

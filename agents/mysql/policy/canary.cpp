@@ -7,43 +7,43 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration first_visit_after = 500ms, visit_every = 1s, retry_after = 200ms, login_every = 5s;
+constexpr Duration first_attempt_after = 500ms, attempt_every = 1s, retry_after = 200ms, login_every = 5s;
 constexpr Duration outage_after = 2s, finding_after = 5s, blind_after = 8s;
 constexpr Duration sample_age = 500ms;  // a sign of contact may be so old
 
 }  // namespace
 
-Canary::Canary(Time begin) : next_visit_(begin + first_visit_after), doubtful_since_(begin) {}
+Canary::Canary(Time begin) : next_attempt_(begin + first_attempt_after), unconfirmed_since_(begin) {}
 
 Canary::Effects Canary::step(Time now, const Seen& seen) {
   Effects out;
   if (failure_ && seen.has_contact && now - failure_->known_at >= sample_age) failure_->is_confirmed = true;
   if (seen.writes_arrive) arrived_at_ = now;
-  if (seen.result && visit_) take(now, *seen.result, seen, out);
+  if (seen.result && attempt_) take(now, *seen.result, seen, out);
   judge(now, out);
-  if (visit_ || now < next_visit_) return out;
-  out.visit = visit_ = Visit{.logs_in = failure_ || now >= next_login_, .writes = seen.is_in_sync};
-  if (visit_->logs_in) next_login_ = now + login_every;
-  visited_at_ = now;
+  if (attempt_ || now < next_attempt_) return out;
+  out.attempt = attempt_ = Attempt{.logs_in = failure_ || now >= next_login_, .writes = seen.is_in_sync};
+  if (attempt_->logs_in) next_login_ = now + login_every;
+  probed_at_ = now;
   return out;
 }
 
-void Canary::take(Time now, VisitResult result, const Seen& seen, Effects& out) {
-  using enum VisitResult::Kind;
-  const Visit visit = *std::exchange(visit_, std::nullopt);
-  Time since = std::max(doubtful_since_, visited_at_ - outage_after);
-  if (result.kind == served && !visit.writes && seen.blocked_since) {
+void Canary::take(Time now, AttemptResult result, const Seen& seen, Effects& out) {
+  using enum AttemptResult::Kind;
+  const Attempt attempt = *std::exchange(attempt_, std::nullopt);
+  Time since = std::max(unconfirmed_since_, probed_at_ - outage_after);
+  if (result.kind == served && !attempt.writes && seen.blocked_since) {
     result = {no_write, "commits do not complete"};
     since = std::min(since, *seen.blocked_since);
   }
-  next_visit_ = result.kind == no_connection ? now + retry_after : visited_at_ + visit_every;
+  next_attempt_ = result.kind == no_connection ? now + retry_after : probed_at_ + attempt_every;
   if (result.kind == unknown) {
     if (works_ != false) failure_.reset();
     if (!unknown_since_) unknown_since_ = now;
     const bool is_blind = now - *unknown_since_ >= blind_after;
     if (!failure_)
       report_ = is_blind ? CanaryReport{CanaryReport::State::blind, words_for_report(result.why)} : CanaryReport{};
-    doubtful_since_ = next_visit_;
+    unconfirmed_since_ = next_attempt_;
     return;
   }
   if (std::exchange(unknown_since_, std::nullopt) && !failure_) report_ = {};
@@ -55,7 +55,7 @@ void Canary::take(Time now, VisitResult result, const Seen& seen, Effects& out) 
   }
   if (failure_) judge(now, out);
   failure_.reset();
-  doubtful_since_ = now + visit_every / 2;
+  unconfirmed_since_ = now + attempt_every / 2;
   report_ = {};
   note({.works = true, .at = now}, out);
 }
@@ -73,7 +73,7 @@ void Canary::judge(Time now, Effects& out) {
     note({.works = true, .at = arrived_at}, out);
   }
   if (now - failure_->since < finding_after) return;
-  const bool connects = failure_->last.kind == VisitResult::Kind::no_write;
+  const bool connects = failure_->last.kind == AttemptResult::Kind::no_write;
   const auto state = !is_out ? fails_alone : connects ? no_write : no_connection;
   if (report_.state != state) report_ = {state, words_for_report(failure_->last.why)};
 }

@@ -14,16 +14,16 @@
 
 namespace systole::mysql {
 
-/// A visit to a server's port for clients.
-struct Visit {
+/// An attempt to use a server's port for clients.
+struct Attempt {
   bool logs_in = true;  // on a new connection, even if the last one is still open
   bool writes = false;  // otherwise it only checks that the server is writable
-  bool operator==(const Visit&) const = default;
+  bool operator==(const Attempt&) const = default;
 };
 
-struct VisitResult {
+struct AttemptResult {
   enum class Kind {
-    unknown,  // the visit itself went wrong, for example because this machine stood still
+    unknown,  // the attempt itself went wrong, for example because this machine stood still
     served,   // or refused for a reason that concerns only the canary, such as its password
     no_connection,
     no_write,  // a new login has succeeded, but the server is read-only, or the write has failed
@@ -39,9 +39,9 @@ class Canary {
     /// There is a new sign that the primary's node is up and can be reached. Without one, silence of the address may be
     /// a fault of this node's own network; and the loss of a node is recorded by the cluster manager.
     bool has_contact = false;
-    bool writes_arrive = false;              // this server has just received a transaction
-    std::optional<Time> blocked_since = {};  // the primary is known not to complete commits
-    std::optional<VisitResult> result = {};  // of the last visit, once
+    bool writes_arrive = false;                // this server has just received a transaction
+    std::optional<Time> blocked_since = {};    // the primary is known not to complete commits
+    std::optional<AttemptResult> result = {};  // of the last attempt, once
   };
   struct Change {
     bool works = false;
@@ -49,11 +49,11 @@ class Canary {
     std::string why = {};
   };
   struct Effects {
-    std::optional<Visit> visit = {};
+    std::optional<Attempt> attempt = {};
     std::vector<Change> changes = {};  // the first success is one, because a predecessor may have reported an outage
   };
 
-  /// A canary begins with each primary. Its first visit waits a moment, so that it does not delay the failover.
+  /// A canary begins with each primary. Its first attempt waits a moment, so that it does not delay the failover.
   explicit Canary(Time begin);
 
   /// Call this about ten times a second.
@@ -64,17 +64,17 @@ class Canary {
  private:
   struct Failure {
     Time since, known_at;
-    VisitResult last;
+    AttemptResult last;
     bool is_confirmed = false;
   };
-  void take(Time now, VisitResult result, const Seen& seen, Effects& out);
+  void take(Time now, AttemptResult result, const Seen& seen, Effects& out);
   void judge(Time now, Effects& out);
   void note(Change change, Effects& out);
 
   CanaryReport report_{.state = CanaryReport::State::pending};
-  std::optional<Visit> visit_;  // under way
-  Time next_visit_, visited_at_{}, next_login_{};
-  Time doubtful_since_;  // a failure of the next visit counts from then on
+  std::optional<Attempt> attempt_;  // under way
+  Time next_attempt_, probed_at_{}, next_login_{};
+  Time unconfirmed_since_;  // a failure of the next attempt counts from then on
   std::optional<Time> arrived_at_, unknown_since_;
   std::optional<Failure> failure_;
   std::optional<bool> works_;  // as last reported

@@ -31,7 +31,7 @@ Permission judge_promotion(const Overview& view, const std::string& node) {
   return may_promote(facts);
 }
 
-std::string doubt_about(const Overview& view, const std::string& node) {
+std::string why_it_may_lack_writes(const Overview& view, const std::string& node) {
   const std::string incomplete = view.why_incomplete(node);
   const std::string other = other_node(view.record, node), ahead = who_knows_more(facts_of(view));
   const std::string why =
@@ -84,7 +84,7 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
         other,
         judge_promotion(view, view.self).granted()
             ? ""
-            : fmt::format(" {} If you continue, they are lost.", doubt_about(view, view.self)),
+            : fmt::format(" {} If you continue, they are lost.", why_it_may_lack_writes(view, view.self)),
         view.self);
   if (record.exists() && record.primary != view.self)
     return fmt::format(

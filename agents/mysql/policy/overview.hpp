@@ -80,7 +80,7 @@ bool is_stalled(const Overview& view);
 /// confirmation allow a promotion, but do not show that the node has every acknowledged write.
 Permission judge_promotion(const Overview& view, const std::string& node);
 /// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
-std::string doubt_about(const Overview& view, const std::string& node);
+std::string why_it_may_lack_writes(const Overview& view, const std::string& node);
 
 /// Explains what `force` may cost. Errc::refused: it is not needed.
 Result<std::string> meaning_of_force(const Overview& view, bool restored = false);

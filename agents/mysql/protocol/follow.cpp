@@ -86,9 +86,9 @@ Result<History> follow_primary(FollowSteps& steps, const std::string& primary, c
 
   // No monitor sets up a replication again that works, so nothing that the mark needs may come after its start.
   if (const auto set = steps.end_following_at(last->peer.logged); !set) return set.error();
-  // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
-  // never acknowledges what it has received without the right, and after two such commits the primary's writers would
-  // wait forever.
+  // Not earlier, because the helper revokes the permission while an old connection is up; and not later: the replica in
+  // sync never acknowledges what it has received without the permission, and after two such commits the primary's
+  // writers would wait forever.
   if (const auto set = steps.set_may_acknowledge(acknowledges()); !set) return set.error();
   if (const auto started = steps.start_replication(); !started) return started.error();
   return last->peer.logged;

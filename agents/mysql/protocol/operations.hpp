@@ -61,7 +61,7 @@ void catch_up(const Instance& instance, const History& position, Time deadline);
 /// is not promoted before it has followed.
 Result<Remedy> find_remedy(const Instance& instance, const std::string& node, bool wants_copy, Time deadline);
 
-/// What a probe does where no server runs: it publishes this node's version of the record, and gives up the place in
+/// What a probe does where no server runs: it publishes this node's version of the record, and leaves
 /// sync if commits wait for it.
 void probe_stopped(const Instance& instance, Time deadline);
 /// Call this when the server has exited by itself. If it was the primary and the in-sync replica can take over at once,

@@ -226,15 +226,15 @@ class Promotion {
       return may_go_on(before, now);
     });
     if (!still) return still.error();
-    const auto doubts = retried([&] { return still_doubts(instance_, before.own, within(tool_timeout)); });
-    if (!doubts) return doubts.error();
+    const auto unproven = retried([&] { return is_still_unproven(instance_, before.own, within(tool_timeout)); });
+    if (!unproven) return unproven.error();
     // Publish this before the record is kept here. The last report still refers to the previous record, and a node that
     // returns with that one would conclude that this node agrees with it.
     const Report report{.kind = Report::Kind::replica,
                         .epoch = next.epoch,
                         .sequence = next.sequence,
                         .identity = before.identity,
-                        .doubts = *doubts && !next.in_sync.empty(),
+                        .sync_unproven = *unproven && !next.in_sync.empty(),
                         .age = {instance_.manager.wall_seconds()}};
     const auto reported = retried([&] { return instance_.manager.publish(report, within(tool_timeout)); });
     return reported ? instance_.state.keep(next) : reported;
@@ -242,7 +242,7 @@ class Promotion {
 
   /// Waits until the in-sync replica has everything that this server committed during crash recovery. No client got an
   /// acknowledgement for that, and none may read it before the replica, which may be promoted next, has it. A replica
-  /// that is too late loses its place, if a majority can store that.
+  /// that is too late is released, if a majority can store that.
   Result<void> settle_with_replica(const History& position, Record& record) {
     const std::string replica = record.in_sync;
     if (replica.empty()) return {};

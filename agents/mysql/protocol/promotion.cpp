@@ -67,7 +67,8 @@ std::string why_incomplete(const PromotionFacts& promotion_facts) {
   if (promotion_facts.operator_confirmed || is_damaged_primary(promotion_facts)) return {};
   const Record& record = record_of(promotion_facts);
   if (missed_rewind(promotion_facts.own, record, promotion_facts.self)) return std::string(history_rewound);
-  if (promotion_facts.other.doubts && record.in_sync == promotion_facts.self) return std::string(doubted_by_primary);
+  if (promotion_facts.other.sync_unproven && record.in_sync == promotion_facts.self)
+    return std::string(unproven_by_primary);
   return promotion_facts.why_incomplete;
 }
 
@@ -206,7 +207,7 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
             .why = waits_for(promotion_facts, other, primary),
             .next = {},
             .passing = may_follow_soon(promotion_facts)};
-  // A replica that is not a member loses its place at once: it may lack what this server committed during crash
+  // A replica that is not a member is released at once: it may lack what this server committed during crash
   // recovery, which clients will soon read. The higher sequence also makes this record newer than that of a promotion
   // which the replica may have begun on the other side of a partition. A node that has lost its copy of the record may
   // have released the replica before.
@@ -224,7 +225,7 @@ Evidence may_release(const PromotionFacts& promotion_facts) {
   const Record& record = record_of(promotion_facts);
   if (record.primary != promotion_facts.self || record.in_sync.empty()) return Evidence::none;
   // Membership proves nothing here, because the database on that node may continue to acknowledge writes. The replica
-  // has to give up its place itself.
+  // has to leave sync itself.
   PromotionFacts without = promotion_facts;
   without.other.member = false;
   return promotion_facts.other.member && !promotion_facts.majority ? Evidence::none : evidence(without);

@@ -53,7 +53,7 @@ struct OtherNode {
   bool fenced = false;     // confirmed after it was lost, and this node has been up since the record was written; this
                            // lasts until it publishes a version again, even if it has joined
   bool seen = false;       // it was a member since this node booted, with the present record
-  bool doubts = false;     // see Report::doubts
+  bool sync_unproven = false;  // see Report::sync_unproven
   bool operator==(const OtherNode&) const = default;
 };
 
@@ -61,7 +61,7 @@ struct OtherNode {
 inline constexpr std::string_view
     history_rewound =
         "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)",
-    doubted_by_primary = "the primary may have acknowledged writes without this replica";
+    unproven_by_primary = "the primary may have acknowledged writes without this replica";
 
 struct PromotionFacts {
   std::string self;

@@ -66,7 +66,7 @@ std::string version_text(const Record& record) {
 }
 
 bool is_newer(const Record& one, const Record& than) {
-  // A primary may count a rewind while its replica gives up its place. The rewind ends that place, too.
+  // A primary may count a rewind while its replica leaves sync. The rewind releases that replica, too.
   const auto order = [](const Record& record) {
     return std::tuple(record.epoch, record.sequence, record.rewinds, record.in_sync.empty(),
                       std::string_view(record.primary), std::string_view(record.in_sync),

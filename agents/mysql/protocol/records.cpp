@@ -185,11 +185,11 @@ std::optional<Record> valid_confirmation(const Instance& instance, const std::st
   return std::nullopt;
 }
 
-Result<bool> still_doubts(const Instance& instance, const Record& own, Time deadline) {
+Result<bool> is_still_unproven(const Instance& instance, const Record& own, Time deadline) {
   if (own.primary != instance.self() || own.in_sync.empty()) return false;
   const auto reports = instance.manager.reports(deadline);
   if (!reports) return reports.error();
-  return reports->contains(instance.self()) && inherits_doubt(reports->at(instance.self()), own);
+  return reports->contains(instance.self()) && stays_unproven(reports->at(instance.self()), own);
 }
 
 void publish_down(const Instance& instance, Time deadline) {
@@ -202,10 +202,10 @@ void publish_down(const Instance& instance, Time deadline) {
     knows = !has_forgotten(*own, record ? std::optional(*record) : std::nullopt, instance.self(), identity);
   }
   const auto publish = [&]() -> Result<void> {
-    const auto doubts = still_doubts(instance, *own, deadline);
-    if (!doubts) return doubts.error();
+    const auto unproven = is_still_unproven(instance, *own, deadline);
+    if (!unproven) return unproven.error();
     Report report = down_report(*own, identity);
-    report.doubts = *doubts;
+    report.sync_unproven = *unproven;
     return instance.manager.publish(report, deadline);
   };
   if (const auto reported = knows ? publish() : instance.manager.withdraw_report(deadline); !reported)

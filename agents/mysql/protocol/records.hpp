@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Reads and changes the copies of the primary record, and gathers the evidence that goes with them. The order of the
-// writes matters: a place in sync is given up on the disk first, and a report never shows less than the disk has.
+// writes matters: a replica leaves sync on its disk first, and a report never shows less than the disk has.
 #pragma once
 
 #include <string>
@@ -45,11 +45,11 @@ bool has_authoritative_data(const Instance& instance, Time deadline);
 /// the record may stay the same for months, and it would then promote an outdated database.
 std::optional<Record> valid_confirmation(const Instance& instance, const std::string& identity, Time deadline);
 
-/// Returns whether this node's last report has a doubt that the next one must repeat.
-Result<bool> still_doubts(const Instance& instance, const Record& own, Time deadline);
+/// Returns whether this node's last report has sync_unproven, and the next one must repeat it.
+Result<bool> is_still_unproven(const Instance& instance, const Record& own, Time deadline);
 
 /// Publishes that no server runs here, with the version of this node's record, which is evidence for the others. A node
-/// that cannot read its record, or has_forgotten() it, publishes nothing. If the last report may have a doubt and
+/// that cannot read its record, or has_forgotten() it, publishes nothing. If the last report may say sync_unproven and
 /// cannot be read, it stays.
 void publish_down(const Instance& instance, Time deadline);
 

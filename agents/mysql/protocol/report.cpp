@@ -33,7 +33,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("receiving", report.receiving);
   field("progress", report.progress);
   field("stalled", report.stalled);
-  field("sync-unproven", report.doubts);
+  field("sync-unproven", report.sync_unproven);
   field("outsiders", report.outsiders);
   field("invites", report.invites);
   field("copy", report.wants_copy);
@@ -220,12 +220,12 @@ Report down_report(const Record& own, const std::string& identity) {
   return {.kind = Report::Kind::down, .epoch = own.epoch, .sequence = own.sequence, .identity = identity};
 }
 
-bool casts_doubt(const Report& report, const Record& record) {
-  return report.doubts && report.epoch == record.epoch && report.sequence == record.sequence;
+bool says_unproven(const Report& report, const Record& record) {
+  return report.sync_unproven && report.epoch == record.epoch && report.sequence == record.sequence;
 }
 
-bool inherits_doubt(const Report& last, const Record& own) {
-  return last.doubts && !own.in_sync.empty() &&
+bool stays_unproven(const Report& last, const Record& own) {
+  return last.sync_unproven && !own.in_sync.empty() &&
          std::tie(last.epoch, last.sequence) >= std::tie(own.epoch, own.sequence);
 }
 
@@ -241,7 +241,7 @@ OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, 
           .disagrees = has_reported && !agrees_with(reported->second, record),
           .fenced = has(cluster.fenced, node),
           .seen = has(cluster.seen, node),
-          .doubts = has_reported && casts_doubt(reported->second, record)};
+          .sync_unproven = has_reported && says_unproven(reported->second, record)};
 }
 
 }  // namespace systole::mysql

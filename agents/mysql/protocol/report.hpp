@@ -98,7 +98,7 @@ struct Report {
   bool is_too_slow = false;         // replica: that is longer than max_failover_time
   std::uint64_t receiving = 0;      // replica: the bytes that have arrived of an incomplete transaction
   std::string progress = {};        // of a long start, or of a replica that cannot be promoted yet
-  bool stalled = false;             // primary: writers wait, and the in-sync replica should give up its place
+  bool stalled = false;             // primary: writers wait, and the in-sync replica should leave sync
   std::string invites = {};         // primary: the replica that should acknowledge; "": none
   bool wants_copy = false;          // replica: it waits for a copy of the database (copy_request.hpp)
   std::string why_incomplete = {};  // replica: why it is not a complete copy of its primary; "": it is
@@ -114,7 +114,7 @@ struct Report {
   std::string events_off = {};      // primary: the events whose state on the former primary is unknown
   std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
   std::string identity = {};              // of its database; "": unknown
-  bool doubts =
+  bool sync_unproven =
       false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
   std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
   std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
@@ -144,11 +144,11 @@ Report down_report(const Record& own, const std::string& identity);
 inline bool is_starting(const Report& report) {
   return report.kind == Report::Kind::down && !report.progress.empty();
 }
-/// Returns whether the report doubts the in-sync replica of this version of the record.
-bool casts_doubt(const Report& report, const Record& record);
-/// Returns whether a node with this copy of the record must repeat the doubt of its own last report. The report can be
-/// ahead of the copy, which names a replica until its release is certain.
-bool inherits_doubt(const Report& last, const Record& own);
+/// Returns whether the report says sync_unproven of this version of the record.
+bool says_unproven(const Report& report, const Record& record);
+/// Returns whether a node with this copy of the record must repeat sync_unproven from its own last report. The report
+/// can be ahead of the copy, which names a replica until its release is certain.
+bool stays_unproven(const Report& last, const Record& own);
 /// Returns the value of OtherNode::agrees.
 bool agrees_with(const Report& report, const Record& record);
 

@@ -65,7 +65,7 @@ Age Supervisor::age_of_reports() {
 }
 
 /// The primary's node may wait for this replica to take over. It must serve again if this one is not promoted, and
-/// sooner if this one has lost its place in sync, for example because both servers have ended together.
+/// sooner if this one is no longer in sync, for example because both servers have ended together.
 void Supervisor::give_up_takeover(const SeenServer& seen) {
   const Record& record = sync_.record();
   const bool has_no_successor = sync_.state() == SyncState::replica && record.exists() && record.in_sync.empty();

@@ -222,7 +222,7 @@ Report SyncCoordinator::report() const {
   Report report{.epoch = record().epoch,
                 .sequence = record().sequence,
                 .identity = view_.rules.identity,
-                .doubts = primary_.proof().doubts()};
+                .sync_unproven = primary_.proof().is_invalid()};
   if (!server.alive) return report;
   if (leads())
     primary_.describe(report);
@@ -247,7 +247,7 @@ Report SyncCoordinator::report() const {
 }
 
 void SyncCoordinator::publish(SyncEffects& out) {
-  if (primary_.proof().may_inherit_doubt()) return;
+  if (primary_.proof().awaits_last_report()) return;
   const Report wanted = report();
   if (published_ && *published_ == wanted) return;
   published_ = wanted;

@@ -2,7 +2,7 @@
 // The decisions of the resident helper, as a state machine without I/O: step(now, event) returns effects. One helper
 // runs beside each started instance. On the primary, it brings one replica in sync, which then receives every commit
 // before it is acknowledged, and it writes this into the primary record. If the replica is lost, waiting writers
-// continue only after the record no longer names it. On a replica, the helper gives up the place in sync if the replica
+// continue only after the record no longer names it. On a replica, the helper leaves sync if the replica
 // cannot keep it. The cluster manager decides which node is promoted, see may_promote().
 //
 // If the helper dies, waiting writers keep waiting, and nothing is lost. While the record names a replica, the helper
@@ -56,7 +56,7 @@ class SyncCoordinator {
   void note_state(Time now);
 
   SyncView view_;
-  // Both exist all the time, because a doubt or a release outlasts a demotion.
+  // Both exist all the time, because an invalid proof or a release outlasts a demotion.
   PrimarySync primary_;
   ReplicaSync replica_{view_};
   bool tail_undecided_ = false;  // it was writable, and may still have unacknowledged transactions

@@ -153,8 +153,8 @@ struct StopFollowing {};
 struct Flush {
   bool on;
 };
-/// Has the cluster manager probe the stopped instance on that node. If commits wait for it, the probe gives up its
-/// place in sync.
+/// Has the cluster manager probe the stopped instance on that node. If commits wait for it, the probe takes it
+/// out of sync.
 struct AskStopped {
   std::string node;
 };

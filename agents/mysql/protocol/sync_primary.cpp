@@ -27,7 +27,7 @@ void PrimarySync::note_sample(Time now, const SeenServer& before, SyncEffects& o
 }
 
 void PrimarySync::note_cluster(Time now) {
-  proof_.inherit_doubt();
+  proof_.read_last_report();
   admission_.note_progress(now);
   note_release();
 }
@@ -57,7 +57,7 @@ void PrimarySync::on(Time now, const Confirmed& confirmed, SyncEffects& out) {
 void PrimarySync::rest(SyncEffects& out) {
   admission_.end("");
   stalled_since_.reset();
-  if (view_.record().primary != view_.rules.self || view_.record().in_sync.empty()) proof_.end_doubt();
+  if (view_.record().primary != view_.rules.self || view_.record().in_sync.empty()) proof_.reset();
   view_.hold_writes(false, out);
 }
 
@@ -65,7 +65,7 @@ void PrimarySync::describe(Report& report) const {
   const SeenServer& server = view_.server;
   report.kind = Report::Kind::primary;
   report.outsiders = words_for_report(proof_.outsiders());
-  // Not for a replica that is only reconnecting: if this node died then, that replica would give up its place.
+  // Not for a replica that is only reconnecting: if this node died then, that replica would leave sync.
   report.stalled = stalled_since_ && server.holds_writes;
   report.invites = admission_.invited();
   report.at_max_connections = server.at_max_connections;
@@ -74,7 +74,7 @@ void PrimarySync::describe(Report& report) const {
 }
 
 void PrimarySync::lead(Time now, SyncEffects& out) {
-  if (proof_.doubts()) view_.hold_writes(true, out);
+  if (proof_.is_invalid()) view_.hold_writes(true, out);
   if (!view_.read_at || *view_.read_at < *view_.led_since) {
     view_.next_read = now;  // read the record that the promotion has just written
     return;
@@ -99,7 +99,7 @@ void PrimarySync::lead(Time now, SyncEffects& out) {
 
 void PrimarySync::lead_alone(Time now, SyncEffects& out) {
   stalled_since_.reset();
-  if (!proof_.doubts()) view_.hold_writes(false, out);
+  if (!proof_.is_invalid()) view_.hold_writes(false, out);
   if (admission_.is_past_barrier() && !view_.writing) return admission_.confirm(now, out);
   if (admission_.is_under_way() || view_.writing) return;
   if (!go_alone(now, out) || proof_.restore_history(out)) return;
@@ -131,7 +131,7 @@ bool PrimarySync::go_alone(Time now, SyncEffects& out) {
   }
   if (view_.server.source_on) set_source(false, out);
   stored_ = view_.record();  // the source is off because of this record, even if an earlier helper did it
-  proof_.end_doubt();
+  proof_.reset();
   view_.hold_writes(false, out);
   return true;
 }
@@ -169,7 +169,7 @@ void PrimarySync::note_release() {
 void PrimarySync::lead_in_sync(Time now, SyncEffects& out) {
   admission_.end(view_.record().in_sync);
   if (!view_.server.source_on) restore_source(now, out);
-  const bool must_leave = proof_.doubts() || admission_.is_late(now);
+  const bool must_leave = proof_.is_invalid() || admission_.is_late(now);
   if (!must_leave && view_.server.clients > 0) {
     stalled_since_.reset();
     view_.hold_writes(false, out);
@@ -199,9 +199,9 @@ void PrimarySync::release(Time now, SyncEffects& out) {
   view_.write(with_in_sync(view_.record(), ""), false, out);
 }
 
-/// A replica that was stopped while there was no primary has kept its place in sync, because it might have been the one
-/// to take over. Only its own node can give that place up, and nothing of the agent runs there any more. Its stop may
-/// have failed to publish that, but a helper would have given up the place within seconds.
+/// A replica that was stopped while there was no primary has stayed in sync, because it might have been the one
+/// to take over. Only its own node can change that, and nothing of the agent runs there any more. Its stop may
+/// have failed to publish that, but a helper would have left sync within seconds.
 void PrimarySync::ask_stopped(Time now, SyncEffects& out) {
   const std::string& replica = view_.record().in_sync;
   const Report* const reported = view_.report_of(replica);
@@ -231,7 +231,7 @@ void PrimarySync::set_source(bool on, SyncEffects& out) {
 
 void PrimarySync::restore_source(Time now, SyncEffects& out) {
   set_source(true, out);
-  proof_.doubt(now, "rpl_semi_sync_master_enabled was off, and is on again", out);
+  proof_.invalidate(now, "rpl_semi_sync_master_enabled was off, and is on again", out);
 }
 
 }  // namespace systole::mysql

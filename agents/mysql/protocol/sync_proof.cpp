@@ -44,14 +44,14 @@ void SyncProof::check_readers(Time now, SyncEffects& out) {
   // During an attempt, the confirmation shows who a single acknowledging reader is.
   const bool is_crowded = view_.server.clients > 1;
   if (is_crowded || !admission_.is_under_way())
-    doubt(now, "another reader of the binary log may have acknowledged writes", out);
+    invalidate(now, "another reader of the binary log may have acknowledged writes", out);
   if (!unproven_since_) unproven_since_ = now;
   // A dead connection of a replica is counted for a while. One that stays is another program on its machine.
   if (is_crowded && verdict.outsiders.empty() && view_.rules.instances < 3 &&
       now - *unproven_since_ >= view_.rules.join_lag)
     for (const Reader& reader : view_.server.readers)
       if (!has(verdict.outsiders, reader.host)) verdict.outsiders.push_back(reader.host);
-  if (verdict.outsiders.empty() || (!is_crowded && !doubts_ && view_.is_fit(admission_.invited()))) return;
+  if (verdict.outsiders.empty() || (!is_crowded && !is_invalid_ && view_.is_fit(admission_.invited()))) return;
   const bool is_new = outsiders_.empty();
   outsiders_ = join(verdict.outsiders, " or ");
   outsiders_seen_at_ = now;
@@ -73,15 +73,15 @@ void SyncProof::watch_for_lone_commits(Time now, SyncEffects& out) {
   const auto before = std::exchange(counted_, Counters{.alone = view_.server.alone, .lapses = view_.server.lapses});
   if (!before) return;
   const bool is_alone = view_.server.alone > before->alone;
-  if (is_alone && !doubts_ && !view_.record().in_sync.empty()) {
+  if (is_alone && !is_invalid_ && !view_.record().in_sync.empty()) {
     probe("lone commits noticed");
     out.push_back(Say{.level = Say::Level::error,
                       .text = fmt::format("{} commits were acknowledged that no replica has: a client killed the query "
                                           "of a waiting session, or an administrator switched semi-sync off",
                                           view_.server.alone - before->alone)});
   }
-  if (view_.server.lapses > before->lapses) return doubt(now, "semi-sync was switched off, or has timed out", out);
-  if (is_alone) doubt(now, "commits did not wait for it", out);
+  if (view_.server.lapses > before->lapses) return invalidate(now, "semi-sync was switched off, or has timed out", out);
+  if (is_alone) invalidate(now, "commits did not wait for it", out);
 }
 
 /// The binary log of a primary only grows, and its gtid_slave_pos stays as it was at the promotion.
@@ -99,22 +99,22 @@ void SyncProof::check_history(Time now, SyncEffects& out) {
                       .text = fmt::format("the transactions {} are in no binary log, as after loading a dump. All "
                                           "replicas need a new copy; make dumps with --set-gtid-purged=OFF instead",
                                           *unlogged)});
-    doubt(now, "gtid_purged was set on the primary", out);
+    invalidate(now, "gtid_purged was set on the primary", out);
   } else if (lost) {
     out.push_back(Say{.level = Say::Level::warning,
                       .text = fmt::format("the history went backwards: the binary log no longer has transaction {}, as "
                                           "after RESET MASTER. All replicas need a new copy; to free disk space, use "
                                           "PURGE BINARY LOGS instead",
                                           *lost)});
-    doubt(now, "the history went backwards", out);
+    invalidate(now, "the history went backwards", out);
   } else if (view_.server.log_closed && !std::exchange(history_->closed, true)) {
     rewinds_ = view_.record().rewinds + 1;
     out.push_back(Say{.level = Say::Level::error,
                       .text = "the server has closed its binary log after an error, see its own log. All replicas lack "
                               "the writes since then, and need a new copy"});
-    doubt(now, "the binary log is closed", out);
+    invalidate(now, "the binary log is closed", out);
   } else if (position_of(view_.server.replicated) != position_of(history_->replicated)) {
-    doubt(now, "gtid_slave_pos was set on the primary", out);
+    invalidate(now, "gtid_slave_pos was set on the primary", out);
   }
 }
 
@@ -135,21 +135,21 @@ bool SyncProof::restore_history(SyncEffects& out) {
   return view_.record().rewinds < rewinds_;
 }
 
-void SyncProof::doubt(Time now, std::string_view why, SyncEffects& out) {
+void SyncProof::invalidate(Time now, std::string_view why, SyncEffects& out) {
   if (admission_.is_under_way()) return admission_.give_up(now, why, out);
   const std::string& replica = view_.leaving.empty() ? view_.record().in_sync : view_.leaving;
-  if (doubts_ || view_.record().primary != view_.rules.self || replica.empty()) return;
-  doubts_ = true;
+  if (is_invalid_ || view_.record().primary != view_.rules.self || replica.empty()) return;
+  is_invalid_ = true;
   view_.hold_writes(true, out);
   out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("{} must leave sync: {}", replica, why)});
 }
 
-/// The cause of a doubt may be gone, so only the last report tells a new helper of it.
-void SyncProof::inherit_doubt() {
+/// What has invalidated the proof may be gone, so only the last report tells a new helper of it.
+void SyncProof::read_last_report() {
   if (!may_inherit_ || (!view_.cluster.shared && view_.cluster.reports.empty())) return;  // the read may have failed
   may_inherit_ = false;
   const Report* const last = view_.report_of(view_.rules.self);
-  if (last != nullptr && inherits_doubt(*last, view_.own)) doubts_ = true;
+  if (last != nullptr && stays_unproven(*last, view_.own)) is_invalid_ = true;
 }
 
 void SyncProof::vouch() {

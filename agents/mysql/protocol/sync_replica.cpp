@@ -91,7 +91,7 @@ void ReplicaSync::acknowledge(Time now, bool wanted, SyncEffects& out) {
 
 void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out) {
   if (!view_.server.why_incomplete.empty()) return leave_sync(view_.server.why_incomplete, out);
-  if (primary != nullptr && casts_doubt(*primary, view_.record())) return leave_sync(doubted_by_primary, out);
+  if (primary != nullptr && says_unproven(*primary, view_.record())) return leave_sync(unproven_by_primary, out);
   if (view_.server.answers && !contains(view_.server.received, received_))
     return leave_sync("a restart or reset of replication has discarded transactions that it had received", out);
   if (view_.server.streams) acknowledge(now, true, out);
@@ -103,7 +103,7 @@ void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out
   if (primary_lives && view_.server.delays) return leave_sync("MASTER_DELAY would delay a failover", out);
   if (view_.has_newer_primary()) return leave_sync("the primary runs a newer release series", out);
   if (!primary_lives || !broken_since_) return restarted_at_.reset();
-  // A replica keeps its place if its primary is gone, because it is the one to be promoted.
+  // A replica stays in sync if its primary is gone, because it is the one to be promoted.
   if (!view_.server.alive) return leave_sync("its server has exited", out);
   if (view_.server.applier_failed) return leave_sync("its applier stopped with an error", out);
   if (!waits || now - *broken_since_ < view_.rules.ack_timeout) return;

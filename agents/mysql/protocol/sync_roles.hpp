@@ -106,10 +106,10 @@ class SyncProof {
         admission_(admission),
         may_inherit_(view.own.primary == view.rules.self && !view.own.in_sync.empty()) {}
 
-  /// See Report::doubts. It lasts until commits no longer depend on that replica.
-  bool doubts() const { return doubts_; }
-  /// Returns whether the report of an earlier helper may have a doubt that this one does not know of yet.
-  bool may_inherit_doubt() const { return may_inherit_ && !doubts_; }
+  /// See Report::sync_unproven. It lasts until commits no longer depend on that replica.
+  bool is_invalid() const { return is_invalid_; }
+  /// Returns whether the report of an earlier helper may say sync_unproven, and is not read yet.
+  bool awaits_last_report() const { return may_inherit_ && !is_invalid_; }
   /// See Report::outsiders.
   const std::string& outsiders() const { return outsiders_; }
   /// The record must count at least so many.
@@ -117,9 +117,9 @@ class SyncProof {
 
   void prove(Time now, SyncEffects& out);
   bool restore_history(SyncEffects& out);
-  void doubt(Time now, std::string_view why, SyncEffects& out);
-  void inherit_doubt();
-  void end_doubt() { doubts_ = false; }
+  void invalidate(Time now, std::string_view why, SyncEffects& out);
+  void read_last_report();
+  void reset() { is_invalid_ = false; }
   /// Call this when the source was turned on or off.
   void restart_count() { counted_.reset(); }
   /// See Acknowledgers::vouch().
@@ -132,7 +132,7 @@ class SyncProof {
 
   SyncView& view_;
   Admission& admission_;
-  bool doubts_ = false, may_inherit_;
+  bool is_invalid_ = false, may_inherit_;
   struct Counters {
     std::uint64_t alone, lapses;
   };

@@ -80,7 +80,7 @@ std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
         fmt::format("on {}, run 'STOP REPLICA; SET GLOBAL rpl_semi_sync_{}_enabled=OFF; START REPLICA' and remove that "
                     "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
                     report.outsiders, replica_word(report.release))};
-  if (!report.doubts) return std::nullopt;
+  if (!report.sync_unproven) return std::nullopt;
   return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
 }
 
@@ -219,7 +219,7 @@ std::vector<std::string> holders(const DatabaseFacts& facts) {
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
     if (!node.empty() && !is_replaced(facts.record, node, identity_of(facts, node))) all.push_back(node);
   const auto primary = facts.reports.find(facts.record.primary);
-  if (primary != facts.reports.end() && casts_doubt(primary->second, facts.record))
+  if (primary != facts.reports.end() && says_unproven(primary->second, facts.record))
     std::erase(all, facts.record.in_sync);
   return all;
 }

@@ -31,8 +31,8 @@ struct DatabaseFacts {
 /// A helper renews its report more often than this.
 inline constexpr std::chrono::seconds report_age_max{90};
 /// Moves the nodes whose running server has too old a report to `outdated`. That of `self` is judged by this node's
-/// clock; for the others, a helper must have seen that it does not change. Promotions do not use this, because a doubt
-/// stays true.
+/// clock; for the others, a helper must have seen that it does not change. Promotions do not use this, because
+/// sync_unproven stays true.
 void drop_outdated(DatabaseFacts& facts, const std::string& self, std::int64_t now_s);
 /// Says that the node's report is too old, as a clause.
 std::string outdated_words(const std::string& node);

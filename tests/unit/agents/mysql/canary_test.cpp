@@ -10,23 +10,23 @@ namespace {
 
 class CanaryTest : public ::testing::Test {
  protected:
-  using Kind = VisitResult::Kind;
+  using Kind = AttemptResult::Kind;
   using State = CanaryReport::State;
 
-  /// Each visit ends with `kind` after `takes`.
+  /// Each attempt ends with `kind` after `takes`.
   void run(Duration span, Kind kind, Duration takes = 100ms) {
     for (const Time end = now_ + span; now_ < end; now_ += 100ms) {
       Canary::Seen seen = seen_;
-      if (visited_at_ && now_ - *visited_at_ >= takes) {
-        seen.result = VisitResult{kind, "it says why"};
-        visited_at_.reset();
+      if (probed_at_ && now_ - *probed_at_ >= takes) {
+        seen.result = AttemptResult{kind, "it says why"};
+        probed_at_.reset();
       }
       const Canary::Effects effects = canary_.step(now_, seen);
       changes_.insert(changes_.end(), effects.changes.begin(), effects.changes.end());
-      if (!effects.visit) continue;
-      EXPECT_FALSE(visited_at_) << "one visit at a time";
-      visited_at_ = now_;
-      visits_.push_back(*effects.visit);
+      if (!effects.attempt) continue;
+      EXPECT_FALSE(probed_at_) << "one attempt at a time";
+      probed_at_ = now_;
+      attempts_.push_back(*effects.attempt);
     }
   }
   void serve_first() {
@@ -38,16 +38,16 @@ class CanaryTest : public ::testing::Test {
   Time now_ = Time{} + 1h;
   Canary canary_{now_};
   Canary::Seen seen_{.is_in_sync = true, .has_contact = true};
-  std::optional<Time> visited_at_;
-  std::vector<Visit> visits_;
+  std::optional<Time> probed_at_;
+  std::vector<Attempt> attempts_;
   std::vector<Canary::Change> changes_;
 };
 
 TEST_F(CanaryTest, writes_each_second_and_logs_in_less_often) {
   EXPECT_EQ(state(), State::pending);
   run(10s, Kind::served);
-  EXPECT_EQ(std::ranges::count(visits_, true, &Visit::writes), 10);
-  EXPECT_EQ(std::ranges::count(visits_, true, &Visit::logs_in), 2);
+  EXPECT_EQ(std::ranges::count(attempts_, true, &Attempt::writes), 10);
+  EXPECT_EQ(std::ranges::count(attempts_, true, &Attempt::logs_in), 2);
   EXPECT_EQ(state(), State::quiet);
   ASSERT_EQ(changes_.size(), 1U) << "it ends an outage that its predecessor has reported";
   EXPECT_TRUE(changes_[0].works);
@@ -81,7 +81,7 @@ TEST(LagMeter, gives_the_age_of_the_oldest_unapplied_transaction) {
 TEST_F(CanaryTest, writes_only_while_its_own_server_acknowledges) {
   seen_.is_in_sync = false;
   run(10s, Kind::served);
-  EXPECT_EQ(std::ranges::count(visits_, true, &Visit::writes), 0);
+  EXPECT_EQ(std::ranges::count(attempts_, true, &Attempt::writes), 0);
 }
 
 TEST_F(CanaryTest, dates_an_outage_within_a_second) {

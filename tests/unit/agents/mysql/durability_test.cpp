@@ -273,25 +273,25 @@ TEST_F(Action, publishes_no_version_of_a_damaged_record) {
   EXPECT_TRUE(with_ports([](const Instance& it, const Request&) { return has_authoritative_data(it, soon()); }));
 }
 
-TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
+TEST_F(Action, repeats_sync_unproven_of_a_stopped_primary) {
   keep("e=3 q=7 p=n1 s=n2");
   const auto published = [&] {
     std::filesystem::remove(folder_ + "/calls");
     report_down();
     return calls();
   };
-  for (const auto& [last, doubts] : {std::pair{"primary 3.7 sync-unproven", true},
-                                     {"down 3.7 sync-unproven", true},
-                                     {"primary 3.8 sync-unproven", true},
-                                     {"primary 3.6 sync-unproven", false},
-                                     {"primary 3.7", false}}) {
+  for (const auto& [last, unproven] : {std::pair{"primary 3.7 sync-unproven", true},
+                                       {"down 3.7 sync-unproven", true},
+                                       {"primary 3.8 sync-unproven", true},
+                                       {"primary 3.6 sync-unproven", false},
+                                       {"primary 3.7", false}}) {
     notices_are(last, "replica 3.7 streams");
     const std::string reported = published();
     EXPECT_NE(reported.find("down 3.7"), std::string::npos) << last;
-    EXPECT_EQ(reported.find("sync-unproven") != std::string::npos, doubts) << last;
+    EXPECT_EQ(reported.find("sync-unproven") != std::string::npos, unproven) << last;
   }
   fake("attrd_updater", "exit 102");
-  EXPECT_EQ(published().find("down"), std::string::npos) << "the last notice may have a doubt";
+  EXPECT_EQ(published().find("down"), std::string::npos) << "the last report may say sync-unproven";
 }
 
 class EndedPrimary : public Action {

@@ -177,7 +177,7 @@ TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   lead_in_sync(false);
   server_.clients = 2;
   run(200ms);
-  server_.clients = 1;  // the doubt outlasts its cause
+  server_.clients = 1;  // this outlasts its cause
   EXPECT_EQ(find<WriteRecord>(run(10s)), nullptr);
   EXPECT_TRUE(server_.holds_writes);
   const Report reported = report_;
@@ -187,7 +187,7 @@ TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   EXPECT_EQ(cluster_.shared->in_sync, "");
 }
 
-TEST_F(ProofStory, a_new_helper_keeps_the_doubt_of_the_last_one) {
+TEST_F(ProofStory, a_new_helper_keeps_sync_unproven_of_the_last_one) {
   for (const bool demoted : {false, true}) {
     cluster_.reports.clear();
     lead_in_sync(false);
@@ -203,22 +203,22 @@ TEST_F(ProofStory, a_new_helper_keeps_the_doubt_of_the_last_one) {
     cluster_.shared = own_;
     cluster_.reports["n1"] = last;
     run(2s);
-    EXPECT_TRUE(casts_doubt(report_, own_));
+    EXPECT_TRUE(says_unproven(report_, own_));
     EXPECT_EQ(server_.holds_writes, !demoted);
     cluster_.shared = with_in_sync(own_, "");
     replica_streams(1);
     cluster_.reports["n2"].sequence = cluster_.shared->sequence;
     run(2s);
-    EXPECT_FALSE(report_.doubts) << "the replica has given up its place";
+    EXPECT_FALSE(report_.sync_unproven) << "the replica has given up its place";
     EXPECT_FALSE(server_.holds_writes);
   }
 }
 
-TEST_F(ProofStory, a_new_helper_ignores_a_doubt_about_an_earlier_record) {
+TEST_F(ProofStory, a_new_helper_ignores_sync_unproven_of_an_earlier_record) {
   cluster_.reports["n1"] = *parse_report("primary 1.0 sync-unproven");
   lead_in_sync();
   EXPECT_EQ(report_.kind, Report::Kind::primary);
-  EXPECT_FALSE(report_.doubts);
+  EXPECT_FALSE(report_.sync_unproven);
   EXPECT_EQ(cluster_.shared->in_sync, "n2");
 }
 
@@ -254,7 +254,7 @@ TEST_F(ProofStory, a_closed_log_is_recorded_before_the_restart) {
   lead_in_sync(false);
   server_.log_closed = true;
   EXPECT_EQ(find<KillServer>(run(5s)), nullptr) << "the replica still has its place";
-  EXPECT_TRUE(report_.doubts);
+  EXPECT_TRUE(report_.sync_unproven);
 }
 
 TEST_F(ProofStory, a_new_helper_notices_an_earlier_rewind) {
@@ -347,7 +347,7 @@ TEST(Proof, a_replica_that_missed_a_rewind_is_not_promoted) {
   EXPECT_EQ(promotion_score(now), std::nullopt);
   now.own = *now.shared;
   EXPECT_EQ(may_promote(now).next.rewinds, 1U);
-  now.other.doubts = true;
+  now.other.sync_unproven = true;
   EXPECT_FALSE(may_promote(now).granted());
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/jobs/visitor.hpp"
+#include "agents/mysql/jobs/client_probe.hpp"
 
 #include <algorithm>
 
@@ -16,20 +16,20 @@ constexpr const char* canary_write =
     "/*M! SET STATEMENT lock_wait_timeout=3, innodb_lock_wait_timeout=3 FOR */ UPDATE systole.canary SET written = "
     "UTC_TIMESTAMP(6) WHERE id = 1";
 
-struct VisitOrder {
-  Visit visit;
+struct ProbeRequest {
+  Attempt attempt;
   sql::Endpoint endpoint;
   sql::Account account;
   bool needs_writable = false;
   template <class Archive>
   void fields(Archive& a) {
     sql::Tls& tls = endpoint.tls;
-    a(visit.logs_in)(visit.writes)(needs_writable)(endpoint.host)(endpoint.port)(account.user)(account.password);
+    a(attempt.logs_in)(attempt.writes)(needs_writable)(endpoint.host)(endpoint.port)(account.user)(account.password);
     a(tls.required)(tls.ca)(tls.cert)(tls.key)(tls.verifies_host)(tls.is_pinned)(endpoint.product);
   }
 };
 
-struct VisitAnswer {
+struct ProbeAnswer {
   std::uint8_t kind = 0;
   std::string why;
   template <class Archive>
@@ -40,9 +40,9 @@ struct VisitAnswer {
 
 class CanaryClient {
  public:
-  VisitResult visit(const VisitOrder& order) {
-    using enum VisitResult::Kind;
-    const bool is_new = order.visit.logs_in || !connection_;
+  AttemptResult attempt(const ProbeRequest& order) {
+    using enum AttemptResult::Kind;
+    const bool is_new = order.attempt.logs_in || !connection_;
     if (is_new) {
       connection_.reset();
       const Deadline deadline = Deadline::in(login_timeout);
@@ -59,15 +59,15 @@ class CanaryClient {
       may_write_ = true;
     }
     const Deadline deadline = Deadline::in(is_new ? statement_timeout : old_connection_timeout);
-    const auto written = write(order.visit.writes, deadline);
+    const auto written = write(order.attempt.writes, deadline);
     if (written) return {served};
     connection_.reset();
     return failed(is_new ? no_write : no_connection, written.error(), deadline);
   }
 
  private:
-  static VisitResult failed(VisitResult::Kind kind, const Error& error, Deadline deadline) {
-    return {boot_time() > deadline.at() + overrun ? VisitResult::Kind::unknown : kind, error.what};
+  static AttemptResult failed(AttemptResult::Kind kind, const Error& error, Deadline deadline) {
+    return {boot_time() > deadline.at() + overrun ? AttemptResult::Kind::unknown : kind, error.what};
   }
 
   /// It asks first, because the account may have the right to write to a read-only server.
@@ -93,26 +93,26 @@ class CanaryClient {
 
 }  // namespace
 
-void Visitor::begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account,
-                    bool needs_writable) {
-  const auto client = std::make_shared<CanaryClient>();  // only the child process uses it, for all its visits
-  worker_.ask(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}),
-              [client](const std::string& question) {
-                const auto order = wire::decode<VisitOrder>(question);
-                VisitResult result = order ? client->visit(*order) : VisitResult{.why = "its settings are too long"};
-                std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
-                return wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why});
-              });
+void ClientProbe::begin(const Attempt& attempt, const sql::Endpoint& endpoint, const sql::Account& account,
+                        bool needs_writable) {
+  const auto client = std::make_shared<CanaryClient>();  // only the child process uses it, for all its attempts
+  worker_.ask(
+      wire::encode(ProbeRequest{attempt, endpoint, account, needs_writable}), [client](const std::string& question) {
+        const auto order = wire::decode<ProbeRequest>(question);
+        AttemptResult result = order ? client->attempt(*order) : AttemptResult{.why = "its settings are too long"};
+        std::ranges::replace(result.why, '\'', '`');  // a report cannot contain quotes
+        return wire::encode(ProbeAnswer{static_cast<std::uint8_t>(result.kind), result.why});
+      });
 }
 
-std::optional<VisitResult> Visitor::result() {
+std::optional<AttemptResult> ClientProbe::result() {
   const auto message = worker_.answer();
   if (!message) return std::nullopt;
-  const auto answer = wire::decode<VisitAnswer>(*message ? **message : "");
-  if (answer && answer->kind <= static_cast<std::uint8_t>(VisitResult::Kind::no_write))
-    return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_report(answer->why)};
+  const auto answer = wire::decode<ProbeAnswer>(*message ? **message : "");
+  if (answer && answer->kind <= static_cast<std::uint8_t>(AttemptResult::Kind::no_write))
+    return AttemptResult{static_cast<AttemptResult::Kind>(answer->kind), words_for_report(answer->why)};
   end();
-  return VisitResult{.why = "its process has failed"};
+  return AttemptResult{.why = "its process has failed"};
 }
 
 }  // namespace systole::mysql
