@@ -46,7 +46,8 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
   const Record& record = view.record;
   // In both cases the primary may be serving, and no helper runs here that would see that and withdraw the
   // confirmation.
-  if (view.cut_off)
+  // Pacemaker can be configured to run the database without quorum.
+  if (view.cut_off && (view.cluster.majority || !view.says(view.self, has_server)))
     return Error{Errc::refused,
                  fmt::format("{} waits for quorum, which this command cannot replace, and another node may be serving "
                              "the clients. Start or reconnect the node or the witness that 'systole status' names",
@@ -71,7 +72,7 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
         "acknowledged after that backup are lost{}.",
         view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
   const std::string other = other_node({.self = view.self, .shared = view.shared, .own = view.own});
-  const bool alive = view.says(other, has_server);
+  const bool alive = !view.cut_off && view.says(other, has_server);
   if (alive && !is_stalled(view))
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",

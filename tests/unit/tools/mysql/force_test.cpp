@@ -62,6 +62,15 @@ TEST(MysqlForce, cannot_replace_a_vote) {
   EXPECT_TRUE(has(refused.error().what, "quorum")) << refused.error().what;
 }
 
+TEST(MysqlForce, works_where_pacemaker_ignores_the_loss_of_quorum) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1")};
+  view.shared = view.own = view.record;
+  view.cut_off = true;
+  EXPECT_FALSE(meaning_of_force(view));
+  view.reports["n1"] = *mysql::parse_report("replica 3.1");
+  EXPECT_TRUE(meaning_of_force(view));
+}
+
 /// After a power failure, and after a crash of the primary's server.
 TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_start) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
