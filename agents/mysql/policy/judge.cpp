@@ -54,7 +54,8 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
             .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.why_incomplete),
             .repair = wrong_primary(facts, replication) ? Repair::follow : Repair::none,
             .may_have_diverged = true};
-  if (std::string why = limits.evict_outdated ? reason_to_evict(replication, limits) : ""; !why.empty())
+  const bool may_evict = limits.evict_outdated && !cannot_be_served(replication);  // a rollback or a copy helps there
+  if (std::string why = may_evict ? reason_to_evict(replication, limits) : ""; !why.empty())
     return {.code = installed, .reason = std::move(why)};
   Verdict verdict{.code = success};
   if (replication.sql_errno != 0) {

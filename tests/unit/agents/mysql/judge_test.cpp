@@ -165,9 +165,14 @@ std::vector<Case> evictions() {
        5, false, Repair::none},
       {"stopped by an error of the receiver", unknown_lag([](Facts& f) {
          f.replication->io = IoThread::stopped;
-         f.replication->io_errno = 1236;
+         f.replication->io_errno = 1593;
        }),
        5, false, Repair::none},
+      {"refused by the primary, which a rollback or a copy repairs", unknown_lag([](Facts& f) {
+         f.replication->io = IoThread::stopped;
+         f.replication->io_errno = 1236;
+       }),
+       0, false, Repair::start_io},
       {"looking for a dead primary", unknown_lag([](Facts& f) {
          f.replication->io = IoThread::connecting;
          f.replication->io_errno = 2003;
