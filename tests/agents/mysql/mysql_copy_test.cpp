@@ -324,6 +324,21 @@ TEST(MysqlReseed, rolls_back_what_is_written_during_the_first_start) {
   EXPECT_FALSE(archives(rig, "n2").empty());
 }
 
+TEST(MysqlReseed, a_repeated_first_start_keeps_the_binary_log) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_TRUE(becomes_equal(rig, "@@gtid_binlog_pos"));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  const GtidList state = parse_gtids(rig.sql("n2", "SELECT @@gtid_binlog_state")).value();
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"INSERT INTO d.t VALUES (900)"}));
+  rig.kill_server("n2");
+  const Settings settings = settings_on(rig, "n2"), there = settings_on(rig, "n1");
+  ASSERT_TRUE(mark_as_copied(settings, settings.datadir, state));
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_TRUE(eventually(
+      [&] { return rig.sql("n2", "SELECT COUNT(*) FROM d.t") == rig.sql("n1", "SELECT COUNT(*) FROM d.t"); }));
+}
+
 /// Each promotion sets a new server_id, and the position that MariaDB itself records in a backup omits transactions
 /// with another server_id.
 TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {

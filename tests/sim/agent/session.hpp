@@ -28,7 +28,7 @@ class Session {
 
   /// See sql::Connection::query().
   sql::Reply query(const std::string& statement, Time deadline, Duration pause, const std::function<void()>& meanwhile);
-  /// Runs the statements of the option init-file, which must not wait.
+  /// Does what the init-file of a new copy does.
   void run_init_file(const std::string& path);
   /// Asks for the global read lock, and does not wait.
   void request_lock() { holds_lock_ = true; }

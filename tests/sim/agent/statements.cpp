@@ -19,8 +19,12 @@ std::string first_literal(std::string_view text) {
 
 void Session::run_init_file(const std::string& path) {
   const RunningAs server(nullptr);
-  for (const std::string& statement : split(read_file(path).value(), ';'))
-    if (!trim(statement).empty()) ensure(execute(trim(statement)).has_value());
+  const std::string text = read_file(path).value();
+  std::vector<std::string> state;
+  for (const std::string& line : split(text, '\n'))
+    if (const auto gtid = between(line, "@state, '", "'")) state.push_back(*gtid);
+  ensure(execute("RESET MASTER") && set_global("gtid_slave_pos", between(text, "@position='", "'").value()) &&
+         set_global("gtid_binlog_state", join(state, ",")));
 }
 
 sql::Reply Session::execute(Text statement) {

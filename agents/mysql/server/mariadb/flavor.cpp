@@ -135,6 +135,24 @@ Result<void> remove_unflushed_settings(const Settings& settings) {
   return Owner(settings).remove_file(info);  // a drain finds its place by GTID
 }
 
+/// Returns statements that do nothing the second time: a start can fail after clients have been admitted. A line of an
+/// init-file has a limited length, and the state grows with each promotion.
+std::string positioning_of(const GtidList& state) {
+  const GtidList position = position_of(state);
+  std::string text =
+      fmt::format("SET @state=NULL, @position='{}', @is_done={};\n", to_string(position), !state.empty());
+  for (const Gtid& gtid : state) text += fmt::format("SET @state=CONCAT_WS(',', @state, '{}');\n", to_string(gtid));
+  for (const Gtid& gtid : position)
+    text += fmt::format(
+        "SET @is_done=@is_done AND FIND_IN_SET('{0}', @@global.gtid_slave_pos) AND FIND_IN_SET('{0}', "
+        "@@global.gtid_binlog_state);\n",
+        to_string(gtid));
+  for (const char* const statement : {"RESET MASTER", "SET GLOBAL gtid_slave_pos=@position",
+                                      "SET GLOBAL gtid_binlog_state=IFNULL(@state, @position)"})
+    text += fmt::format("EXECUTE IMMEDIATE IF(@is_done, 'DO 0', '{}');\n", statement);
+  return text;
+}
+
 /// Has a copy set its positions before it accepts connections. Afterwards, RESET MASTER would remove the only trace of
 /// what a privileged client has written.
 Result<void> write_positions_of_copy(const Preparation& what) {
@@ -149,11 +167,8 @@ Result<void> write_positions_of_copy(const Preparation& what) {
   if (!own) return own.error();
   what.options.init_file = datadir / first_start_file;
   // What the configured file logs would be errant.
-  return write_file(what.options.init_file,
-                    fmt::format("RESET MASTER;\nSET GLOBAL gtid_slave_pos='{}';\nSET GLOBAL gtid_binlog_state='{}';\n"
-                                "SET SESSION sql_log_bin=0;\n{}",
-                                to_string(position_of(**state)), to_string(**state), *own),
-                    false, 0600);
+  return write_file(what.options.init_file, positioning_of(**state) + "SET SESSION sql_log_bin=0;\n" + *own, false,
+                    0600);
 }
 
 /// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops
