@@ -84,8 +84,14 @@ void World::leave(int n) {
   if (!plan) return;
   if (plan->dissolves) return fail(node(n).name + " dissolves a database of which another node has a copy", false);
   if (!plan->successor.empty()) return submit(n, {.node = plan->successor});
-  set_standby(n, true);
-  after(ms(1000, 9000), [this, n] { set_standby(n, false); });
+  submit(n, {.kind = mysql::AdminRequest::Kind::leave, .node = node(n).name});
+  if (dice_.chance(1, 4)) return;  // the command is killed
+  after(1500ms, [this, n] {
+    const auto is_admitted = [](const auto& each) { return each.second.stage == mysql::AdminRequest::Stage::leaving; };
+    if (!storming_ || std::ranges::none_of(requests(n), is_admitted)) return;
+    set_standby(n, true);
+    after(ms(1000, 9000), [this, n] { set_standby(n, false); });
+  });
 }
 
 void World::install_packages() {
