@@ -9,20 +9,16 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/requests.hpp"
-#include "agents/mysql/helper/client_view.hpp"
-#include "agents/mysql/helper/publisher.hpp"
+#include "agents/mysql/helper/observer.hpp"
 #include "agents/mysql/helper/repair_job.hpp"
 #include "agents/mysql/helper/session_watch.hpp"
 #include "agents/mysql/helper/watches.hpp"
-#include "agents/mysql/instance/upgrade.hpp"
-#include "agents/mysql/jobs/check_watch.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/donor.hpp"
 #include "agents/mysql/jobs/warm_up.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/store/archives.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
@@ -49,15 +45,15 @@ class Helper {
     if (!monitors_) call_.log().info("the helper answers no monitors: {}", monitors_.error().what);
     for (;;) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
-      SeenServer seen = sample(wait_for_next_sample());
+      SeenServer seen = observer_.sample(wait_for_next_sample());
+      if (close_if_opened(seen)) seen = observer_.sample(seen.alive);
       const InstanceState state = state_of(seen);
       const bool is_new = std::exchange(state_, state) != state;
       if (is_new) since_ = boot_time();
+      may_answer_ = seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
 
-      requests_.step(seen, sync_.reports());
-      passwords_.step(seen, sync_.reports());
-      keep_record_true(seen);  // early, because writers may be waiting
-      jobs_.step(state, sync_.record());
+      keep_record_true(advance_requests(seen));  // first, because writers may be waiting
+      jobs_.supervise(state);
       switch (state) {
         case InstanceState::stopped:
           if (is_new) report_failure();
@@ -67,24 +63,26 @@ class Helper {
           report_silence();
           break;
         case InstanceState::primary:
-          guard_server(seen);
+          maintain_server(seen);
           send_copies();
           remove_unused_databases();
           break;
         case InstanceState::replica:
-          guard_server(seen);
+          jobs_.repair_if_due(sync_.record());
+          maintain_server(seen);
           compare_with_primary();
           remove_unused_databases();
           break;
-        case InstanceState::detached:  // JobPolicy has it repaired
-          guard_server(seen);
+        case InstanceState::detached:
+          jobs_.repair_if_due(sync_.record());
+          maintain_server(seen);
           break;
         case InstanceState::starting:
         case InstanceState::changing_role:
         case InstanceState::stopping:
           return 1;  // no helper runs during an operation
       }
-      look_around(seen);
+      observer_.run_checks(seen, jobs_.progress(), guard_.manifest_error());
     }
   }
 
@@ -104,46 +102,20 @@ class Helper {
     return false;
   }
 
-  /// Returns the server's state, with the latest findings of everything else for the report.
-  SeenServer sample(bool is_alive) {
-    Sampler& sampler = instance_.server.sampler();
-    SeenServer seen = sampler.at(is_alive, settings_.ack_timeout);
+  /// Returns whether a replica had been opened for writers. The sample is outdated then.
+  bool close_if_opened(const SeenServer& seen) {
     const bool was_opened = guard_.close_if_opened(seen);
-    if (was_opened) seen = sampler.at(is_alive, settings_.ack_timeout);
-    if (sampler.take_was_written_to() || was_opened) jobs_.note_writes();
-    may_answer_ = seen.answers && seen.longest_wait < sample_interval && !awaits_restart_;
-    if (files_.is_due()) read_files(seen);
-
-    readers_.check(seen.readers, members_, sync_.record().in_sync);
-    seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
-    checks_.step(process_, seen);
-    sessions_.add_findings(seen);
-    seen.release = releases_.sample(process_, seen);
-    seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
-    seen.archives = archives_;
-    seen.compared = compared_;
-    seen.omitted = omitted_;
-    seen.disk_nearly_full = faults_.disk_is_scarce();
-    seen.fault = faults_.shown();
-    seen.closed_ports = clients_.closed_ports();
-    seen.canary = clients_.report();
-    seen.metrics = publisher_.metrics();
-    seen.pid = process_.pid();
-    seen.tasks.awaits_restart = awaits_restart_;
-    return seen;
+    if (instance_.server.sampler().take_was_written_to() || was_opened) jobs_.note_writes();
+    return was_opened;
   }
 
-  void read_files(const SeenServer& seen) {
-    refresh_accounts(settings_, call_.params());
-    if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
-      archives_ = *unread;
-    if (seen.writable || !results_.is_due()) return;
-    const ComparisonState comparison = ComparedMark(settings_).state();
-    if (comparison.finished != compared_) omitted_ = named(comparison.left_out);  // a round adds to it until its end
-    compared_ = comparison.finished;
-    log_.state.replaced.clear();
-    for (const CopyPlaces::Replaced& each : CopyPlaces(settings_).replaced())
-      if (!each.kept) log_.state.replaced = each.path;  // an administrator should look at it
+  /// Takes the next step of what an administrator has asked for. Returns the sample with what this helper is doing.
+  SeenServer advance_requests(SeenServer seen) {
+    requests_.step(seen, sync_.reports());
+    passwords_.step(seen, sync_.reports());
+    sessions_.add_findings(seen);
+    seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
+    return seen;
   }
 
   void keep_record_true(const SeenServer& seen) {
@@ -151,14 +123,13 @@ class Helper {
     if (!found.complaint.empty()) log_.state.complaint = found.complaint;
     if (!found.undone.empty()) log_.report_undone(found.undone);
     if (found.cluster) {
-      members_ = found.cluster->members;
-      clients_.hear(found.cluster->reports);
+      observer_.note(*found.cluster);
       joiners_.clear();
       for (const auto& [node, report] : found.cluster->reports)
         if (report.wants_copy && node != instance_.cluster.self()) joiners_.push_back(node);
     }
     if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
-    if (const auto gives_way = faults_.gives_way()) supervisor_.publish_score(seen.why_incomplete, *gives_way);
+    if (const auto gives_way = observer_.gives_way()) supervisor_.publish_score(seen.why_incomplete, *gives_way);
     log_.store(sync_);
   }
 
@@ -176,12 +147,15 @@ class Helper {
       call_.log().warning("the server does not answer its helper: {}", instance_.server.sampler().why_not());
   }
 
-  void guard_server(const SeenServer& seen) {
+  void maintain_server(const SeenServer& seen) {
     guard_.restore_server(seen);
     sessions_.step(seen, sync_.record().in_sync.empty() || (sync_.is_draining() && !seen.streams));
     sessions_.handle_full_disk(process_);
     instance_.ports().warn_unless(instance_.server.sampler().slow_writers_down(seen.apply_time),
                                   "writers cannot be slowed down");
+    guard_.restore_manifest(seen);
+    address_.step(observer_.members());
+    warm_up_.step(seen, sync_.record().primary);
   }
 
   void send_copies() {
@@ -209,28 +183,10 @@ class Helper {
     if (!child) call_.log().warning("{}", child.error().what);
   }
 
-  /// Watches what lies outside the server, in every state. The next sample passes the findings on.
-  void look_around(const SeenServer& seen) {
-    address_.step(members_);
-    clients_.step(seen, sync_.record(), faults_.disk_fails_since());
-    warm_up_.step(seen, sync_.record().primary);
-    std::optional<Fault> fault = probe_.step(seen, jobs_.progress());
-    if (!seen.alive) return;
-    guard_.restore_manifest(seen);
-    if (!guard_.manifest_error().empty()) fault = Fault{Fault::Kind::manifest, guard_.manifest_error()};
-    faults_.step({.replication = std::move(fault),
-                  .log_folder = instance_.server.sampler().log_folder(),
-                  .record = sync_.record(),
-                  .leads = sync_.leads()});
-    log_.state.disk_hangs = faults_.disk_hangs();
-    publisher_.step(seen, sync_.record(), faults_.shown());
-  }
-
   LocalInstance& instance_;
   agents::Call& call_ = instance_.call;
   Settings& settings_;  // the accounts can change while the helper runs
   const ServerProcess process_;
-  const bool awaits_restart_ = instance_.cluster.has_old_parameters();
   InstanceState state_ = InstanceState::starting;  // at the last sample
   Time since_{};
   bool may_answer_ = false;  // nothing urgent is to be done
@@ -249,21 +205,12 @@ class Helper {
   HelperLog log_{call_};
   ServerGuard guard_{instance_, sync_, log_};
   SessionWatch sessions_{settings_, instance_.server.sampler(), call_.log()};
-  NodeReaders readers_{instance_.cluster};
-  CheckWatch checks_{settings_, instance_.server.sampler()};
-  ReleaseWatch releases_{settings_, instance_.server.sampler()};
   AddressWatch address_{instance_};
-  ClientView clients_{instance_};
   WarmUp warm_up_{call_, settings_};
-  ReplicationProbe probe_{instance_, supervisor_};
-  FaultReporter faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
-  Publisher publisher_{call_, instance_.server.sampler()};
+  Observer observer_{instance_, settings_, process_, supervisor_, log_};
 
-  Interval files_{1s}, results_{5s}, comparison_{5s}, removal_{5s}, silence_{1min};
-  std::vector<std::string> members_, joiners_;  // of the cluster; and those that wait for a copy
-  Archives archives_ = Archives::none;
-  std::int64_t compared_ = 0;
-  std::string omitted_;
+  Interval comparison_{5s}, removal_{5s}, silence_{1min};
+  std::vector<std::string> joiners_;  // the nodes that wait for a copy
 };
 
 }  // namespace

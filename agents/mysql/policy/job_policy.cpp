@@ -24,14 +24,13 @@ InstanceState state_of(const SeenServer& seen) {
   return flows ? InstanceState::replica : InstanceState::detached;
 }
 
-void JobPolicy::step(InstanceState state, const Record& record) {
+void JobPolicy::supervise(InstanceState state) {
   const bool has_changed = std::exchange(state_, state) != state;
   if (has_changed || instance_.host.time() >= next_watch_) {
     watch(state);
     if (state == InstanceState::primary) withdraw_requests();
   }
-  if (state == InstanceState::replica || state == InstanceState::detached)
-    return start_repair_if_due(state == InstanceState::detached && record.primary != instance_.self());
+  if (state == InstanceState::replica || state == InstanceState::detached) return;
   stuck_since_.reset();
   if (state != InstanceState::unresponsive) progress_ = {};
 }
@@ -69,7 +68,8 @@ std::optional<std::string> JobPolicy::why_replaced(const JobSpec& spec, const Jo
   return again && again->kind == JobStatus::Kind::exited ? std::optional("has exited") : std::nullopt;
 }
 
-void JobPolicy::start_repair_if_due(bool is_stuck) {
+void JobPolicy::repair_if_due(const Record& record) {
+  const bool is_stuck = state_ == InstanceState::detached && record.primary != instance_.self();
   const Time now = instance_.host.time();
   stuck_since_ = is_stuck ? std::optional(stuck_since_.value_or(now)) : std::nullopt;
   const auto repairs = instance_.state.repairs();

@@ -17,8 +17,10 @@ class JobPolicy {
   /// Both must outlive this object.
   JobPolicy(const Instance& instance, RepairPort& port) : instance_(instance), port_(port) {}
 
-  /// Call this after each sample, with the newest known record.
-  void step(InstanceState state, const Record& record);
+  /// Ends the jobs that are not valid in this state, are frozen or are overdue. Call this after each sample.
+  void supervise(InstanceState state);
+  /// Starts the job `repair` if it was requested or replication is stuck. Call this afterwards for a read-only server.
+  void repair_if_due(const Record& record);
   /// Call this when clients may have written to this replica.
   void note_writes() { was_written_to_ = true; }
   /// As of the last step on a read-only server.
@@ -27,7 +29,6 @@ class JobPolicy {
  private:
   void watch(InstanceState state);
   std::optional<std::string> why_replaced(const JobSpec& spec, const JobStatus& status);
-  void start_repair_if_due(bool is_stuck);
   void withdraw_requests();
   bool may_be_repairing() const;
 

@@ -78,7 +78,8 @@ void PortProcess::supervise() {
     passwords.step(seen, supervisor.sync().reports());
     supervisor.step(seen);
     supervisor.publish_score(seen.why_incomplete, false);
-    jobs.step(state_of(seen), supervisor.sync().record());
+    jobs.supervise(state_of(seen));
+    if (seen.answers && !seen.writable) jobs.repair_if_due(supervisor.sync().record());
     if (supervisor.sync().state() == mysql::SyncState::stalled) world_.count("samples: stalled");
   }
 }

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/helper/observer.hpp"
+
+#include <utility>
+
+#include "agents/mysql/jobs/compare_process.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/store/archives.hpp"
+
+namespace systole::mysql {
+
+SeenServer Observer::sample(bool is_alive) {
+  SeenServer seen = sampler_.at(is_alive, settings_.ack_timeout);
+  if (files_.is_due()) read_files(seen);
+
+  readers_.check(seen.readers, members_, sync_.record().in_sync);
+  seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
+  checks_.step(process_, seen);
+  seen.release = releases_.sample(process_, seen);
+  seen.archives = archives_;
+  seen.compared = compared_;
+  seen.omitted = omitted_;
+  seen.disk_nearly_full = faults_.disk_is_scarce();
+  seen.fault = faults_.shown();
+  seen.closed_ports = clients_.closed_ports();
+  seen.canary = clients_.report();
+  seen.metrics = publisher_.metrics();
+  seen.pid = process_.pid();
+  seen.tasks.awaits_restart = awaits_restart_;
+  return seen;
+}
+
+void Observer::read_files(const SeenServer& seen) {
+  refresh_accounts(settings_, call_.params());
+  if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
+    archives_ = *unread;
+  if (seen.writable || !results_.is_due()) return;
+  const ComparisonState comparison = ComparedMark(settings_).state();
+  if (comparison.finished != compared_) omitted_ = named(comparison.left_out);  // a round adds to it until its end
+  compared_ = comparison.finished;
+  log_.state.replaced.clear();
+  for (const CopyPlaces::Replaced& each : CopyPlaces(settings_).replaced())
+    if (!each.kept) log_.state.replaced = each.path;  // an administrator should look at it
+}
+
+void Observer::note(const SeenCluster& cluster) {
+  members_ = cluster.members;
+  clients_.hear(cluster.reports);
+}
+
+void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, const std::string& manifest_error) {
+  clients_.step(seen, sync_.record(), faults_.disk_fails_since());
+  std::optional<Fault> fault = probe_.step(seen, repair);
+  if (!seen.alive) return;
+  if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
+  faults_.step({.replication = std::move(fault),
+                .log_folder = sampler_.log_folder(),
+                .record = sync_.record(),
+                .leads = sync_.leads()});
+  log_.state.disk_hangs = faults_.disk_hangs();
+  publisher_.step(seen, sync_.record(), faults_.shown());
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Gathers all that the helper knows: a sample of the server, and the findings of the checks that take longer.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agents/mysql/helper/client_view.hpp"
+#include "agents/mysql/helper/publisher.hpp"
+#include "agents/mysql/helper/watches.hpp"
+#include "agents/mysql/instance/upgrade.hpp"
+#include "agents/mysql/jobs/check_watch.hpp"
+
+namespace systole::mysql {
+
+class Observer {
+ public:
+  /// All arguments must outlive this object. `settings` are those of the instance, and get changed accounts.
+  Observer(LocalInstance& instance, Settings& settings, const ServerProcess& process, Supervisor& supervisor,
+           HelperLog& log)
+      : instance_(instance), settings_(settings), process_(process), supervisor_(supervisor), log_(log) {}
+
+  /// Returns the server's state, with the latest findings.
+  SeenServer sample(bool is_alive);
+  /// Takes a new state of the cluster.
+  void note(const SeenCluster& cluster);
+  /// Continues the checks of the clients' view, the replication and the disk. The next sample has their findings.
+  void run_checks(const SeenServer& seen, const RepairProgress& repair, const std::string& manifest_error);
+
+  /// See FaultReporter::gives_way().
+  std::optional<bool> gives_way() const { return faults_.gives_way(); }
+  const std::vector<std::string>& members() const { return members_; }
+
+ private:
+  void read_files(const SeenServer& seen);
+
+  LocalInstance& instance_;
+  agents::Call& call_ = instance_.call;
+  Sampler& sampler_ = instance_.server.sampler();
+  Settings& settings_;
+  const ServerProcess& process_;
+  Supervisor& supervisor_;
+  const SyncCoordinator& sync_ = supervisor_.sync();
+  HelperLog& log_;
+  const bool awaits_restart_ = instance_.cluster.has_old_parameters();
+
+  NodeReaders readers_{instance_.cluster};
+  CheckWatch checks_{settings_, sampler_};
+  ReleaseWatch releases_{settings_, sampler_};
+  ClientView clients_{instance_};
+  ReplicationProbe probe_{instance_, supervisor_};
+  FaultReporter faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
+  Publisher publisher_{call_, sampler_};
+
+  Interval files_{1s}, results_{5s};
+  std::vector<std::string> members_;
+  Archives archives_ = Archives::none;
+  std::int64_t compared_ = 0;
+  std::string omitted_;
+};
+
+}  // namespace systole::mysql
