@@ -219,7 +219,7 @@ nothing, and exits with status 107.
 	Remove the constraints of earlier moves of _RESOURCE_, or of all resources.
 
 *--force*
-	Move the resource even if the service ends.
+	Move the resource even if the service ends, or a database's replica is 10 s or more behind.
 
 *--wait*
 	Return when the move is complete. The exit status is 1 if the resource now runs somewhere else.
@@ -236,7 +236,7 @@ it over, the command explains why, changes nothing, and exits with status 107.
 	End the standby: the node can run resources again.
 
 *--force*
-	Put the node into standby even if a service ends.
+	Put the node into standby even if a service ends, or a database's replica is 10 s or more behind.
 
 *--wait*
 	Return when all resources have moved. The exit status is 124 if a service that ran before does not run again in time.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The error codes of the database code on which callers act, beside those of Errc. No caller acts on Errc::refused: it
-// only means that a person must read the text.
+// The error codes of the database code on which callers act, beside those of Errc. The agent never acts on
+// Errc::refused: it only means that a person must read the text.
 #pragma once
 
 #include "common/base/result.hpp"
