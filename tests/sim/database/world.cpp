@@ -289,7 +289,7 @@ void World::check_waits() {
 }
 
 /// Checks that a replica which the status shows as able to take over has the last acknowledged write, can apply it, and
-/// has a promotion score. What the nodes publish may be some seconds old.
+/// has a promotion score. What the nodes publish may be some seconds old, or older while their calls hang.
 void World::check_redundancy() {
   std::string untrue;
   for (int n = 0; n < databases_ && !lost_something_; ++n) {
@@ -307,7 +307,8 @@ void World::check_redundancy() {
   }
   if (untrue.empty()) untrue_since_ = never;
   if (!untrue.empty() && untrue_since_ == never) untrue_since_ = now_;
-  if (!untrue.empty() && now_ - untrue_since_ > 12s) fail("the status promises a takeover, but " + untrue, false);
+  if (!untrue.empty() && now_ - untrue_since_ > 12s && now_ > harm_ends_ + 2s)
+    fail("the status promises a takeover, but " + untrue, false);
 }
 
 std::string World::state_of(int n) {
