@@ -123,7 +123,11 @@ Result<ipc::ClusterInfo> Members::take_turn(const std::string& except) {
   if (!lock) return lock.error();
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
     if (member.name == all->self || member.witness) continue;
-    const auto has_no_request = inquire({.member = member.name, .asks_for_turn = true});
+    const ipc::EditSettings question{.member = member.name, .asks_for_turn = true};
+    // A request's process keeps its lock for a while after it has lost a member.
+    const Deadline deadline = Deadline::in(member_timeout);
+    auto has_no_request = inquire(question);
+    while (!has_no_request && !except.empty() && pause_for(1s, deadline.at())) has_no_request = inquire(question);
     if (!has_no_request) return has_no_request.error();
     // A request may be waiting for the very member that is being removed or replaced.
     if (!*has_no_request && except.empty())
