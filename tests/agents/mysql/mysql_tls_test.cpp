@@ -183,8 +183,10 @@ TEST_F(MysqlTls, keeps_the_login_from_a_server_in_the_primarys_place) {
     wire.lead_to(rig.address("n3"));
     EXPECT_TRUE(eventually([&] { return rig.slave("n2", "Last_IO_Error").find("SSL") != std::string::npos; }))
         << rig.slave("n2", "Last_IO_Error");
+    const std::size_t before = rig.log("n2").size();
+    const char* const refusal = *options == '\0' ? "error 2026" : "does not offer TLS";
     rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2"));
-    EXPECT_TRUE(eventually([&] { return rig.log("n2").find("error 2026") != std::string::npos; })) << rig.log("n2");
+    EXPECT_TRUE(eventually([&] { return rig.log("n2").find(refusal, before) != std::string::npos; })) << rig.log("n2");
     EXPECT_TRUE(wire.hears("mysql_native_password")) << "no client contacted the wrong server";
     EXPECT_FALSE(wire.hears(login));
     rig.kill_server("n3");
