@@ -259,9 +259,9 @@ Result<void> LocalPasswordPort::log_in(const std::string& node, const PasswordRo
   if (!password) return password.error();
   Settings changed = settings_;
   changed.replication.password = *password;
-  const auto host = instance_.cluster.address_of(node);
-  if (!host) return host.error();
-  const auto peer = ask_peer(changed, {*host, changed.peer_port()}, Deadline(deadline));
+  const auto server = instance_.cluster.server_of(node);
+  if (!server) return server.error();
+  const auto peer = ask_peer(changed, *server, Deadline(deadline));
   return peer ? Result<void>() : peer.error();
 }
 

@@ -16,7 +16,7 @@ constexpr Duration password_retry_after = 2s;
 constexpr std::int64_t clock_error_max_s = 365 * 86'400;
 
 /// Takes over a primary's newer password, and returns whether there is one. This node may have another key or file than
-/// the primary, so it does not give up its password for one that is refused.
+/// the primary, so it gives up its password only for one that was accepted.
 Result<bool> adopt_from_primary(PasswordPort& port, const std::map<std::string, Report>& reports, Time deadline) {
   std::string primary;
   PasswordRound newest = port.own_round();
@@ -24,7 +24,9 @@ Result<bool> adopt_from_primary(PasswordPort& port, const std::map<std::string, 
     if (report.kind == Report::Kind::primary && report.tasks.password > newest)
       std::tie(primary, newest) = std::pair(node, report.tasks.password);
   if (primary.empty()) return false;
-  if (const auto tried = port.log_in(primary, newest, deadline); !tried && tried.error().code == Errc::permission)
+  const auto tried = port.log_in(primary, newest, deadline);
+  if (!tried && tried.error().code != Errc::permission) return tried.error();
+  if (!tried)
     return Error{Errc::permission, fmt::format("its new password is not that of {}: {}", primary, tried.error().what)};
   const auto adopted = port.adopt(newest);
   return adopted ? Result<bool>(true) : adopted.error();

@@ -161,6 +161,13 @@ class Requests(Case):
         os.killpg(child.pid, 9)
         self.pair.children.pop("command").wait()
 
+    def reach_refusal(self, command):
+        def refusals():
+            return self.pair.log_of(self.replica).count("new password is not that of")
+        before = refusals()
+        self.reach(0, *command)
+        self.wait(lambda: refusals() > before, "the refusal of the password")
+
     def lose_power_at(self, step, *command):
         """Without a command, the password is changed."""
         for victim in ("primary", "replica"):
@@ -239,8 +246,7 @@ class Requests(Case):
         command = self.offer_password()
         right, before = self.said(self.replica, "cat", command[-1]), self.said(self.replica, "cat", CREDENTIALS)
         self.write(self.replica, command[-1], "Mistyped-password-1\n")
-        self.reach(0, *command)
-        self.wait(lambda: "new password is not that of" in self.pair.log_of(self.replica), "the refusal")
+        self.reach_refusal(command)
         self.assertEqual(self.said(self.replica, "cat", CREDENTIALS), before)
         self.write(self.replica, command[-1], right)
         self.assert_one_password()
@@ -249,9 +255,7 @@ class Requests(Case):
     def test_a_password_that_no_replica_takes_is_withdrawn(self):
         command, before = self.offer_password(), self.said(self.primary, "cat", CREDENTIALS)
         self.write(self.replica, command[-1], "Mistyped-password-2\n")
-        refusals = self.pair.log_of(self.replica).count("new password is not that of")
-        self.reach(0, *command)
-        self.wait(lambda: self.pair.log_of(self.replica).count("new password is not that of") > refusals, "the refusal")
+        self.reach_refusal(command)
         self.pair.rig.poweroff(self.primary)
         self.wait(lambda: self.pair.sql(self.replica, "SELECT @@read_only") == [["0"]], "the failover")
         self.assert_nothing_lost_or_left()
