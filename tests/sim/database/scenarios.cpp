@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Sequences of faults that are aimed at one moment of the protocol, which a storm hits too rarely. A scenario only
 // causes faults, and a storm follows it; the usual invariants judge both.
+#include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
@@ -259,7 +260,10 @@ void World::play_copy_without_primary(int n) {
 
 /// Clients do not wait until the former primary has shut down.
 void World::play_primary_on_standby(int n) {
-  run_for(2s);  // the replica's score follows the record
+  const auto replica_has_score = [&] {
+    return parse_int<int>(cluster_.attribute(n, score_attribute)[cluster_.record(n).in_sync]) > 0;
+  };
+  if (!run_until(10s, replica_has_score)) return;
   set_standby(n, true);
   if (!run_until(20s, [&] { return is_running(n, "stop"); })) return fail("a node on standby is not stopped", false);
   if (primary() < 0) fail("the primary is stopped before another one is promoted", false);
