@@ -149,7 +149,13 @@ void World::allow_copies() {
     if (each.repairs.progress.kind != mysql::RepairProgress::Kind::awaits_decision || primary() < 0) continue;
     if (each.server.why_incomplete.starts_with(mysql::either_may_be_right) && !is_rewind_missed_)
       fail(fmt::format("{} has other data: {}", each.name, each.server.why_incomplete), true);
-    submit(primary(), {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
+    const int n = primary();
+    if (is_older(release_on(n), release_on(index_of(each.name)))) {  // upgrading.md: the primary needs an outage
+      set_standby(n, true);
+      run_until(30s, [&] { return !node(n).server.alive; });
+      return set_standby(n, false);
+    }
+    submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
   }
 }
 

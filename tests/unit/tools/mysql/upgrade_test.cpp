@@ -227,6 +227,12 @@ TEST(MysqlVersions, are_in_the_status_with_what_is_unfinished) {
   EXPECT_TRUE(has_facts(warnings[2], {"n2", "mariadb-upgrade"}));
 }
 
+TEST(MysqlVersions, a_refused_copy_advises_no_upgrade_that_needs_it) {
+  const mysql::Release replaced{.running = v10, .replaced = true, .installed = v11}, upgraded{.running = v11};
+  EXPECT_TRUE(has_facts(mysql::why_no_copy({{"n1", replaced}, {"n2", upgraded}}, "n2", "n1"), {"upgrading.md"}));
+  EXPECT_TRUE(has_facts(mysql::why_no_copy({{"n1", upgraded}, {"n2", replaced}}, "n2", "n1"), {"mysql upgrade"}));
+}
+
 TEST(MysqlVersions, travel_in_the_report) {
   const mysql::Report report{.kind = mysql::Report::Kind::replica,
                              .why_incomplete = "runs=1.2.3 differs",
