@@ -84,15 +84,18 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bo
   const auto signs = server.ask(
       fmt::format(
           "SELECT COUNT(*) AS threads, @@global.max_connections AS most, {} AS extra, "
-          "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) + (SELECT "
-          "VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') > 0 AS waits FROM {}",
-          dialect[Phrase::extra_connections], dialect[Phrase::global_status], dialect[Phrase::sessions]),
+          "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) AS waits "
+          "FROM {}",
+          dialect[Phrase::extra_connections], dialect[Phrase::sessions]),
       deadline);
   if (!signs) return signs.error();
+  const auto row_waits = server.row_lock_waits(deadline);
+  if (!row_waits) return row_waits.error();
   const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };
   const bool may_be_full = number("threads") > number("most") ||
                            (urgent && settings_.extra_port != 0 && number("threads") >= number("extra"));
-  auto seen = may_be_full || (!writable && number("waits") > 0) ? applier_.read(server, deadline) : SeenSessions{};
+  const bool may_be_held_up = !writable && (number("waits") > 0 || *row_waits > 0);
+  auto seen = may_be_full || may_be_held_up ? applier_.read(server, deadline) : SeenSessions{};
   if (!seen) return seen.error();
   if (std::exchange(was_urgent_, urgent) && !urgent) applier_.restart();  // also admits the refused users
   // A replica that is not needed now can wait for a backup, but not until it is too far behind to take over.

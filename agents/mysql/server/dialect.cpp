@@ -93,6 +93,8 @@ constexpr std::array dialects{
     Line{Phrase::received_gtids, a, any, "Gtid_IO_Pos"},
     Line{Phrase::received_gtids, y, any, "Retrieved_Gtid_Set"},
 
+    Line{Phrase::status_like, a, any, "SHOW GLOBAL STATUS LIKE"},
+    Line{Phrase::status_like, y, any, "SELECT * FROM performance_schema.global_status WHERE VARIABLE_NAME LIKE"},
     Line{Phrase::global_status, a, any, "information_schema.GLOBAL_STATUS"},
     Line{Phrase::global_status, y, any, "performance_schema.global_status"},
     Line{Phrase::global_variables, a, any, "information_schema.GLOBAL_VARIABLES"},

@@ -75,6 +75,7 @@ enum class Phrase {
   follows_by,  // the kind of position
   received_gtids,
   // Names of variables and tables.
+  status_like,       // before a quoted pattern, see ask_status()
   global_status,     // a table with VARIABLE_NAME and VARIABLE_VALUE
   global_variables,  // the same
   tablespaces,       // a table with SPACE and NAME

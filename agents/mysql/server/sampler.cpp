@@ -22,13 +22,14 @@ constexpr Duration connecting_pause = 5ms, connecting_timeout = 1s;
 constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
 constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
-/// Returns the columns that the helper adds to a sample. They are read ten times a second, and each mention of
-/// GLOBAL_STATUS or PROCESSLIST visits every connection, so each is mentioned once.
-std::string helper_columns(const Dialect& dialect, unsigned long holder) {
-  const std::string_view source = dialect[Phrase::semi_sync_source], replica = dialect[Phrase::semi_sync_replica];
-  std::vector<std::string> counters;
+// A sample is taken ten times a second, and each question for the status or the sessions visits every connection. So
+// each is asked once. This pattern matches all counters below, and is allowed for ask_status().
+constexpr std::string_view counters_pattern = "%s%n%";
+
+void add_counters(Sample& sample, const sql::Table& status, const Dialect& dialect) {
+  const std::string_view source = dialect[Phrase::semi_sync_source];
   for (const auto& [name, column] : std::initializer_list<std::pair<std::string, std::string_view>>{
-           {fmt::format("{}_status", replica), "acks"},
+           {acknowledgement_status(dialect), "acks"},
            {"connection_errors_max_connections", "refused"},
            {"threads_connected", "connected"},
            {fmt::format("{}_clients", source), "clients"},
@@ -37,12 +38,16 @@ std::string helper_columns(const Dialect& dialect, unsigned long holder) {
            {fmt::format("{}_no_times", source), "lapses"},
            {fmt::format("{}_no_tx", source), "alone"},
            {fmt::format("{}_yes_tx", source), "acknowledged"}})
-    counters.push_back(fmt::format("MAX(IF(VARIABLE_NAME = '{}', VARIABLE_VALUE, NULL)) AS {}", name, column));
+    sample.cells.emplace(column, status.text(0, name));
+}
+
+/// Returns the columns that the helper adds to a sample.
+std::string helper_columns(const Dialect& dialect, unsigned long holder) {
+  const std::string_view source = dialect[Phrase::semi_sync_source], replica = dialect[Phrase::semi_sync_replica];
   return fmt::format(
       "@@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, @@global.{}_enabled AS source, "
       "@@global.{}_enabled AS may, @@global.sync_relay_log AS flush, @@global.max_connections AS connections_max, "
-      "{} AS heartbeats, {} AS origin, {} AS sealed, {} AS purged, counted.*, threads.*, {} "
-      "FROM (SELECT {} FROM {}) AS counted, "
+      "{} AS heartbeats, {} AS origin, {} AS sealed, {} AS purged, threads.*, {} FROM "
       "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
       "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
       "MAX(ID = {}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
@@ -52,8 +57,15 @@ std::string helper_columns(const Dialect& dialect, unsigned long holder) {
       "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
       "FROM {}) AS threads",
       source, replica, dialect[Phrase::heartbeats], dialect[Phrase::own_origin], dialect[Phrase::is_sealed],
-      dialect[Phrase::purged], kept_columns(dialect.product()), join(counters, ", "), dialect[Phrase::global_status],
-      holder, dialect[Phrase::sessions]);
+      dialect[Phrase::purged], kept_columns(dialect.product()), holder, dialect[Phrase::sessions]);
+}
+
+Sample helper_sample(LocalServer& server, unsigned long holder, Deadline deadline) {
+  const auto status = ask_status(server.connection(), server.dialect(), counters_pattern, deadline);
+  if (!status) return {.failure = status.error()};
+  Sample sample = server.sample(deadline, {.columns = helper_columns(server.dialect(), holder)});
+  add_counters(sample, *status, server.dialect());
+  return sample;
 }
 
 GtidSet all_of_origin(const std::string& uuid) {
@@ -126,8 +138,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   fault_.reset();
   lag_ = {};
   proxy_.reset();
-  const Sample sample =
-      own->sample(deadline, {.columns = helper_columns(own->dialect(), holder_ ? holder_->session_id() : 0)});
+  const Sample sample = helper_sample(*own, holder_ ? holder_->session_id() : 0, deadline);
   auto reported = sample.failure ? *sample.failure : source_facts(*own, sample, seen, deadline);
   if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {

@@ -293,16 +293,31 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
 }
 
 std::string acknowledgement_status(const Dialect& dialect) {
-  return dialect.status(fmt::format("{}_status", dialect[Phrase::semi_sync_replica]));
+  return fmt::format("{}_status", dialect[Phrase::semi_sync_replica]);
+}
+
+Result<sql::Table> ask_status(sql::Connection& connection, const Dialect& dialect, std::string_view pattern,
+                              Deadline deadline) {
+  auto answer = connection.query(fmt::format("{} '{}'", dialect[Phrase::status_like], pattern), deadline);
+  if (!answer) return answer.error();
+  sql::Table status;
+  auto& values = status.rows.emplace_back();
+  for (auto& row : answer->rows) {
+    if (row.size() != 2 || !row[0]) return Error{Errc::invalid, "the server reported an invalid status variable"};
+    status.columns.push_back(std::move(*row[0]));
+    values.push_back(std::move(row[1]));
+  }
+  return status;
 }
 
 Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline) {
   // A transaction whose commit completes meanwhile is in one of the sets only if they are read in this order.
-  const auto answer = connection.query(
-      fmt::format("SELECT {} AS waiting, {}, @@global.version AS version, {} AS acks", dialect[Phrase::waiting],
-                  variable_columns(dialect), acknowledgement_status(dialect)),
-      deadline);
+  const auto answer = connection.query(fmt::format("SELECT {} AS waiting, {}, @@global.version AS version",
+                                                   dialect[Phrase::waiting], variable_columns(dialect)),
+                                       deadline);
   if (!answer) return answer.error();
+  const auto acknowledges = ask_status(connection, dialect, acknowledgement_status(dialect), deadline);
+  if (!acknowledges) return acknowledges.error();
   const auto variables = variables_in(*answer);
   if (!variables) return variables.error();
   const auto waiting = GtidSet::parse(answer->text(0, "waiting"));
@@ -315,8 +330,13 @@ Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dial
                      .logged = {variables->binlog_position, variables->executed},
                      .version = *version,
                      .server_id = variables->server_id,
-                     .acknowledges = answer->text(0, "acks") == "ON",
+                     .acknowledges = acknowledges->value() == "ON",
                      .written = variables->logged()};
+}
+
+Result<unsigned> LocalServer::row_lock_waits(Deadline deadline) {
+  const auto status = ask_status(connection_, dialect_, "innodb_row_lock_current_waits", deadline);
+  return status ? Result<unsigned>(parse_int<unsigned>(status->value()).value_or(0)) : status.error();
 }
 
 Result<History> LocalServer::applied(Deadline deadline) {

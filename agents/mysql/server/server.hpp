@@ -42,6 +42,8 @@ class LocalServer {
   Sample sample(Deadline deadline, const SampleScope& scope = {});
   // Sequences of changes read the parts of a sample singly, in the order that they need.
   Result<Variables> variables(Deadline deadline);
+  /// Returns how many sessions are waiting for a row.
+  Result<unsigned> row_lock_waits(Deadline deadline);
   /// Returns nullopt if this server has no primary configured.
   Result<std::optional<Replication>> replication(Deadline deadline);
   /// Returns the position of all that was applied or written here.
@@ -96,7 +98,13 @@ class LocalServer {
 
 /// Asks any server for its history. This needs no privilege.
 Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
-/// Returns an expression that is ON while the receiver acknowledges.
+/// Returns one row, with a column for each status variable whose name is LIKE the pattern.
+///
+/// Use this on a primary, with a pattern that excludes Acl_column_grants. MariaDB computes that variable for any other
+/// way to ask, with a lock that GRANT and CREATE USER keep while they wait for a replica.
+Result<sql::Table> ask_status(sql::Connection& connection, const Dialect& dialect, std::string_view pattern,
+                              Deadline deadline);
+/// Returns the name of the status variable that is ON while the receiver acknowledges.
 std::string acknowledgement_status(const Dialect& dialect);
 
 /// Fails if a value that decisions depend on is invalid. An empty list of GTIDs in its place would pass every check.

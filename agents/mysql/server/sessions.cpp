@@ -82,13 +82,14 @@ Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) 
   const Dialect& dialect = server.dialect();
   const auto threads = server.ask(
       fmt::format("SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
-                  "{} AS replicated, {} AS extra, {} AS waits FROM {}",
-                  dialect[Phrase::replicated], dialect[Phrase::extra_connections],
-                  dialect.status("INNODB_ROW_LOCK_CURRENT_WAITS"), dialect[Phrase::sessions]),
+                  "{} AS replicated, {} AS extra FROM {}",
+                  dialect[Phrase::replicated], dialect[Phrase::extra_connections], dialect[Phrase::sessions]),
       deadline);
   if (!threads) return threads.error();
+  const auto row_waits = server.row_lock_waits(deadline);
+  if (!row_waits) return row_waits.error();
   SeenSessions seen{.read_only = threads->text(0, "ro") == "1",
-                    .row_waits = number_in<unsigned>(*threads, 0, "waits"),
+                    .row_waits = *row_waits,
                     .replicated = threads->text(0, "replicated"),
                     .connections_max = number_in<unsigned>(*threads, 0, "most"),
                     .extra_connections_max = number_in<unsigned>(*threads, 0, "extra")};

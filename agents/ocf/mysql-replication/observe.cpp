@@ -20,7 +20,7 @@ constexpr int clock_questions = 5;
 
 std::string columns_for(const Settings& settings, const mysql::Dialect& dialect) {
   std::string text = "list.full, list.hung";
-  if (settings.semi_sync_expected) text += fmt::format(", {} AS acks", acknowledgement_status(dialect));
+  if (settings.semi_sync_expected) text += fmt::format(", {} AS acks", dialect.status(acknowledgement_status(dialect)));
   if (settings.type == ClusterType::galera)
     text +=
         fmt::format(", {} AS galera, {} AS ready", dialect.status("wsrep_local_state"), dialect.status("wsrep_ready"));

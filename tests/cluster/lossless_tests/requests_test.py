@@ -310,6 +310,16 @@ class Requests(Case):
         self.wait(lambda: values() == [[["17"]]] * 2, "the option on both servers")
         self.assert_nothing_lost_or_left()
 
+    def test_a_waiting_account_statement_is_released(self):
+        """It keeps the lock of the privileges meanwhile: MariaDB needs that to list its status, MySQL for a login."""
+        server = self.pair.server(self.primary)
+        for statement in ("CREATE USER late", "GRANT SELECT ON *.* TO late"):
+            self.pair.rig.poweroff(self.replica)
+            self.assertEqual(self.pair.sql(self.primary, statement, PATIENCE), [], self.state())
+            self.restore()
+        self.assert_nothing_lost_or_left()
+        self.assertEqual(self.pair.server(self.primary), server)
+
     def test_power_fails_during_a_change_of_the_password(self):
         self.lose_power_at(0)
         self.assert_one_password()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The statements that only read. The clients' data is the table shop.orders, with a row for each transaction.
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <span>
 
@@ -86,6 +87,7 @@ sql::Reply Session::answer(Text query) {
   if (query.starts_with("SELECT @@")) return select(query);
   if (query == "SELECT BINLOG_GTID_POS('none', 4)") return one_value("");
   if (query == "SHOW SLAVE STATUS" || query == "SHOW ALL SLAVES STATUS") return replica_status();
+  if (query.starts_with("SHOW GLOBAL STATUS LIKE")) return status(between(query, "'", "'").value());
   if (query == "SHOW MASTER STATUS") return one_row({{"File", "mysql-bin.000001"}});
   if (query.starts_with("SELECT VARIABLE_VALUE") && mentions(query, "slave_status"))
     return one_value(server_.receiver.acks ? "ON" : "OFF");
@@ -98,9 +100,9 @@ sql::Reply Session::answer(Text query) {
 sql::Reply Session::select(Text query) {
   Cells cells;
   for (const auto& [expression, column] : columns_of(query)) {
-    if (expression == "counted.*") {
+    if (expression == "threads.*") {
       std::ranges::move(counters(), std::back_inserter(cells));
-    } else if (expression != "threads.*") {
+    } else {
       auto value = evaluate(expression);
       if (!value) return not_simulated(query);
       cells.emplace_back(column, std::move(*value));
@@ -119,7 +121,6 @@ std::optional<std::string> Session::evaluate(Text expression) {
   if (mentions(expression, "TABLE_NAME = 'events'")) return "0";
   if (expression == "VERSION()") return version();
   if (expression.starts_with("PASSWORD(")) return between(expression, "'", "'");
-  if (mentions(expression, "rpl_semi_sync_slave_status")) return server_.receiver.acks ? "ON" : "OFF";
   if (mentions(expression, "expire_logs_days")) return "864000";
   if (mentions(expression, "BINLOG_SNAPSHOT_FILE")) return position_at(snapshot_);
   if (mentions(expression, "PLUGIN_TYPE_VERSION"))
@@ -154,6 +155,22 @@ std::string Session::position_at(std::size_t index) const {
   return index > server_.log_begin ? to_string(gtid_of(server_.log.at(index - 1))) : "";
 }
 
+sql::Table Session::status(std::string pattern) {
+  std::ranges::replace(pattern, '%', '*');
+  sql::Table table;
+  for (auto& [name, value] : Cells{{"binlog_snapshot_file", "mysql-bin.000001"},
+                                   {"binlog_snapshot_position", number(server_.log.size())},
+                                   {"innodb_row_lock_current_waits", "0"},
+                                   {"rpl_semi_sync_master_clients", number(world_.clients_of(n_))},
+                                   {"rpl_semi_sync_master_no_times", number(server_.lapses)},
+                                   {"rpl_semi_sync_master_no_tx", number(server_.alone)},
+                                   {"rpl_semi_sync_master_yes_tx", number(server_.committed)},
+                                   {"rpl_semi_sync_slave_status", server_.receiver.acks ? "ON" : "OFF"},
+                                   {"threads_connected", number(machine_.server.sessions.size())}})
+    if (::fnmatch(pattern.c_str(), name.c_str(), 0) == 0) table.rows.push_back({std::move(name), std::move(value)});
+  return table;
+}
+
 /// The columns that only the helper's sample has.
 Session::Cells Session::counters() {
   if (process_.name() == "helper") process_.here().checks += 1;
@@ -163,15 +180,7 @@ Session::Cells Session::counters() {
   const bool holds = std::ranges::any_of(machine_.server.sessions, [&](const auto& each) {
     return each.second->holds_lock_ && &each.second->process_ == &process_;
   });
-  return {{"acks", server_.receiver.acks ? "ON" : "OFF"},
-          {"connected", number(machine_.server.sessions.size())},
-          {"clients", number(world_.clients_of(n_))},
-          {"file", "mysql-bin.000001"},
-          {"size", number(server_.log.size())},
-          {"lapses", number(server_.lapses)},
-          {"alone", number(server_.alone)},
-          {"acknowledged", number(server_.committed)},
-          {"locked", number(server_.is_locked && !server_.read_only)},
+  return {{"locked", number(server_.is_locked && !server_.read_only)},
           {"holds", number(holds)},
           {"applier", number(server_.applier ? machine_.server.applier : 0)},
           {"readers", join(readers, "/")},

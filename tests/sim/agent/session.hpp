@@ -62,6 +62,7 @@ class Session {
   sql::Reply select(Text query);
   std::optional<std::string> evaluate(Text expression);
   std::optional<std::string> variable(Text name);
+  sql::Table status(std::string pattern);
   Cells counters();
   sql::Table replica_status();
   std::vector<Thread> threads();
