@@ -44,11 +44,16 @@ std::optional<Report> serving_primary(const Manager& manager, const Record& reco
 }
 
 /// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
-/// record, the one in the database shows which rewinds it has seen.
+/// record, or if the database is a new copy, the record in the database shows which rewinds it has seen.
 bool may_have_missed_rewind(const Instance& instance, const Record& record) {
-  if (record.rewinds == 0 || record.primary == instance.self() || !instance.manifest.has_been_used()) return false;
+  if (record.rewinds == 0 || record.primary == instance.self()) return false;
   const auto own = instance.state.read();
-  if (!own || own->exists()) return !own || missed_rewind(*own, record, instance.self());
+  if (own && own->exists() && !missed_rewind(*own, record, instance.self())) return false;
+  if (instance.manifest.has_been_used()) {
+    if (!own || own->exists()) return true;
+  } else if (const auto runs = instance.server.is_running(); runs && !*runs) {
+    return false;  // there may be no database to mark
+  }
   const auto stored = instance.server.stored_record(instance.within(instance.sql_timeout));
   return !stored || stored->rewinds < record.rewinds;
 }
