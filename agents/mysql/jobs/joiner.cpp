@@ -148,7 +148,9 @@ Result<CopyPosition> Joiner::locate(const Coordinates& place, Deadline deadline)
     const auto donor =
         position ? ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout)) : position.error();
     if (donor) return CopyPosition{*position, state_up_to(*position, donor->state.list)};
-    if (donor.error().code == Errc::invalid || !pause_for(1s, deadline.at())) return donor.error();
+    // If the password has changed during the copy, only the next job has the new one.
+    const bool is_final = donor.error().code == Errc::invalid || donor.error().code == Errc::permission;
+    if (is_final || !pause_for(1s, deadline.at())) return donor.error();
   }
 }
 
