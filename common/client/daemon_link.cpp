@@ -47,9 +47,7 @@ std::string explain_refusal(const std::string& path) {
         "cannot connect to crmd at {}: this user has no access to the directory. Use sudo, or let root change its mode "
         "to 0755",
         path);
-  const passwd* const account =
-      local_entry("/etc/passwd", ::fgetpwent, [](const passwd& each) { return each.pw_uid == ::geteuid(); });
-  const std::string user = account != nullptr ? account->pw_name : std::to_string(::geteuid());
+  const std::string user = own_user_name();
   const bool has_group = local_entry("/etc/group", ::fgetgrent, [](const group& each) {
                            return std::strcmp(each.gr_name, "haclient") == 0;
                          }) != nullptr;
@@ -197,6 +195,12 @@ Result<ipc::Reply> SocketLink::converse(const ipc::Request& request) {
         fmt::format("crmd uses protocol version {}, but this tool uses version {}: they belong to different releases",
                     head->version, ipc::protocol_version)};
   return std::move(*reply);
+}
+
+std::string own_user_name() {
+  const passwd* const account =
+      local_entry("/etc/passwd", ::fgetpwent, [](const passwd& each) { return each.pw_uid == ::geteuid(); });
+  return account != nullptr ? account->pw_name : std::to_string(::geteuid());
 }
 
 Error refusal(const ipc::Reply& reply) {

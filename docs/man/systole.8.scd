@@ -209,6 +209,8 @@ the promoted instance. The command adds a location constraint to the CIB, which 
 If a service would end because no other node can take over, or if the resource cannot run on _NODE_ now, the command explains why, changes
 nothing, and exits with status 107.
 
+To move a database's primary, the command first files a request, with the checks of *systole mysql switch*.
+
 *--to* _NODE_
 	The same as _NODE_.
 
@@ -219,7 +221,7 @@ nothing, and exits with status 107.
 	Remove the constraints of earlier moves of _RESOURCE_, or of all resources.
 
 *--force*
-	Move the resource even if the service ends, or a database's replica is 10 s or more behind.
+	Move the resource even if the service ends, and without a request.
 
 *--wait*
 	Return when the move is complete. The exit status is 1 if the resource now runs somewhere else.
@@ -230,13 +232,14 @@ nothing, and exits with status 107.
 ## systole standby [NODE]
 
 Puts a node, by default this one, into standby: its resources move to other nodes. If a service would end because no other node can take
-it over, the command explains why, changes nothing, and exits with status 107.
+it over, the command explains why, changes nothing, and exits with status 107. For a database's primary, it first files a request, with
+the checks of *systole mysql switch*.
 
 *--off*
 	End the standby: the node can run resources again.
 
 *--force*
-	Put the node into standby even if a service ends, or a database's replica is 10 s or more behind.
+	Put the node into standby even if a service ends, and without a request.
 
 *--wait*
 	Return when all resources have moved. The exit status is 124 if a service that ran before does not run again in time.
@@ -413,6 +416,9 @@ Without *--yes*, the command only prints what would be lost.
 
 If the database on this node is not the one that the record refers to, for example because the disk was replaced, the command requires
 *--restored*.
+
+*--node* _NODE_
+	Let this other node continue instead. Its database must be running.
 
 *--restored*
 	Confirm that the database on this node was restored from a backup, and that no other node has a better copy.

@@ -15,6 +15,7 @@
 #include "common/wire/codec.hpp"
 #include "health/failures.hpp"
 #include "health/status.hpp"
+#include "services/control/requests.hpp"
 
 namespace systole::control {
 namespace {
@@ -136,23 +137,22 @@ int refuse_to_end(ToolContext& here, const std::vector<health::Ending>& endings,
   return exit_code::needs_force;
 }
 
-/// Returns exit code 107 and prints the reason if a selected database would be moved to a replica that is far behind.
-/// That one is promoted only when it has caught up.
-int refuse_long_switchover(ToolContext& here, const health::Situation& situation,
-                           const std::function<bool(const std::string& id, const std::string& primary)>& moves) {
-  constexpr std::int64_t lag_max_s = 10;
+/// Returns the request for each database that has a primary, and for which `moves` is true.
+Handovers handovers(const health::Situation& situation, const mysql::AdminRequest& request,
+                    const std::function<bool(const std::string& id, const std::string& primary)>& moves) {
+  Handovers all;
   for (const auto& [id, facts] : situation.databases) {
-    const auto replica = facts.reports.find(facts.record.in_sync);
-    if (replica == facts.reports.end() || !moves(id, facts.record.primary)) continue;
-    const std::int64_t lag_s = std::max<std::int64_t>(replica->second.behind_s, replica->second.metrics.lag_s);
-    if (lag_s < lag_max_s) continue;
-    here.err += fmt::format(
-        "{}: {} is {} s or more behind, and the clients of {} would wait until it has caught up.\n"
-        "Nothing was changed. Wait for that, or add --force.\n",
-        systole_tool, replica->first, lag_s, id);
-    return exit_code::needs_force;
+    const std::string& primary = facts.record.primary;
+    const bool serves =
+        facts.reports.contains(primary) && facts.reports.at(primary).kind == mysql::Report::Kind::primary;
+    if ((serves || has(facts.outdated, primary)) && moves(id, primary)) all[id] = request;
   }
-  return exit_code::ok;
+  return all;
+}
+
+int ask_for_force(ToolContext& here, const std::string& why) {
+  here.err += fmt::format("{}: {}\nNothing was changed. Wait or fix this first, or add --force.\n", systole_tool, why);
+  return exit_code::needs_force;
 }
 
 /// Waits until the cluster is idle and everything that worked before works again.
@@ -264,30 +264,29 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
     if (const int code = refuse_to_end(here, health::endings_with(*situation, wanted), "this move"); code != 0)
       return code;
   if (const std::string why = options.force || options.node.empty() ? "" : health::why_not_there(*situation, wanted);
-      !why.empty()) {
-    here.err += fmt::format(
-        "{}: {} cannot move to {} now: {}\nNothing was changed. Wait or fix this first, or add "
-        "--force.\n",
-        systole_tool, target->id, options.node, why);
-    return exit_code::needs_force;
-  }
+      !why.empty())
+    return ask_for_force(here, fmt::format("{} cannot move to {} now: {}", target->id, options.node, why));
   const auto moves = [&](const std::string& id, const std::string& primary) {
     const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
-    return !options.force && options.checks_lag && primary != options.node && top != nullptr &&
-           cib::id_of(*top).value == target->id;
+    return !options.force && primary != options.node && top != nullptr && cib::id_of(*top).value == target->id;
   };
-  if (const int code = refuse_long_switchover(here, *situation, moves); code != 0) return code;
+  const Handovers requests =
+      handovers(*situation, {.kind = mysql::AdminRequest::Kind::move, .node = options.node}, moves);
   if (options.dry_run) {
+    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error().what);
     situation->configuration.locations.push_back(wanted);
     return options.dry_run(*situation);
   }
-  // An earlier move of the resource would contradict this one.
-  const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
-  const auto forgotten = change(*here.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
-  if (!forgotten) return fail(here, systole_tool, forgotten.error());
   const std::int64_t until_s = options.lasts > Duration{} ? situation->now_s + to_ms(options.lasts) / 1000 : 0;
-  const auto reply = change(*here.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s));
-  if (const int code = answer(here, reply); code != 0) return code;
+  const auto moved = hand_over(*here.daemon, *situation, requests, [&] {
+    // An earlier move of the resource would contradict this one.
+    const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
+    const auto forgotten = change(*here.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
+    if (!forgotten) return fail(here, systole_tool, forgotten.error());
+    return answer(here, change(*here.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s)));
+  });
+  if (!moved) return ask_for_force(here, moved.error().what);
+  if (*moved != exit_code::ok) return *moved;
   here.out += options.node.empty() ? fmt::format("{} moves away from {}.", target->id, target->now_on)
                                    : fmt::format("{} {} on {}.", target->id,
                                                  target->promotable ? "will be promoted" : "will run", options.node);
@@ -323,10 +322,16 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
   const auto moves = [&](const std::string&, const std::string& primary) {
     return !options.off && !options.force && primary == attribute.node;
   };
-  if (const int code = refuse_long_switchover(here, *situation, moves); code != 0) return code;
-  if (options.dry_run) return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
-  if (const int code = keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node); code != 0)
-    return code;
+  const Handovers requests = handovers(*situation, {.kind = mysql::AdminRequest::Kind::standby}, moves);
+  if (options.dry_run) {
+    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error().what);
+    return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
+  }
+  const auto kept = hand_over(*here.daemon, *situation, requests, [&] {
+    return keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node);
+  });
+  if (!kept) return ask_for_force(here, kept.error().what);
+  if (*kept != exit_code::ok) return *kept;
   here.out += options.off
                   ? fmt::format("{} may run resources again.\n", attribute.node)
                   : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",

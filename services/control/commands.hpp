@@ -20,9 +20,8 @@ struct MoveOptions {
   std::string resource;
   std::string node;  // the destination; "" moves the resource away from its current node
   bool clear = false, wait = false;
-  bool force = false;      // even if a service stops
-  bool checks_lag = true;  // of a database; `mysql switch` asks the servers instead
-  Duration lasts{};        // how long the constraint stays; zero keeps it until it is cleared
+  bool force = false;  // even if a service stops, and without a request
+  Duration lasts{};    // how long the constraint stays; zero keeps it until it is cleared
   Duration timeout = 120s;
   DryRun dry_run = {};
 };
@@ -31,7 +30,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
 struct StandbyOptions {
   std::string node;  // "" is the local node
   bool off = false, wait = false;
-  bool force = false;  // even if a service stops
+  bool force = false;  // even if a service stops, and without a request
   Duration timeout = 120s;
   DryRun dry_run = {};
 };

@@ -379,8 +379,36 @@ class ConfigCommand {
     return patched ? await_reaction() : patched;
   }
 
+  /// Waits while the databases restart their servers for new options. Returns whether one has.
+  Result<bool> await_restarts() const {
+    constexpr Duration request_due = 45s;  // a helper first keeps the result of the previous request for a while
+    const Time end = boot_time() + 1h;
+    bool is_announced = false;
+    for (Time due = boot_time() + request_due;;) {
+      const auto situation = control::gather_situation(daemon_);
+      if (!situation) return situation.error();
+      std::vector<std::string> old;
+      for (const auto& [id, facts] : situation->databases)
+        for (const auto& [node, report] : facts.reports) {
+          if (report.tasks.awaits_restart) old.push_back(fmt::format("{} on {}", id, node));
+          if (report.tasks.request) due = boot_time() + request_due;
+        }
+      if (old.empty()) return is_announced;
+      if (!std::exchange(is_announced, true)) tell_("\nThe cluster restarts the database servers in turn.\n");
+      if (!pause_for(500ms, std::min(due, end)))
+        return Error{Errc::timeout,
+                     fmt::format("the cluster cannot restart {} now: see 'systole status'", join(old, " and "))};
+    }
+  }
+
   Result<void> await_reaction() const {
-    const auto idle = control::wait_until_idle(true, 10min);
+    Result<void> idle;
+    for (bool restarts = true; idle && restarts;) {  // a server that changes its role reports nothing for a moment
+      idle = control::wait_until_idle(true, 10min);
+      const auto restarted = idle ? await_restarts() : idle.error();
+      if (!restarted) idle = restarted.error();
+      restarts = restarted && *restarted;
+    }
     const auto view = idle ? control::gather_status(daemon_) : idle.error();
     const std::string trouble =
         view ? join(view->findings.texts(health::Health::out_of_service), "; ") : view.error().what;

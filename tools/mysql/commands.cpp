@@ -30,6 +30,7 @@
 #include "tools/mysql/backup.hpp"
 #include "tools/mysql/check.hpp"
 #include "tools/mysql/own_server.hpp"
+#include "tools/mysql/request.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/upgrade.hpp"
@@ -122,28 +123,35 @@ int status(ToolContext& here, const std::string& resource, const Result<MysqlVie
   return 2;
 }
 
+/// On its own node, the command does without the helper, which may not be running.
+Result<void> confirm(const MysqlView& view, const std::string& node, bool restored, const Environment& env) {
+  if (node != view.self) return carry_out(view, force_request(facts_of(view), node, restored));
+  return mysql::OwnCopy(agents::paths_from(env), view.resource)
+      .set_override(view.record, identity_of(facts_of(view), node));
+}
+
 int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env, Log& log) {
-  const std::string& resource = view.resource;
-  const auto meaning = meaning_of_force(view, options.restored);
+  const std::string &resource = view.resource, &node = options.node.empty() ? view.self : options.node;
+  const auto there = seen_from(view, node);
+  if (!there) return fail(here, mysql_tool, there.error());
+  const auto meaning = meaning_of_force(*there, options.restored);
   if (!meaning) return fail(here, mysql_tool, meaning.error());
-  for (const std::string& node : view.outdated)
-    here.out += fmt::format("WARNING: {}. It may still be running.\n", mysql::outdated_words(node));
+  for (const std::string& each : view.outdated)
+    here.out += fmt::format("WARNING: {}. It may still be running.\n", mysql::outdated_words(each));
   here.out += fmt::format("{}: {}\n{}\n", resource,
                           view.record.exists() ? mysql::record_words(view.record) : "no record yet", *meaning);
   if (!options.yes) {
     here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", mysql_tool);
     return exit_code::needs_force;
   }
-  const auto given = mysql::OwnCopy(agents::paths_from(env), resource)
-                         .set_override(view.record, identity_of(facts_of(view), view.self));
+  const auto given = confirm(view, node, options.restored, env);
   if (!given) return fail(here, mysql_tool, given.error());
   log.warning("{}: an administrator confirmed that the other node is gone for good ({})", resource,
               mysql::to_string(view.record));
   here.out += fmt::format(
       "Saved on {}. This confirmation is valid until the primary or its in-sync replica changes, or another primary is "
-      "seen serving clients. It takes effect at the "
-      "next promotion here, or immediately if this is the primary.\n",
-      view.self);
+      "seen serving clients. It takes effect at that node's next promotion, or immediately if it is the primary.\n",
+      node);
   return 0;
 }
 
@@ -264,10 +272,13 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
   }
   const mysql::StateFile state(paths, resource);
   view.helper = state.helper();
-  const mysql::State stored = state.read_or_empty();
-  view.repair = stored.repairs.progress;
-  if (view.helper && view.record.primary != view.self && !stored.comparison.empty())
-    view.comparison = mysql::parse_comparison(stored.comparison);
+  if (const auto stored = state.read()) {
+    view.repair = stored->repairs.progress;
+    if (view.helper && view.record.primary != view.self && !stored->comparison.empty())
+      view.comparison = mysql::parse_comparison(stored->comparison);
+  } else {
+    view.state_error = stored.error();
+  }
   // This only adds a line to the status. The finding about unread archives comes from the report.
   if (const auto archives = mysql::archives_in(mysql::archives_folder(paths), resource)) view.archives = *archives;
   return view;
@@ -297,6 +308,7 @@ std::string mysql_status_text(const MysqlView& view) {
                           "", view.helper->replaced);
     if (!view.helper->complaint.empty()) text += fmt::format("  {:<12} {}\n", "", view.helper->complaint);
   }
+  if (view.state_error) text += fmt::format("  {:<12} unknown: {}\n", "here", view.state_error->what);
   if (view.comparison && !view.comparison->is_plain())
     text += fmt::format("  {:<12} {}\n", "", mysql::comparison_words(*view.comparison, std::time(nullptr)));
   if (view.repair.kind != mysql::RepairProgress::Kind::none)
@@ -334,11 +346,12 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
                                            "(exit 1: serious findings, 2: not everything was checked)");
   check->add_flag("--json", options.json, "print JSON");
   auto* const force = verb->add_subcommand(
-      "force", "let this node continue without the other one, which is gone for good (may lose writes)");
+      "force", "let a node continue without the other one, which is gone for good (may lose writes)");
+  force->add_option("--node", options.node, "the node that continues (default: this one)");
   force->add_flag("--yes", options.yes, "apply the confirmation (default: only show what would be lost)");
   force->add_flag(
       "--restored", options.restored,
-      "confirm that the database on this node was restored from a backup, and that no other node has a better copy");
+      "confirm that the database on that node was restored from a backup, and that no other node has a better copy");
   auto* const change =
       verb->add_subcommand("switch", "planned switchover: the replica that is in sync becomes the primary");
   change->add_option("--to", options.to,

@@ -55,7 +55,7 @@ struct BackupOptions {
 struct MysqlOptions {
   std::string resource;  // "" is the only one
   std::string to;        // switch: the new primary; "" is the replica in sync
-  std::string node;      // reseed: the replica; "" is this node
+  std::string node;      // reseed, force: "" is this node
   bool yes = false;
   bool json = false;      // check
   bool begin = false;     // upgrade: take this node out of service although no node has a newer series

@@ -81,7 +81,7 @@ class Continuation {
 
 struct Leaving : SetupState {
   bool listed = false;         // the cluster may run an instance here
-  bool events = false;         // scheduled events run on the cluster's primary
+  bool events = false;         // scheduled events may run on the cluster's primary
   bool last = false;           // no other node of the cluster has a copy, whether it is online or not
   std::string successor = {};  // becomes the primary first; "": this node is a replica
 };
@@ -140,12 +140,13 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   const auto events =
       agents::Attributes(env).property(mysql::events_property(it.names.resource),
                                        std::string(mysql::replication_properties), boot_time() + tool_timeout);
-  it.events = (events && *events == "on") || mysql::is_switched_on(it.server.options, "event-scheduler");
+  const bool may_be_on = events ? *events == "on" : events.error().code != Errc::not_found;
+  it.events = may_be_on || mysql::is_switched_on(it.server.options, "event-scheduler");
   if (!it.faults.empty() || options.finishes) return it;
   if (!it.listed && !it.drop_in.ours)
     it.faults.push_back(
         fmt::format("the server on {} does not belong to the cluster's '{}'", it.cluster.self, options.resource));
-  if (const auto managed = check_no_maintenance(); !managed) it.faults.push_back(managed.error().what);
+  if (const auto managed = check_no_maintenance(it.cluster.view); !managed) it.faults.push_back(managed.error().what);
   if (it.listed) check_others(it);
   return it;
 }
@@ -284,8 +285,8 @@ Result<void> act_in_turn(const Leaving& it, Log& log) {
   if (!it.listed || it.last) return act(it);
   const auto view = check_database(it.names.resource, process_environment(), log);
   if (!view) return view.error();
-  FiledRequest request(*view, {.kind = mysql::AdminRequest::Kind::leave, .node = view->self});
-  const auto admitted = request.carry_out(*view, mysql::AdminRequest::Stage::leaving);
+  const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::leave, .node = view->self};
+  const auto admitted = carry_out(*view, request, mysql::AdminRequest::Stage::leaving);
   return admitted ? act(it) : admitted;
 }
 

@@ -34,8 +34,8 @@ int mysql_password(const MysqlView& view, const MysqlOptions& options) {
     return end_dry_run("password");
   }
 
-  FiledRequest request(view, {.kind = mysql::AdminRequest::Kind::password, .subject = to_string(round)});
-  if (const auto done = request.carry_out(view); !done) {
+  const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::password, .subject = to_string(round)};
+  if (const auto done = carry_out(view, request); !done) {
     complain(
         fmt::format("systole mysql password: {}\nReplication continues. If the account has the new password already, "
                     "the cluster completes the change by itself.\n",

@@ -28,8 +28,9 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     say(*meaning + "\n");
     if (!options.yes) return end_dry_run("reseed");
   }
-  FiledRequest request(view, {.kind = mysql::AdminRequest::Kind::reseed, .skips_checks = options.yes, .node = node});
-  if (const auto done = request.carry_out(view); !done) return fail(here, tool, done.error());
+  const mysql::AdminRequest request{
+      .kind = mysql::AdminRequest::Kind::reseed, .skips_checks = options.yes, .node = node};
+  if (const auto done = carry_out(view, request); !done) return fail(here, tool, done.error());
   here.out += fmt::format("{0} gets a new copy now; 'systole mysql status' on {0} shows the progress.\n", node);
   return exit_code::ok;
 }

@@ -21,23 +21,20 @@ Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, 
   const SetupNames names{view.resource};
   if (const auto target = switch_target(view, ""); target && !has(wanted.restarted, view.record.primary))
     if (const auto fit = check_configuration(view, *target, wanted.skips_checks); !fit) return fit;
-  FiledRequest request(view, std::move(wanted));
-  if (const auto filed = request.file(view); !filed) return filed;
+  auto request = file_request(view, std::move(wanted));
+  if (!request) return request.error();
   mysql::AdminRequest last;
   const auto has_ended = [&](const MysqlView&) {
-    const mysql::AdminRequest before = std::exchange(last, request.poll());
+    const mysql::AdminRequest before = std::exchange(last, request->poll());
     if (last.stage == before.stage && last.node == before.node) return false;
     if (last.stage == Stage::restarting) say(fmt::format("  - restarting the replica on {}\n", last.node));
     if (last.stage == Stage::upgrading) say(fmt::format("  - running mariadb-upgrade on {}\n", last.node));
-    if (last.stage == Stage::switching) {
-      say(fmt::format("  - making {} the primary\n", last.node));
-      clear_moves(names.resource);
-    }
+    if (last.stage == Stage::switching) say(fmt::format("  - making {} the primary\n", last.node));
     return !last.is_open();
   };
   const auto ended = await_cluster(names, timeout, read_view, has_ended, "start");
   if (ended) return last.stage == Stage::done ? Result<void>() : Error{Errc::refused, last.why};
-  if (const auto withdrawn = request.withdraw(); !withdrawn)
+  if (const auto withdrawn = request->withdraw(); !withdrawn)
     return Error{ended.error().code, fmt::format("{}; the cluster may still continue", ended.error().what)};
   if (ended.error().code != Errc::refused) return ended.error();
   return Error{Errc::refused, fmt::format("the server on {} does not start ({}). Correct the cause there, for example "

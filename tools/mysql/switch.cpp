@@ -101,20 +101,15 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
   if (!crmd_answers()) return {};
   const auto clone = clone_of(view.resource);
   if (!clone) return clone.error();
-  const control::MoveOptions trial{
-      .resource = *clone, .node = target, .checks_lag = false, .dry_run = [](const auto&) { return 0; }};
+  const control::MoveOptions trial{.resource = *clone, .node = target, .dry_run = [](const auto&) { return 0; }};
   // The manager may learn only a moment later that the replica can be promoted.
-  for (const Time end = boot_time() + refusal_timeout;;)
-    if (auto possible = run_command([&](ToolContext& here) { return control::move_resource(here, trial, {}); });
-        possible || !pause_for(switch_poll, end))
-      return possible;
-}
-
-void clear_moves(const std::string& resource) {
-  const auto clone = clone_of(resource);
-  const auto gone = clone ? delete_from_cib(fmt::format("//rsc_location[@id='cli-prefer-{}']", *clone)) : clone.error();
-  if (!gone && gone.error().code != Errc::not_found)
-    complain(fmt::format("{}: an earlier move may keep the primary where it is: {}\n", switch_tool, gone.error().what));
+  Result<void> possible;
+  const Time end = boot_time() + refusal_timeout;
+  do {
+    possible = run_command([&](ToolContext& here) { return control::move_resource(here, trial, {}); });
+  } while (!possible && pause_for(switch_poll, end));
+  const auto turn = possible ? possible : mysql::check_turn({}, facts_of(view));
+  return turn ? possible : turn;
 }
 
 /// Waits for the canary's first result: some networks do not let an address move.
@@ -168,21 +163,20 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
   const bool will_follow = why_versions_forbid_switch(view, *target).empty();
   const InterruptMark mark;
   const Time begin = boot_time();
-  FiledRequest request(view,
-                       {.kind = mysql::AdminRequest::Kind::switchover, .skips_checks = options.yes, .node = *target});
-  if (const auto filed = request.file(view); !filed) return refuse(filed.error());
+  auto request =
+      file_request(view, {.kind = mysql::AdminRequest::Kind::switchover, .skips_checks = options.yes, .node = *target});
+  if (!request) return refuse(request.error());
   bool has_begun = false, moved = false;
   std::string why = fmt::format("it took longer than {} min", request_timeout / 1min);
   await(read_view, begin + request_timeout, [&](const MysqlView& now) {
-    const mysql::AdminRequest& state = request.poll();
-    if (state.stage == mysql::AdminRequest::Stage::switching && !std::exchange(has_begun, true))
-      clear_moves(view.resource);
+    const mysql::AdminRequest& state = request->poll();
+    has_begun = has_begun || state.stage == mysql::AdminRequest::Stage::switching;
     moved = leads(now, *target);
     if (state.stage == mysql::AdminRequest::Stage::failed) why = state.why;
     return state.stage == mysql::AdminRequest::Stage::failed || (moved && !state.is_open());
   });
   if (!moved) {
-    const auto withdrawn = request.withdraw();
+    const auto withdrawn = request->withdraw();
     if (InterruptMark::is_set()) why = "you have interrupted this command";
     if (!has_begun && withdrawn && !InterruptMark::is_set()) return refuse({Errc::refused, why});
     return report_failure(here, *target, withdrawn ? why : why + "; the cluster may still do it", read_view);

@@ -26,8 +26,6 @@ bool await(const ViewReader& read_view, Time deadline, const std::function<bool(
 
 /// Returns why the cluster's configuration would prevent or undo a switchover to the target.
 Result<void> check_configuration(const MysqlView& view, const std::string& target, bool skips_checks);
-/// Clears the constraints of `systole move`, which would keep the primary where it is.
-void clear_moves(const std::string& resource);
 
 /// Returns exit code 1 if the switchover failed or is not complete; the last line then says where the primary is.
 int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view);

@@ -52,7 +52,8 @@ class Helper {
       if (is_new) since_ = boot_time();
       may_answer_ = seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
 
-      keep_record_true(advance_requests(seen));  // first, because writers may be waiting
+      const SeenServer with_tasks = advance_requests(seen);  // takes no step while writers wait to be released
+      keep_record_true(with_tasks);
       jobs_.supervise(state);
       switch (state) {
         case InstanceState::stopped:
@@ -79,6 +80,7 @@ class Helper {
           break;
         case InstanceState::starting:
         case InstanceState::changing_role:
+        case InstanceState::reloading:
         case InstanceState::stopping:
           return 1;  // no helper runs during an operation
       }

@@ -226,6 +226,15 @@ Result<void> LocalRequestPort::start_upgrade(const std::string& by) {
   return child ? Result<void>() : child.error();
 }
 
+Result<void> LocalRequestPort::clear_moves(Time deadline) {
+  agents::Call& call = instance_.call;
+  return ClusterManager(call.environment(), call.log(), call.meta().resource()).clear_moves(deadline);
+}
+
+Result<void> LocalRequestPort::confirm(const Record& record, const std::string& identity) {
+  return OwnCopy(instance_.call.paths(), instance_.call.meta().resource()).set_override(record, identity);
+}
+
 /// The cluster's key may have changed since the own password was derived.
 Result<std::string> LocalPasswordPort::password_of(const PasswordRound& round) const {
   const agents::Call& call = instance_.call;

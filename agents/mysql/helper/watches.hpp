@@ -128,6 +128,8 @@ class LocalRequestPort final : public RequestPort {
   std::optional<std::string> poll_check(const std::string& target) override;
   void cancel_check() override { worker_.end(); }
   Result<void> start_upgrade(const std::string& by) override;
+  Result<void> clear_moves(Time deadline) override;
+  Result<void> confirm(const Record& record, const std::string& identity) override;
 
  private:
   LocalInstance& instance_;

@@ -42,6 +42,21 @@ std::string why_it_may_lack_writes(const Overview& view, const std::string& node
   return fmt::format("{} MAY LACK acknowledged writes: {}.", node, why);
 }
 
+Result<Overview> seen_from(const Overview& view, const std::string& node) {
+  if (node == view.self) return view;
+  if (view.cut_off || !view.says(node, has_server))
+    return Error{Errc::refused,
+                 fmt::format("{} sees no running database on {}: see 'systole status'", view.self, node)};
+  return Overview{.resource = view.resource,
+                  .self = node,
+                  .record = view.record,
+                  .shared = view.shared,
+                  .own = view.record,
+                  .reports = view.reports,
+                  .outdated = view.outdated,
+                  .cluster = view.cluster};
+}
+
 Result<std::string> meaning_of_force(const Overview& view, bool restored) {
   const Record& record = view.record;
   // In both cases the primary may be serving, and no helper runs here that would see that and withdraw the
@@ -130,10 +145,8 @@ Result<std::string> switch_target(const Overview& view, const std::string& wante
 
 Result<LeavePlan> plan_leaving(const Overview& view, const std::vector<std::string>& copies) {
   if (copies.empty()) return LeavePlan{.dissolves = true};
-  for (const auto& [node, report] : view.reports)
-    if (const auto turn = check_turn({.kind = AdminRequest::Kind::leave, .node = view.self}, report.tasks.request);
-        !turn)
-      return turn.error();
+  if (const auto turn = check_turn({.kind = AdminRequest::Kind::leave, .node = view.self}, facts_of(view)); !turn)
+    return turn.error();
   if (view.record.primary != view.self && is_primary(view)) return LeavePlan{};
   if (view.record.primary != view.self)
     return Error{

@@ -42,6 +42,7 @@ struct Overview {
   std::optional<HelperState> helper = {};  // of this node
   RepairProgress repair = {};              // of this node
   std::optional<ComparisonState> comparison = {};  // of this node's replica
+  std::optional<Error> state_error = {};           // why these three are unknown
   std::set<std::string> archives = {};             // names of the archives on this node
   bool maintenance = false;                        // of the cluster; only known without a primary
   bool cut_off = false;                            // set by `status`: knowledge of other nodes may be outdated
@@ -82,6 +83,8 @@ Permission judge_promotion(const Overview& view, const std::string& node);
 /// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
 std::string why_it_may_lack_writes(const Overview& view, const std::string& node);
 
+/// Returns the view as far as a command on `node` would share it. Errc::refused: no server is known to run there.
+Result<Overview> seen_from(const Overview& view, const std::string& node);
 /// Explains what `force` may cost. Errc::refused: it is not needed.
 Result<std::string> meaning_of_force(const Overview& view, bool restored = false);
 /// Explains what happens if the replica on the node gets a new copy; "" is this node. Error: it must not be replaced

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "agents/mysql/policy/overview.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
@@ -15,10 +16,11 @@ namespace {
 
 using Stage = AdminRequest::Stage;
 
-constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, stray_request_read_every = 30s;
+constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, replica_request_read_every = 10s;
 constexpr Duration ban_again = 10s, upgrade_again = 5s;
 constexpr Duration reload_timeout = 5s;   // until all nodes have the same parameters
 constexpr std::int64_t late_step_s = 10;  // a running helper notices a timeout within this time
+constexpr std::int64_t long_lag_s = 10;
 constexpr std::string_view helper_user = "systole@";
 
 /// The helper files no request while the result of another one is kept, so this delays the repetition of its own.
@@ -29,7 +31,8 @@ std::int64_t result_kept_s(const AdminRequest& request) {
 std::int64_t timeout_s(const AdminRequest& request) {
   switch (request.stage) {
     case Stage::filed:
-      return 300;  // the command's node has set the time, and its clock may differ
+      // The command's node has set the time, and its clock may differ. But what `force` confirms is soon out of date.
+      return request.kind == AdminRequest::Kind::force ? 30 : 300;
     case Stage::waiting:
       return 10;  // right after a switchover, or while a replica reconnects, obstacles soon disappear
     case Stage::restarting:
@@ -43,6 +46,7 @@ std::int64_t timeout_s(const AdminRequest& request) {
     case Stage::copying:
     case Stage::renewing:
     case Stage::leaving:
+    case Stage::yielding:
       return 60;
     case Stage::done:
     case Stage::failed:
@@ -61,21 +65,26 @@ bool is_replicating(const DatabaseFacts& facts, const std::string& node) {
   return report != nullptr && report->kind == Report::Kind::replica && report->streams;
 }
 
+bool has_yielded(const AdminRequest& request, const Record& record) {
+  return request.stage == Stage::yielding && record.primary == request.node;
+}
+
 class RequestSteps {
  public:
   RequestSteps(AdminRequest request, const RequestFacts& facts) : request_(std::move(request)), facts_(facts) {}
 
   AdminRequest next() {
     if (!request_.is_open()) return request_;
+    if (has_yielded(request_, record_)) return enter(Stage::done, record_.primary);
     if (const std::string why = why_void(); !why.empty()) return fail(why);
     // The commands no longer wait for it, so another request may be under way. But this node's own restart is the last
     // step, and may take long.
     if (request_.stage != Stage::filed && request_.stage != Stage::restarting &&
-        !is_under_way(request_, facts_.now_s - late_step_s))
+        !is_under_way(request_, record_, facts_.now_s - late_step_s))
       return fail("it has expired while no helper ran on " + facts_.self);
     switch (request_.stage) {
       case Stage::filed:
-        return is_overdue() ? fail("it was filed more than 5 minutes ago, or the nodes' clocks differ")
+        return is_overdue() ? fail("it was filed too long ago, or the nodes' clocks differ")
                             : enter(Stage::waiting, request_.node);
       case Stage::waiting:
         return begin_next_step();
@@ -84,6 +93,7 @@ class RequestSteps {
       case Stage::checking:
         return await_check();
       case Stage::switching:
+      case Stage::yielding:
         return await_promotion();
       case Stage::following:
         return await_following();
@@ -105,6 +115,10 @@ class RequestSteps {
  private:
   /// Roles may change between any two steps. The request allows only the one change that it makes.
   std::string why_void() const {
+    if (request_.kind == AdminRequest::Kind::force)
+      return request_.subject == force_request(database_, facts_.self, false).subject
+                 ? ""
+                 : "the primary record or the database has changed meanwhile";
     const bool is_mine = record_.primary == facts_.self;
     const bool is_own_turn = request_.node == facts_.self;
     if (is_own_turn && request_.stage == Stage::upgrading) return {};  // in either role
@@ -118,6 +132,8 @@ class RequestSteps {
   AdminRequest begin_next_step() {
     switch (request_.kind) {
       case AdminRequest::Kind::switchover:
+      case AdminRequest::Kind::standby:
+      case AdminRequest::Kind::move:
         return begin_switchover();
       case AdminRequest::Kind::restart:
         return continue_restart();
@@ -129,6 +145,8 @@ class RequestSteps {
         return continue_upgrade();
       case AdminRequest::Kind::leave:
         return begin_leaving();
+      case AdminRequest::Kind::force:
+        return force();
     }
     return request_;
   }
@@ -137,7 +155,13 @@ class RequestSteps {
     const auto target = switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
-    return enter(request_.skips_checks ? Stage::switching : Stage::checking, *target);
+    // The check would find this, too, but the dry run of these commands ends before it.
+    const Report& successor = database_.reports.at(*target);
+    const auto lag_s = std::max<std::int64_t>(successor.behind_s, successor.metrics.lag_s);
+    if (request_.yields() && lag_s >= long_lag_s)
+      return wait(
+          fmt::format("{} is {} s or more behind, and clients would wait until it has caught up", *target, lag_s));
+    return enter(request_.skips_checks ? switching() : Stage::checking, *target);
   }
 
   AdminRequest continue_restart() {
@@ -234,10 +258,11 @@ class RequestSteps {
 
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
-    if (!facts_.objection->empty()) return fail(*facts_.objection + (is_upgrade() ? "" : " (--yes skips this check)"));
+    if (!facts_.objection->empty())
+      return fail(*facts_.objection + (is_upgrade() || request_.yields() ? "" : " (--yes skips this check)"));
     request_.skips_checks = true;
     const auto target = switch_target(database_, "", request_.node);
-    return enter(target ? Stage::switching : Stage::waiting, request_.node);
+    return enter(target ? switching() : Stage::waiting, request_.node);
   }
 
   AdminRequest await_promotion() {
@@ -254,6 +279,13 @@ class RequestSteps {
     if (request_.node == facts_.self) return fail(request_.node + " is the primary");
     const auto serving = switch_target(database_, "", facts_.self);
     return serving ? enter(Stage::leaving, request_.node) : wait(serving.error().what);
+  }
+
+  AdminRequest force() {
+    const Overview view{
+        .self = facts_.self, .record = record_, .shared = record_, .own = record_, .reports = database_.reports};
+    const auto meaning = meaning_of_force(view, request_.skips_checks);
+    return meaning ? enter(Stage::done, facts_.self) : fail(meaning.error().what);
   }
 
   AdminRequest begin_copy() {
@@ -298,6 +330,7 @@ class RequestSteps {
     return lagging.empty() ? enter(Stage::done) : wait(lagging + " still uses the old password");
   }
 
+  Stage switching() const { return request_.yields() ? Stage::yielding : Stage::switching; }
   bool is_upgrade() const { return request_.kind == AdminRequest::Kind::upgrade; }
   bool needs_restart(const std::string& node) const { return !has(request_.restarted, node); }
   bool runs(const std::string& node) const {
@@ -395,6 +428,14 @@ Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node) {
   return {};
 }
 
+AdminRequest force_request(const DatabaseFacts& facts, const std::string& node, bool restored) {
+  return {
+      .kind = AdminRequest::Kind::force,
+      .skips_checks = restored,
+      .node = node,
+      .subject = fmt::format("{}:{}:{}", version_text(facts.record), facts.record.primary, identity_of(facts, node))};
+}
+
 AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
   AdminRequest next = RequestSteps(std::move(request), facts).next();
   std::ranges::replace(next.why, '\'', '`');  // an attribute cannot contain quotes
@@ -404,8 +445,9 @@ AdminRequest next_step(AdminRequest request, const RequestFacts& facts) {
 
 AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>& current, bool is_changing_settings) {
   if (current && (current->by == filed.by || !check_turn(filed, current))) return *current;
-  // These two repair a replica, which must not wait for a member that is offline. A new key also needs a new password.
-  const bool is_repair = filed.kind == AdminRequest::Kind::password || filed.kind == AdminRequest::Kind::reseed;
+  // A repair must not wait for a member that is offline. A new key also needs a new password.
+  using enum AdminRequest::Kind;
+  const bool is_repair = filed.kind == password || filed.kind == reseed || filed.kind == force;
   if (is_changing_settings && !is_repair) {
     filed.stage = Stage::failed;
     filed.why = "a change of the settings or the key is under way: see `systole status`";
@@ -413,8 +455,14 @@ AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>
   return filed;
 }
 
-bool is_under_way(const AdminRequest& request, std::int64_t now_s) {
-  return request.is_open() && now_s - request.since_s <= timeout_s(request);
+bool is_under_way(const AdminRequest& request, const Record& record, std::int64_t now_s) {
+  return request.is_open() && !has_yielded(request, record) && now_s - request.since_s <= timeout_s(request);
+}
+
+Result<void> check_turn(const AdminRequest& wanted, const DatabaseFacts& facts) {
+  for (const auto& [node, report] : facts.reports)
+    if (const auto turn = check_turn(wanted, report.tasks.request); !turn) return turn;
+  return {};
 }
 
 Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts) {
@@ -427,12 +475,14 @@ Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts) {
 }
 
 void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
-  // A command files its request on the primary, unless the roles change at that moment.
+  // A replica gets only `force`, and what was filed while the roles changed.
   const Duration every = is_open()       ? open_request_read_every
                          : seen.writable ? request_read_every
-                                         : stray_request_read_every;
+                                         : replica_request_read_every;
   const bool is_due = !read_at_ || instance_.host.time() - *read_at_ >= (is_known_ ? every : request_read_every);
-  if (is_due && seen.longest_wait < instance_.rules.ack_timeout / 4) {  // else releasing the commits is more urgent
+  // Releasing commits is more urgent, unless it has proven impossible.
+  const Duration ack_timeout = instance_.rules.ack_timeout;
+  if (is_due && (seen.longest_wait < ack_timeout / 4 || seen.longest_wait > 10 * ack_timeout)) {
     advance();
     if (seen.writable) request_restart(reports);
     read_at_ = instance_.host.time();
@@ -543,9 +593,12 @@ void RequestPolicy::advance() {
 
   const auto record = instance_.manager.record(deadline);
   const auto reports = instance_.manager.reports(deadline);
-  if (!record || !reports) return;
-  RequestFacts facts{
-      .self = instance_.self(), .database = {*record, *reports}, .now_s = instance_.manager.wall_seconds()};
+  // A promotion compares the confirmation with the newer one of both copies.
+  const auto own = request_->kind == AdminRequest::Kind::force ? instance_.state.read() : Record{};
+  if (!record || !reports || !own) return;
+  RequestFacts facts{.self = instance_.self(),
+                     .database = {newer(*record, *own), *reports},
+                     .now_s = instance_.manager.wall_seconds()};
   AdminRequest next = request_->stage == Stage::checking ? *request_ : next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
   if (next.stage == Stage::checking) {  // the check changes nothing, so it may begin before its stage is stored
@@ -554,12 +607,24 @@ void RequestPolicy::advance() {
   }
   const bool is_new = next != *request_;
   // The stage is stored first: a restart of this node ends its helper, and the next one must not repeat it.
-  if (is_new && !store(next, deadline)) return;
+  if (is_new && !(prepare(next, facts.database, deadline) && store(next, deadline))) return;
   if (is_new) {
     instance_.note("request: " + request_words(next));
     if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
   }
   if (next.stage == Stage::restarting) restart(next, facts.database, is_new);
+}
+
+/// Does what must be complete before the stage is stored. It may be repeated.
+Result<void> RequestPolicy::prepare(const AdminRequest& next, const DatabaseFacts& facts, Time deadline) {
+  Result<void> done;
+  if (next.stage == Stage::switching) done = port_.clear_moves(deadline);
+  if (next.stage == Stage::done && next.kind == AdminRequest::Kind::force) {
+    probe("force by request");
+    done = port_.confirm(facts.record, identity_of(facts, next.node));
+  }
+  instance_.warn_unless(done, "the next step of the request");
+  return done;
 }
 
 /// Bans the node, and again now and then while its old server runs, because the last attempt may have failed.

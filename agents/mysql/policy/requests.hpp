@@ -24,6 +24,9 @@ bool needs_copy(const DatabaseFacts& facts, const std::string& node);
 /// Fails if the database on the node must not be replaced by a copy of the primary's now.
 Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node);
 
+/// Returns the request for `systole mysql force`. It is valid only for this record, and this database on the node.
+AdminRequest force_request(const DatabaseFacts& facts, const std::string& node, bool restored);
+
 struct RequestFacts {
   std::string self;  // the node that has the request
   DatabaseFacts database;
@@ -38,9 +41,11 @@ AdminRequest next_step(AdminRequest request, const RequestFacts& facts);
 /// Returns a node's current request after its helper has found `filed` in the inbox. One runs at a time, so `filed` is
 /// dropped if another one is open, and fails if it would disturb a change of the settings.
 AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>& current, bool is_changing_settings);
-/// Returns false also for an open request that no helper has continued in time.
-bool is_under_way(const AdminRequest& request, std::int64_t now_s);
+/// Returns false also for an open request that no helper has continued in time, or whose primary has yielded.
+bool is_under_way(const AdminRequest& request, const Record& record, std::int64_t now_s);
 
+/// Errc::exists: a node reports a request that is in the way of `wanted`.
+Result<void> check_turn(const AdminRequest& wanted, const DatabaseFacts& facts);
 /// The dry run: fails with the reason if the request could not take its first step now.
 Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts);
 
@@ -54,6 +59,10 @@ class RequestPort {
   virtual void cancel_check() = 0;
   /// Starts the job `upgrade`. If that fails, it stores `by` and the reason in the RepairRequest.
   virtual Result<void> start_upgrade(const std::string& by) = 0;
+  /// Removes the constraints of `systole move`, which would keep the primary where it is.
+  virtual Result<void> clear_moves(Time deadline) = 0;
+  /// Stores what NodeState::operator_confirmed() returns.
+  virtual Result<void> confirm(const Record& record, const std::string& identity) = 0;
 };
 
 /// The helper's part: it reads the request of its node, stores each new stage, and does what that needs.
@@ -70,6 +79,7 @@ class RequestPolicy {
   Result<void> read(Time deadline);
   Result<void> store(const std::optional<AdminRequest>& request, Time deadline);
   void advance();
+  Result<void> prepare(const AdminRequest& next, const DatabaseFacts& facts, Time deadline);
   void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
   void request_restart(const std::map<std::string, Report>& reports);
   void take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty);

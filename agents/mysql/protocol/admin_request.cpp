@@ -16,10 +16,11 @@ namespace systole::mysql {
 namespace {
 
 // In the order of the enumerations.
-constexpr std::array<std::string_view, 6> request_kinds{"switch", "restart", "reseed", "password", "upgrade", "leave"};
-constexpr std::array<std::string_view, 12> request_stages{"filed",     "waiting",   "restarting", "checking",
-                                                          "switching", "following", "copying",    "renewing",
-                                                          "upgrading", "leaving",   "done",       "failed"};
+constexpr std::array<std::string_view, 9> request_kinds{"switch", "restart", "reseed", "password", "upgrade",
+                                                        "leave",  "standby", "move",   "force"};
+constexpr std::array<std::string_view, 13> request_stages{
+    "filed",    "waiting",   "restarting", "checking", "switching", "following", "copying",
+    "renewing", "upgrading", "leaving",    "yielding", "done",      "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
 
@@ -90,13 +91,15 @@ std::string request_words(const AdminRequest& request) {
   return fmt::format("{} by {}: {}{}", request_kinds.at(static_cast<std::size_t>(request.kind)),
                      request.by.substr(0, request.by.rfind(':')), stage,
                      request.stage == restarting || request.stage == upgrading ? " " + request.node
-                     : request.stage == switching || request.stage == copying  ? " to " + request.node
-                     : request.stage == failed                                 ? ", because " + request.why
-                                                                               : "");
+                     : request.stage == switching || request.stage == yielding || request.stage == copying
+                         ? " to " + request.node
+                     : request.stage == failed ? ", because " + request.why
+                                               : "");
 }
 
 Result<void> check_turn(const AdminRequest& wanted, const std::optional<AdminRequest>& other) {
   if (!other || !other->is_open()) return {};
+  if (wanted.kind == AdminRequest::Kind::force) return {};  // the last resort; no other request can proceed then
   // A node runs one `leave` at a time, so the command of the earlier one is dead.
   if (wanted.kind == AdminRequest::Kind::leave && other->kind == wanted.kind && other->node == wanted.node) return {};
   return Error{Errc::exists, fmt::format("another request is under way ({})", request_words(*other))};

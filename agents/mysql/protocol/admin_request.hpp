@@ -35,6 +35,9 @@ struct AdminRequest {
     password,    // all nodes get a new replication password
     upgrade,     // as `restart`, but into another release series, too; and old tables are upgraded
     leave,       // a replica leaves. Its command does the work; the request keeps others from beginning
+    standby,     // a switchover that the command makes, by putting the primary's node into standby
+    move,        // the same, by a constraint
+    force,       // `node` may continue alone. This one is filed there, because there may be no primary
   };
   enum class Stage {
     filed,       // no helper has seen it yet
@@ -47,6 +50,7 @@ struct AdminRequest {
     renewing,    // until only the new password is used and valid
     upgrading,   // the tables on `node`
     leaving,     // until the server on `node` has stopped
+    yielding,    // until the command has changed the configuration, and `node` is promoted
     done,
     failed,
   };
@@ -57,13 +61,14 @@ struct AdminRequest {
   std::int64_t since_s = 0;  // when the stage began, in seconds since 1970
   bool skips_checks = false;
   std::string node = {};  // see Stage; before that, the wanted primary or the replica to replace, or "" for any
-  std::string subject =
-      {};  // the pid of the server to restart, the identity of the database to replace, or a PasswordRound
+  /// The pid of the server to restart, the identity of the database to replace, a PasswordRound, or what is forced.
+  std::string subject = {};
   std::vector<std::string> restarted = {};  // the nodes that need no restart any more
   std::string why = {};                     // it has failed
   bool operator==(const AdminRequest&) const = default;
 
   bool is_open() const { return stage != Stage::done && stage != Stage::failed; }
+  bool yields() const { return kind == Kind::standby || kind == Kind::move; }
 };
 
 /// A node has one attribute for each of these, so a command cannot overwrite a request that has begun.

@@ -16,6 +16,7 @@ enum class InstanceState {
   // An operation is running, and the helper is not.
   starting,
   changing_role,
+  reloading,  // for new parameters, a new version or another manager
   stopping,
   // The helper names one of these after each sample.
   stopped,       // the server's process has ended
@@ -62,14 +63,14 @@ inline constexpr std::array job_table = [] {
   using enum InstanceState;
   return std::array<JobSpec, 9>{{
       {Job::helper, "helper", {stopped, unresponsive, primary, replica, detached}},
-      {Job::start, "start", {starting, stopped, unresponsive, primary, replica, detached}, {}, true},
+      {Job::start, "start", {starting, reloading, stopped, unresponsive, primary, replica, detached}, {}, true},
       {Job::start_watch, "start-watch", {stopping, stopped}},
       {Job::repair, "repair", {unresponsive, replica, detached}, 48h},
       {Job::comparison, "comparison", {unresponsive, replica, detached}},
-      {Job::removal, "removal", {unresponsive, primary, replica, detached}, 24h},
-      {Job::donor, "donor", {changing_role, unresponsive, primary, replica, detached}, 24h},
-      {Job::proxy, "proxy", {starting, changing_role, stopping, unresponsive, replica, detached}},
-      {Job::upgrade, "upgrade", {unresponsive, primary, replica, detached}, 24h},
+      {Job::removal, "removal", {reloading, unresponsive, primary, replica, detached}, 24h},
+      {Job::donor, "donor", {changing_role, reloading, unresponsive, primary, replica, detached}, 24h},
+      {Job::proxy, "proxy", {starting, changing_role, reloading, stopping, unresponsive, replica, detached}},
+      {Job::upgrade, "upgrade", {reloading, unresponsive, primary, replica, detached}, 24h},
   }};
 }();
 

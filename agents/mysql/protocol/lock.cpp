@@ -26,12 +26,16 @@ Result<void> end_jobs(const Instance& instance, const std::vector<Job>& jobs) {
   return {};
 }
 
-Result<Lock> seize_lock(const Instance& instance, InstanceState state, Time deadline) {
+Result<void> enter_state(const Instance& instance, InstanceState state) {
   std::vector<Job> invalid;
   for (const JobSpec& spec : job_table)
     if (!spec.states.contains(state)) invalid.push_back(spec.job);
+  return end_jobs(instance, invalid);
+}
+
+Result<Lock> seize_lock(const Instance& instance, InstanceState state, Time deadline) {
   for (;;) {
-    const auto ended = end_jobs(instance, invalid);
+    const auto ended = enter_state(instance, state);
     auto lock = ended ? instance.host.try_lock() : Result<Lock>(ended.error());
     if (lock || !instance.host.pause(lock_pause, deadline)) return lock;
   }

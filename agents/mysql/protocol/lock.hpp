@@ -10,6 +10,8 @@ namespace systole::mysql {
 
 /// Ends the jobs, and forgets the progress of a repair among them.
 Result<void> end_jobs(const Instance& instance, const std::vector<Job>& jobs);
+/// Ends the jobs that the table does not allow in this state.
+Result<void> enter_state(const Instance& instance, InstanceState state);
 
 /// For an operation, which has priority: ends every job that is not valid in `state`, and so each that could hold the
 /// lock. It fails if a killed process hangs in the kernel until the deadline, or if another operation is running.

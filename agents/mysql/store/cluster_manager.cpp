@@ -88,6 +88,18 @@ Result<std::string> ClusterManager::clients_address(Time deadline) const {
   return value->substr(0, value->find('/'));
 }
 
+Result<void> ClusterManager::clear_moves(Time deadline) const {
+  const std::string path =
+      fmt::format("//rsc_location[@id=concat('cli-prefer-',//primitive[@id='{}']/ancestor::clone/@id)]", resource_);
+  for (const char* const verb : {"--query", "--delete"}) {  // a change needs the leader, and is rarely necessary
+    const auto ran = run_program({"cibadmin", verb, "--xpath", path}, env_, deadline);
+    if (!ran) return ran.error();
+    if (ran->code == no_such) break;
+    if (ran->code != 0) return Error{Errc::io, fmt::format("cibadmin exited with {}: {}", ran->code, trim(ran->err))};
+  }
+  return {};
+}
+
 Result<void> ClusterManager::remove(Time deadline) const {
   for (const std::string& name : {primary_property(resource_), events_property(resource_)})
     if (const auto gone = attributes_.delete_property(name, std::string(replication_properties), deadline); !gone)

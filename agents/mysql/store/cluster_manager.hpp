@@ -47,6 +47,8 @@ class ClusterManager : public Manager {
 
   /// Returns the address of an IPaddr or IPaddr2 resource that must run where the database is promoted; "": none.
   Result<std::string> clients_address(Time deadline) const;
+  /// Removes the preference that `systole move` or `crm_resource --move` has left for the clone, if there is one.
+  Result<void> clear_moves(Time deadline) const;
   /// Removes the record and the properties above, when the cluster no longer has the database.
   Result<void> remove(Time deadline) const;
 

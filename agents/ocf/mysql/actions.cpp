@@ -193,7 +193,7 @@ OcfCode MysqlAgent::reload(Call& call) {
     return answer(call, old_tables ? continue_start(local, *old_tables) : failure(old_tables.error().what));
   }
   if (start->kind != JobStatus::Kind::none) return OcfCode::ok;  // the monitor reports its failure
-  if (const auto ended = end_jobs(local.ports(), {Job::helper, Job::repair, Job::comparison}); !ended)
+  if (const auto ended = enter_state(local.ports(), InstanceState::reloading); !ended)
     return call.explain(OcfCode::error, ended.error().what);
   request_reconnect(local.ports());  // the account or its TLS may have changed
   local.ports().host.start_helper();

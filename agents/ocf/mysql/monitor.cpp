@@ -79,7 +79,7 @@ void handle_helper(LocalInstance& local) {
   if (state && (state->version != helper_version || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
                       moved ? "another cluster manager" : "another version");
-    local.ports().warn_unless(end_jobs(local.ports(), {Job::helper, Job::repair, Job::comparison}), "its jobs");
+    local.ports().warn_unless(enter_state(local.ports(), InstanceState::reloading), "its jobs");
     return local.ports().host.start_helper();
   }
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);

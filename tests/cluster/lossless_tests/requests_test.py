@@ -9,6 +9,7 @@ import itertools
 import os
 import re
 import sys
+import threading
 import time
 import unittest
 
@@ -25,6 +26,7 @@ SERVER, TABLES_VERSION = f"{PACKAGE}/bin/{PROGRAM}", "/var/lib/mysql/mysql_upgra
 INSTALL = f"""program=$(realpath /usr/sbin/{PROGRAM}); mkdir -p {PACKAGE}/bin
 ln -sf ${{program%/*/*}}/lib ${{program%/*/*}}/share {PACKAGE}; cp $program {SERVER}.new; mv {SERVER}.new {SERVER}"""
 numbers = itertools.count(1)
+only_with_crmd = unittest.skipIf("--pacemaker" in KIND, "the command is not for Pacemaker")
 
 
 class Case(unittest.TestCase):
@@ -271,6 +273,35 @@ class Requests(Case):
             self.assertIn("maintenance", each)
         self.assert_nothing_lost_or_left()
 
+    def test_a_request_is_refused_for_a_node_in_maintenance(self):
+        attribute = ("crm_attribute", "--node", self.replica, "--name", "maintenance")
+        self.pair.at(self.primary, *attribute, "--update", "true")
+        said = self.said(self.primary, self.pair.tool, "mysql", "reseed", "--node", self.replica, "--yes")
+        self.pair.at(self.primary, *attribute, "--delete")
+        self.assertIn(f"{self.replica} is in maintenance", said)
+
+    def test_a_request_is_refused_for_an_unmanaged_database(self):
+        self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text", '<meta_attributes id="db-clone-meta">'
+                     '<nvpair id="unmanaged" name="is-managed" value="false"/></meta_attributes>')
+        said = self.said(self.primary, self.pair.tool, "mysql", "reseed", "--node", self.replica, "--yes")
+        self.pair.at(self.primary, "cibadmin", "--delete", "--xpath", "//nvpair[@id='unmanaged']")
+        self.assertIn("is-managed=false", said)
+
+    def test_a_restart_clears_a_move_without_its_command(self):
+        replica = self.replica
+        self.pair.at(self.primary, "cibadmin", "--create", "--scope", "constraints", "--xml-text",
+                     f'<rsc_location id="cli-prefer-db-clone" rsc="db-clone" role="Promoted" node="{self.primary}" '
+                     'score="INFINITY"/>')
+        self.reach(0, "restart", "--yes")
+        self.assert_nothing_lost_or_left()
+        self.assertEqual(self.primary, replica)
+
+    @only_with_crmd
+    def test_config_set_returns_when_both_servers_have_the_option(self):
+        self.pair.at(self.replica, "systole", "config", "set", "db.additional_parameters=--net-retry-count=18", "--yes")
+        self.assertEqual([self.pair.sql(node, "SELECT @@net_retry_count") for node in self.pair.names], [[["18"]]] * 2)
+        self.assert_nothing_lost_or_left()
+
     def test_a_single_server_is_restarted_for_an_option(self):
         def set_instances(count):
             self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text", '<meta_attributes id="db-clone-meta">'
@@ -341,7 +372,7 @@ class Requests(Case):
 
 
 class Overrides(Case):
-    """`standby`, `move` and `force` are one write each. The cluster must complete what follows from it."""
+    """`standby`, `move` and `force` end in one write each. The cluster must complete what follows from it."""
 
     def set_standby(self, node, value):
         command = ("crm_attribute", "--node", node, "--name", "standby", "--update", value)
@@ -373,6 +404,55 @@ class Overrides(Case):
         """A replica that has lost power may lack writes, and is rightly not promoted."""
         record = self.pair.record(self.replica) or {}
         return (record.get("p"), record.get("s")) == (self.primary, "-")
+
+    def assert_handovers_are_refused(self, why):
+        for command in (("standby", self.primary), ("move", "db-clone", self.replica)):
+            self.assertIn(why, self.said(self.replica, "systole", *command))
+        self.assertNotRegex(self.said(self.replica, "cibadmin", "--query"), '<rsc_location|"standby" value="on')
+
+    def file(self, kind):
+        """As a command that is killed before its next step."""
+        self.pair.at(self.replica, "attrd_updater", "--private", "--node", self.primary, "--name", "db-inbox",
+                     "--update", f"{kind} filed gone@n1:{next(numbers)} {self.pair.record(self.primary)['e']} "
+                     f"{int(time.time())} unchecked - - -")
+        self.wait(lambda: f"{kind} yielding gone@" in self.requests(self.replica), "the request")
+
+    @only_with_crmd
+    def test_standby_and_move_spare_a_long_transaction(self):
+        long = ("SELECT trx_mysql_thread_id FROM information_schema.INNODB_TRX "
+                "WHERE trx_started < NOW() - INTERVAL 4 SECOND")
+        client = threading.Thread(target=self.pair.sql, args=(
+            self.primary, f"START TRANSACTION WITH CONSISTENT SNAPSHOT; DO SLEEP({PATIENCE})", PATIENCE))
+        client.start()
+        session = self.wait(lambda: self.pair.sql(self.primary, long), "a long transaction")[0][0]
+        self.addCleanup(client.join)
+        self.addCleanup(self.pair.sql, self.primary, f"KILL {session}")
+        self.assert_handovers_are_refused("long transactions")
+
+    @only_with_crmd
+    def test_power_fails_before_the_configuration_is_changed(self):
+        for kind, victim in (("standby", "primary"), ("move", "replica")):
+            self.file(kind)
+            self.assert_handovers_are_refused("another request is under way")
+            self.cycle_power(getattr(self, victim))
+            self.restore()
+        self.assert_nothing_lost_or_left()
+
+    def test_force_is_typed_on_another_node(self):
+        self.end_writers()
+        self.set_standby(forced := self.replica, "on")
+        self.wait(lambda: self.is_held_back() and not self.pair.server(forced), "an outdated replica")
+        self.set_standby(self.primary, "on")
+        self.wait(lambda: not self.pair.server(self.primary), "the stop of the primary")
+        self.set_standby(forced, "off")
+        command = (self.pair.tool, "mysql", "force", "--node", forced)
+        self.wait(lambda: f"{forced} MAY LACK" in self.said(self.primary, *command), "the replica to run alone")
+        self.assertIsNone(self.pair.primary())
+        self.pair.at(self.primary, *command, "--yes")
+        self.cycle_power(forced)
+        self.wait(lambda: self.pair.primary() == forced, "the promotion")
+        self.set_standby(self.primary, "off")
+        self.assert_nothing_lost_or_left()
 
     def test_power_fails_at_each_step_of_a_standby(self):
         command = ("crm_standby", "-v", "on", "-N") if "--pacemaker" in KIND else ("systole", "standby")

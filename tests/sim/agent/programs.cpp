@@ -79,6 +79,7 @@ class Tool {
   Result<Ran> cibadmin() const {
     using enum cib::ChangeKind;
     if (given("--query")) return send(ipc::QueryCib{"", value("--xpath")});
+    if (given("--delete")) return send(ipc::ChangeCib{{.kind = erase, .xpath = value("--xpath")}});
     const std::string xml = value("--xml-text"), record = between(xml, "value=\"", "\"").value();
     current->world().say(
         fmt::format("{}: {} writes the cluster's record: {}", current->here().name, current->name(), record));

@@ -3,12 +3,44 @@
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "agents/mysql/policy/requests.hpp"
+#include "agents/mysql/policy/filed_request.hpp"
 #include "agents/mysql/policy/upgrade_plan.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
+namespace {
+
+class SimulatedCommand final : public mysql::CommandPort {
+ public:
+  /// `overlooked`: a request on this node may begin just after the command has looked.
+  SimulatedCommand(Cluster& cluster, int n, std::string name, std::string overlooked)
+      : cluster_(cluster), n_(n), name_(std::move(name)), overlooked_(std::move(overlooked)) {}
+
+  Result<std::optional<mysql::AdminRequest>> read(const std::string& node, mysql::RequestSlot slot) override {
+    if (node == overlooked_) return std::optional<mysql::AdminRequest>();
+    return mysql::parse_admin_request(cluster_.attribute(n_, request_attribute(resource, slot))[node]);
+  }
+  Result<void> write(const std::string& node, mysql::RequestSlot slot,
+                     const std::optional<mysql::AdminRequest>& request) override {
+    overlooked_.clear();
+    cluster_.ask(n_, wire::ipc::SetAttribute{
+                         request_attribute(resource, slot), node, request ? to_string(*request) : "", {}, true});
+    return {};
+  }
+  std::string signature() override { return fmt::format("root@{}:{}", name_, to_ms(time().time_since_epoch())); }
+  Time time() override { return cluster_.now_; }
+  std::int64_t wall_seconds() override { return to_ms(time().time_since_epoch()) / 1000; }
+  bool pause(Duration) override { return false; }  // so await() is interrupted at once
+
+ private:
+  Cluster& cluster_;
+  const int n_;
+  const std::string name_;
+  std::string overlooked_;
+};
+
+}  // namespace
 
 void World::administer() {
   const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
@@ -25,11 +57,15 @@ void World::administer() {
       return file_request(n, mysql::AdminRequest::Kind::restart);
     case 0:
     case 1:
-      move_to(n);
-      return after(8s, [this] { end_move(); });
+      return hand_over({.kind = mysql::AdminRequest::Kind::move, .node = node(n).name}, n != primary(), [this, n] {
+        move_to(n);
+        after(8s, [this] { end_move(); });
+      });
     case 2:
-      set_standby(n, true);
-      return after(ms(1000, dice_.chance(1, 2) ? 9000 : 25000), [this, n] { set_standby(n, false); });
+      return hand_over({.kind = mysql::AdminRequest::Kind::standby}, n == primary(), [this, n] {
+        set_standby(n, true);
+        after(ms(1000, dice_.chance(1, 2) ? 9000 : 25000), [this, n] { set_standby(n, false); });
+      });
     case 3:
       return cluster_.shut_down(n);
     case 9:
@@ -43,6 +79,12 @@ void World::administer() {
     default:
       return force(n);
   }
+}
+
+/// Half of these changes are made with --force, or with Pacemaker's tools.
+void World::hand_over(const mysql::AdminRequest& request, bool moves_primary, const std::function<void()>& change) {
+  if (!moves_primary || dice_.chance(1, 2)) return change();
+  submit(victim(databases_), request, change);
 }
 
 mysql::Overview World::overview_on(int n) {
@@ -70,6 +112,9 @@ void World::force(int n) {
   if (is_replaced(view.record, here.name, here.server.identity) || !meaning_of_force(view)) return;
   cluster_.keep_off(other, 15s);
   say(fmt::format("{}: the operator confirms that {} is off", here.name, node(other).name));
+  const int typed_on = victim(databases_);
+  if (typed_on != n && node(typed_on).up && seen_from(overview_on(typed_on), here.name))
+    return submit(typed_on, force_request(facts_of(view), here.name, false));
   here.operator_confirmed = view.record;
 }
 
@@ -84,11 +129,7 @@ void World::leave(int n) {
   if (!plan) return;
   if (plan->dissolves) return fail(node(n).name + " dissolves a database of which another node has a copy", false);
   if (!plan->successor.empty()) return submit(n, {.node = plan->successor});
-  submit(n, {.kind = mysql::AdminRequest::Kind::leave, .node = node(n).name});
-  if (dice_.chance(1, 4)) return;  // the command is killed
-  after(1500ms, [this, n] {
-    const auto is_admitted = [](const auto& each) { return each.second.stage == mysql::AdminRequest::Stage::leaving; };
-    if (!storming_ || std::ranges::none_of(requests(n), is_admitted)) return;
+  submit(n, {.kind = mysql::AdminRequest::Kind::leave, .node = node(n).name}, [this, n] {
     set_standby(n, true);
     after(ms(1000, 9000), [this, n] { set_standby(n, false); });
   });
@@ -193,7 +234,7 @@ std::map<std::string, mysql::AdminRequest> World::requests(int n) {
   return all;
 }
 
-/// The command on this node makes none of its own checks, and is killed at once.
+/// The command on this node makes none of its own checks.
 void World::file_request(int n, mysql::AdminRequest::Kind kind) {
   using enum mysql::AdminRequest::Kind;
   const auto replica = [&] { return is_aiming_ ? cluster_.record(n).in_sync : node(victim(databases_)).name; };
@@ -201,20 +242,30 @@ void World::file_request(int n, mysql::AdminRequest::Kind kind) {
          {.kind = kind, .skips_checks = dice_.chance(1, 2) || kind == reseed, .node = kind == reseed ? replica() : ""});
 }
 
-void World::submit(int n, mysql::AdminRequest request) {
+void World::submit(int n, const mysql::AdminRequest& request, const std::function<void()>& change) {
   const Record record = cluster_.record(n);
   if (!node(n).up || !record.exists()) return;
-  // A request on the primary may have begun just after the command has looked.
-  const auto is_noticed = [&](const auto& each) { return each.first != record.primary && each.second.is_open(); };
-  if (std::ranges::any_of(requests(n), is_noticed)) return;
-  request.by = fmt::format("root@{}:{}", node(n).name, to_ms(now_.time_since_epoch()));
-  request.epoch = record.epoch;
-  request.since_s = to_ms(now_.time_since_epoch()) / 1000;
-  note_statement(n, request_words(request).substr(0, request_words(request).find(' ')));
-  cluster_.ask(
-      n,
-      wire::ipc::SetAttribute{
-          mysql::request_attribute(resource, mysql::RequestSlot::inbox), record.primary, to_string(request), {}, true});
+  auto port = std::make_unique<SimulatedCommand>(cluster_, n, node(n).name, dice_.chance(1, 2) ? record.primary : "");
+  auto filed = mysql::FiledRequest::file(std::move(port), {record, overview_on(n).reports}, request);
+  if (!filed) return;
+  note_statement(n, words(to_string(request)).front());
+  watch_request(n, std::make_shared<mysql::FiledRequest>(std::move(*filed)), change);
+}
+
+/// The command can be killed or interrupted at any step.
+void World::watch_request(int n, const std::shared_ptr<mysql::FiledRequest>& filed,
+                          const std::function<void()>& change) {
+  after(ms(100, 500), [=, this] {
+    using Stage = mysql::AdminRequest::Stage;
+    if (!node(n).up || !storming_ || dice_.chance(1, 20)) return;
+    if (!is_aiming_ && dice_.chance(1, 50)) return note_statement(n, filed->await() ? "Ctrl-C, too late" : "Ctrl-C");
+    const mysql::AdminRequest& request = filed->poll();
+    if (request.stage == Stage::yielding || request.stage == Stage::leaving) {
+      count("request completed by its command");
+      return change();
+    }
+    if (request.is_open()) watch_request(n, filed, change);
+  });
 }
 
 void World::connect_outsider(int n) {

@@ -183,6 +183,15 @@ Result<void> PortProcess::start_upgrade(const std::string& by) {
   return perform(Port::host, "start_upgrade", never, [&] { world_.start_upgrade(n_, by); });
 }
 
+Result<void> PortProcess::clear_moves(Time deadline) {
+  if (!world_.cluster_.has_constraint(move_constraint)) return {};
+  return tell("clear_moves", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = "//rsc_location"}}, deadline);
+}
+
+Result<void> PortProcess::confirm(const Record& record, const std::string&) {
+  return perform(Port::disk, "confirm", never, [&] { here().operator_confirmed = record; });
+}
+
 Result<Record> PortProcess::read() const {
   return call(Port::disk, "read", never, [&] { return Result<Record>(here().own); });
 }

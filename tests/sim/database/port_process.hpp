@@ -153,6 +153,8 @@ class PortProcess final : public Process,
   std::optional<std::string> poll_check(const std::string& target) override;
   void cancel_check() override {}
   Result<void> start_upgrade(const std::string& by) override;
+  Result<void> clear_moves(Time deadline) override;
+  Result<void> confirm(const Record& record, const std::string& identity) override;
 
   // mysql::RepairPort; repair_port.cpp
   Result<void> start_job(mysql::RepairCause cause) override;

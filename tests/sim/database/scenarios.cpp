@@ -216,12 +216,15 @@ void World::play_slow_promotion(int n, int replica) {
 /// A machine loses power, or a helper dies, just after any step of any request.
 void World::play_request_interrupted(int n, int replica) {
   using enum mysql::AdminRequest::Kind;
-  const auto kind = std::array{switchover, restart, reseed, password, password}.at(dice_.below(5));
+  const auto kind = std::array{switchover, restart, reseed, password, password, standby}.at(dice_.below(6));
   if (kind == password) {  // the replica connects again while it has not applied what it has acknowledged
     node(replica).server.apply_time = 30ms;
     after(5s, [this, replica] { node(replica).server.apply_time = 1ms; });
   }
-  file_request(n, kind);
+  if (kind == standby)
+    submit(replica, {.kind = kind}, [this, n] { set_standby(n, true); });
+  else
+    file_request(n, kind);
   interrupt_request(n, replica, 2 + dice_.below(kind == restart ? 7 : 3));
 }
 

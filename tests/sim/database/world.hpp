@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/policy/filed_request.hpp"
 #include "agents/mysql/policy/overview.hpp"
 #include "agents/mysql/policy/password.hpp"
 #include "agents/mysql/policy/repair.hpp"
@@ -317,7 +318,10 @@ class World {
   void file_request(int n, mysql::AdminRequest::Kind kind);
   std::map<std::string, mysql::AdminRequest> requests(int n);
   mysql::Overview overview_on(int n);
-  void submit(int n, mysql::AdminRequest request);
+  /// `change` is the command's own step, if the request has one.
+  void submit(int n, const mysql::AdminRequest& request, const std::function<void()>& change = {});
+  void watch_request(int n, const std::shared_ptr<mysql::FiledRequest>& filed, const std::function<void()>& change);
+  void hand_over(const mysql::AdminRequest& request, bool moves_primary, const std::function<void()>& change);
   void check_restarts(const mysql::AdminRequest& request);
   void force(int n);
   void leave(int n);

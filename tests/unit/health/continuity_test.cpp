@@ -66,6 +66,14 @@ TEST_F(EndingTest, switchover_to_a_lagging_replica_needs_force) {
   EXPECT_EQ(to_standby("n1", true), 0) << here.err;
 }
 
+TEST_F(EndingTest, standby_of_the_primary_excludes_a_move) {
+  record("n2");
+  EXPECT_EQ(to_standby("n1"), 0) << here.err;
+  EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_TRUE(has_facts(here.err, {"under way", "standby by"}));
+  EXPECT_EQ(daemon.document.find("cli-prefer"), std::string::npos);
+}
+
 TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
   record("-");
   EXPECT_EQ(to_standby("n1", true), 0) << here.err;

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
+#include "agents/mysql/policy/requests.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 #include "tests/unit/common/client/fake_daemon.hpp"
@@ -42,6 +43,16 @@ struct Shop {
     score("n1") = "1000";
     score("n2") = "100";
     here.daemon = &daemon;
+    daemon.on_attribute = [this] { take_request(); };
+  }
+
+  /// As the helper on n1, but without waiting for an obstacle to disappear.
+  void take_request() {
+    auto request = mysql::parse_admin_request(std::exchange(daemon.attributes[{"n1", "db-inbox"}], ""));
+    if (!request) return;
+    mysql::RequestFacts facts{"n1", gather_situation(daemon).value().databases.at("db"), request->since_s, ""};
+    for (int step = 0; step < 3; ++step, facts.now_s += 11) request = next_step(*request, facts);
+    daemon.attributes[{"n1", "db-request"}] = to_string(*request);
   }
 
   std::string& score(const std::string& node) { return daemon.status.nodes[NodeName{node}].transient["master-db"]; }

@@ -40,6 +40,40 @@ TEST_F(AdminRequests, switch_only_after_the_check_has_passed) {
   EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 3.1", "primary 4.0"), Stage::done);
 }
 
+TEST_F(AdminRequests, for_a_standby_exclude_others_until_the_promotion) {
+  request.kind = AdminRequest::Kind::standby;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));
+  facts.objection = "";
+  EXPECT_EQ(step_while_healthy(), Stage::yielding);
+  EXPECT_TRUE(is_under_way(request, parse_record(before).value(), facts.now_s));
+  EXPECT_FALSE(is_under_way(request, parse_record(after).value(), facts.now_s)) << "its helper has been stopped";
+  facts.now_s += 3600;
+  EXPECT_EQ(step(after, "replica 4.1", "primary 4.1"), Stage::done);
+}
+
+TEST_F(AdminRequests, for_a_move_expire_without_their_command) {
+  request.kind = AdminRequest::Kind::move;
+  facts.objection = "";
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::yielding));
+  facts.now_s += 61;
+  EXPECT_EQ(step_while_healthy(), Stage::failed);
+}
+
+TEST_F(AdminRequests, for_force_hold_only_while_nothing_has_changed) {
+  facts.self = "n2";
+  const auto outcome = [&](const char* record, const char* n1, std::int64_t age_s = 0) {
+    request = force_request({parse_record(before).value(), {{"n2", parse_report("replica 3.1").value()}}}, "n2", false);
+    request.since_s = facts.now_s - age_s;
+    step(record, n1, "replica 3.1");
+    return step(record, n1, "replica 3.1");
+  };
+  EXPECT_EQ(outcome(before, ""), Stage::done);
+  EXPECT_EQ(outcome(before, "primary 3.1"), Stage::failed);
+  EXPECT_EQ(outcome("e=3 q=2 p=n1 s=-", ""), Stage::failed);
+  EXPECT_EQ(outcome("e=3 q=1 p=n3 s=n2", ""), Stage::failed);
+  EXPECT_EQ(outcome(before, "", 31), Stage::failed);
+}
+
 TEST_F(AdminRequests, fail_with_the_objection_of_the_check) {
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));
   facts.objection = "a long transaction";

@@ -51,7 +51,7 @@ class FakeDaemon : public DaemonLink {
   std::vector<wire::ipc::Request> asked;
   bool gone = false;
   std::vector<wire::ChronicleEntry> chronicle;
-  std::function<void()> on_change, after_next_answer;
+  std::function<void()> on_change, on_attribute, after_next_answer;
 
  private:
   using Reply = wire::ipc::Reply;
@@ -75,6 +75,7 @@ class FakeDaemon : public DaemonLink {
       attributes[key] = *set.value;
     else
       attributes.erase(key);
+    if (on_attribute) on_attribute();
     return reply(0, "");
   }
   Reply answer(const wire::ipc::QueryAttribute& query) {

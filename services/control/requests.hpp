@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// How the commands on this machine file requests for a database (ADR 68).
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "agents/mysql/policy/filed_request.hpp"
+#include "common/client/tool.hpp"
+#include "health/status.hpp"
+
+namespace systole::control {
+
+/// The part of the port that is the same under both cluster managers.
+class LocalCommand : public mysql::CommandPort {
+ public:
+  explicit LocalCommand(std::string self) : self_(std::move(self)) {}
+  std::string signature() override;
+  Time time() override;
+  std::int64_t wall_seconds() override;
+  bool pause(Duration duration) override;
+
+ private:
+  std::string self_;
+};
+
+/// Requests of the kinds `standby` and `move`, by resource.
+using Handovers = std::map<std::string, mysql::AdminRequest>;
+
+/// The dry run: fails with the reason if one of them could not begin now.
+Result<void> check_handovers(const health::Situation& situation, const Handovers& wanted);
+/// Files the requests, and calls `change` when all primaries are ready to yield. Returns its exit code. Unless that is
+/// 0, the requests are withdrawn.
+Result<int> hand_over(DaemonLink& daemon, const health::Situation& situation, const Handovers& wanted,
+                      const std::function<int()>& change);
+
+}  // namespace systole::control
