@@ -148,15 +148,15 @@ Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadl
     if (!opened) return opened.error();
     server_.emplace(std::move(*opened));
   }
-  const std::string load =
-      fmt::format("@@global.max_connections AS places, {} AS taken", server_->dialect().status("Threads_connected"));
-  const mysql::Sample own = server_->sample(deadline, {.columns = load});
+  const auto taken = ask_status(server_->connection(), server_->dialect(), "threads_connected", deadline);
+  if (!taken) return taken.error();
+  const mysql::Sample own = server_->sample(deadline, {.columns = "@@global.max_connections AS places"});
   if (own.failure) return *own.failure;
   seen.writable = own.is_writable();
   seen.applied = own.variables->applied();
   if (own.replication && own.replication->name.empty()) note_stream(*own.replication, seen, deadline);
   // If the server is full, close the connection: it may be the extra one that is reserved for administrators.
-  if (own.number("taken").value_or(0) > own.number("places").value_or(0)) server_.reset();
+  if (parse_int<unsigned>(taken->value()).value_or(0) > own.number("places").value_or(0)) server_.reset();
   return {};
 }
 

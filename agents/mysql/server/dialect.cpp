@@ -95,8 +95,6 @@ constexpr std::array dialects{
 
     Line{Phrase::status_like, a, any, "SHOW GLOBAL STATUS LIKE"},
     Line{Phrase::status_like, y, any, "SELECT * FROM performance_schema.global_status WHERE VARIABLE_NAME LIKE"},
-    Line{Phrase::global_status, a, any, "information_schema.GLOBAL_STATUS"},
-    Line{Phrase::global_status, y, any, "performance_schema.global_status"},
     Line{Phrase::global_variables, a, any, "information_schema.GLOBAL_VARIABLES"},
     Line{Phrase::global_variables, y, any, "performance_schema.global_variables"},
     Line{Phrase::tablespaces, a, any, "information_schema.INNODB_SYS_TABLES"},  // also those that are not open
@@ -302,11 +300,6 @@ std::string_view Dialect::operator[](Phrase phrase) const {
         (best == nullptr || best->since < line.since))
       best = &line;
   return best == nullptr ? std::string_view{} : best->text;
-}
-
-std::string Dialect::status(std::string_view name) const {
-  return fmt::format("(SELECT VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = '{}')", (*this)[Phrase::global_status],
-                     name);
 }
 
 std::string Dialect::bounded(std::string_view select, Duration limit) const {

@@ -76,7 +76,6 @@ enum class Phrase {
   received_gtids,
   // Names of variables and tables.
   status_like,       // before a quoted pattern, see ask_status()
-  global_status,     // a table with VARIABLE_NAME and VARIABLE_VALUE
   global_variables,  // the same
   tablespaces,       // a table with SPACE and NAME
   accounts,          // a table with User and Host
@@ -133,8 +132,6 @@ class Dialect {
   std::string_view operator[](Phrase phrase) const;
   const Traits& traits() const { return traits_of(product_); }
   bool is_mysql() const { return product_ == Product::mysql; }
-  /// Returns an expression for the value of a global status variable.
-  std::string status(std::string_view name) const;
   /// Returns a SELECT that the server itself ends after `limit`. If the agent only closed the connection, the server
   /// would continue.
   std::string bounded(std::string_view select, Duration limit) const;

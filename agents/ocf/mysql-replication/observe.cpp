@@ -18,18 +18,12 @@ constexpr std::int64_t peer_is_old_ms = 60'000;
 constexpr Duration peer_timeout = 2s;
 constexpr int clock_questions = 5;
 
-std::string columns_for(const Settings& settings, const mysql::Dialect& dialect) {
-  std::string text = "list.full, list.hung";
-  if (settings.semi_sync_expected) text += fmt::format(", {} AS acks", dialect.status(acknowledgement_status(dialect)));
-  if (settings.type == ClusterType::galera)
-    text +=
-        fmt::format(", {} AS galera, {} AS ready", dialect.status("wsrep_local_state"), dialect.status("wsrep_ready"));
+std::string columns_for(const mysql::Dialect& dialect) {
   // This includes our own sessions, which continue to hang in the server after we have given them up.
-  return text + fmt::format(
-                    " FROM (SELECT SUM(STATE LIKE '{}%') AS full, SUM(INFO = '{}' AND {}) AS hung FROM "
-                    "information_schema.PROCESSLIST) AS list",
-                    dialect[Phrase::waits_for_space], dialect[Phrase::show_connections],
-                    dialect[Phrase::above_a_second]);
+  return fmt::format(
+      "list.full, list.hung FROM (SELECT SUM(STATE LIKE '{}%') AS full, SUM(INFO = '{}' AND {}) AS hung FROM "
+      "information_schema.PROCESSLIST) AS list",
+      dialect[Phrase::waits_for_space], dialect[Phrase::show_connections], dialect[Phrase::above_a_second]);
 }
 
 bool has_applied_all(const Facts& facts, const mysql::Dialect& dialect) {
@@ -127,20 +121,27 @@ Facts observe(const Settings& settings, Memory& memory, Deadline deadline) {
   auto server = mysql::LocalServer::connect(settings.server, bound);
   if (!server) return {{.failure = server.error()}};
   const mysql::Dialect& dialect = server->dialect();
+  const auto status = [&](std::string_view pattern) {
+    return ask_status(server->connection(), dialect, pattern, bound);
+  };
+  const auto acks = settings.semi_sync_expected ? status(acknowledgement_status(dialect)) : sql::Table{};
+  if (!acks) return {{.failure = acks.error()}};
+  const auto galera = settings.type == ClusterType::galera ? status("wsrep%") : sql::Table{};
+  if (!galera) return {{.failure = galera.error()}};
   const bool replicates = settings.type == ClusterType::replication;
   // While an earlier query of the replication status hangs, a new one would, too.
   const auto may_ask = [&](const mysql::Sample& so_far) {
     return replicates && so_far.number("hung").value_or(0) == 0;
   };
-  Facts facts{server->sample(bound, {.columns = columns_for(settings, dialect), .reads_replication = may_ask})};
+  Facts facts{server->sample(bound, {.columns = columns_for(dialect), .reads_replication = may_ask})};
   // Without SLAVE MONITOR, nothing is known about replication.
   if (facts.failure && facts.failure->code == Errc::permission) return {{.failure = facts.failure}};
   if (replicates && !facts.failure && !facts.replication_known)
     facts.failure =
         Error{Errc::timeout, fmt::format("an earlier {} has no answer yet", dialect[Phrase::show_connections])};
   facts.waits_for_space = facts.number("full").value_or(0) > 0;
-  if (settings.semi_sync_expected) facts.acknowledges = facts.text("acks") == "ON";
-  facts.synced = facts.text("galera") == "4" && facts.text("ready") == "ON";
+  if (settings.semi_sync_expected) facts.acknowledges = acks->value() == "ON";
+  facts.synced = galera->text(0, "wsrep_local_state") == "4" && galera->text(0, "wsrep_ready") == "ON";
   if (!facts.replication) return facts;
 
   facts.all_applied = has_applied_all(facts, dialect);
