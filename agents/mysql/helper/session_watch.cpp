@@ -89,7 +89,7 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bo
           dialect[Phrase::extra_connections], dialect[Phrase::sessions]),
       deadline);
   if (!signs) return signs.error();
-  const auto row_waits = server.row_lock_waits(deadline);
+  const auto row_waits = writable ? 0U : server.row_lock_waits(deadline);
   if (!row_waits) return row_waits.error();
   const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };
   const bool may_be_full = number("threads") > number("most") ||

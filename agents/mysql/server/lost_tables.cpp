@@ -14,6 +14,7 @@
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
@@ -80,36 +81,32 @@ Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Dea
 }
 
 Result<std::vector<std::string>> unrecovered_tables(const Settings& settings) {
-  namespace fs = std::filesystem;
   static const std::map<std::string, std::string_view> engines{
       {".MYD", "MyISAM"}, {".MAD", "Aria"}, {".CSV", "CSV"}, {".ARZ", "ARCHIVE"}};
   const auto rights = Owner(settings).rights();
   if (!rights) return rights.error();
+  const auto databases = list_folder(settings.datadir);
+  if (!databases) return databases;
   std::vector<std::string> all;
-  std::error_code failed;
-  const auto options = fs::directory_options::skip_permission_denied | fs::directory_options::follow_directory_symlink;
-  for (fs::recursive_directory_iterator it(settings.datadir, options, failed), end; !failed && it != end;
-       it.increment(failed)) {
-    const std::string name = it->path().filename();
-    const bool is_own = name == "mysql" || name == "sys" || name.starts_with('.') || name == "lost+found";
-    if (it.depth() > 0 || is_own) it.disable_recursion_pending();
-    const auto engine = engines.find(it->path().extension());
-    if (it.depth() == 1 && engine != engines.end() && !name.starts_with("#sql"))
-      all.push_back(fmt::format("{}.{} ({})", it->path().parent_path().filename().string(), it->path().stem().string(),
-                                engine->second));
+  for (const std::string& database : *databases) {
+    if (database == "mysql" || database == "sys" || database.starts_with('.') || database == "lost+found") continue;
+    const std::string folder = fmt::format("{}/{}/", settings.datadir, database);
+    if (!may_exist(folder)) continue;  // it is a file
+    const auto files = list_folder(folder);
+    if (!files && files.error().code == Errc::permission) continue;  // the server cannot use it either
+    if (!files) return files;
+    for (const std::filesystem::path file : *files)
+      if (const auto engine = engines.find(file.extension());
+          engine != engines.end() && !file.native().starts_with("#sql"))
+        all.push_back(fmt::format("{}.{} ({})", database, file.stem().string(), engine->second));
   }
-  if (failed) return Error{Errc::io, fmt::format("listing '{}': {}", settings.datadir, failed.message())};
-  std::ranges::sort(all);
   return all;
 }
 
 Result<std::string> mark_unrecovered_tables(const Settings& settings) {
   // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
-  const auto is_left = [&](const char* name) {
-    std::error_code failed;
-    return std::filesystem::exists(settings.datadir + name, failed) || failed;
-  };
-  if (!is_left("/ddl_recovery.log") && !is_left("/ibtmp1")) return std::string{};
+  if (!may_exist(settings.datadir + "/ddl_recovery.log") && !may_exist(settings.datadir + "/ibtmp1"))
+    return std::string{};
   const auto copied = copied_at(settings);
   if (!copied) return copied.error();
   if (*copied) return std::string{};

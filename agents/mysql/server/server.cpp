@@ -336,7 +336,9 @@ Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dial
 
 Result<unsigned> LocalServer::row_lock_waits(Deadline deadline) {
   const auto status = ask_status(connection_, dialect_, "innodb_row_lock_current_waits", deadline);
-  return status ? Result<unsigned>(parse_int<unsigned>(status->value()).value_or(0)) : status.error();
+  if (!status) return status.error();
+  if (const auto waits = parse_int<unsigned>(status->value())) return *waits;
+  return Error{Errc::invalid, "the server does not report Innodb_row_lock_current_waits"};
 }
 
 Result<History> LocalServer::applied(Deadline deadline) {
