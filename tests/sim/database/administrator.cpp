@@ -186,17 +186,27 @@ void World::repeat_failed_restart() {
 
 /// As the status advises. Two databases must not differ without a trace in their logs, unless a log was reset.
 void World::allow_copies() {
+  const int n = primary();
+  if (n < 0) return;
+  const mysql::DatabaseFacts facts = facts_of(overview_on(n));
   for (const Node& each : nodes_) {
-    if (each.repairs.progress.kind != mysql::RepairProgress::Kind::awaits_decision || primary() < 0) continue;
-    if (each.server.why_incomplete.starts_with(mysql::either_may_be_right) && !is_rewind_missed_)
-      fail(fmt::format("{} has other data: {}", each.name, each.server.why_incomplete), true);
-    const int n = primary();
-    if (is_older(release_on(n), release_on(index_of(each.name)))) {  // upgrading.md: the primary needs an outage
+    const auto obstacle = obstacle_to_takeover(facts, resource, each.name);
+    std::string advice = obstacle ? obstacle->why : "";
+    if (each.repairs.progress.kind == mysql::RepairProgress::Kind::awaits_decision) {
+      if (each.server.why_incomplete.starts_with(mysql::either_may_be_right) && !is_rewind_missed_)
+        fail(fmt::format("{} has other data: {}", each.name, each.server.why_incomplete), true);
+      if (const auto possible = may_reseed(facts, each.name))
+        submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
+      else
+        advice = possible.error().what;
+    }
+    // That section of upgrading.md has the primary upgraded with an outage.
+    if (advice.find("The upgraded replica needs a new copy") != std::string::npos &&
+        is_older(release_on(n), release_on(index_of(each.name)))) {
       set_standby(n, true);
       run_until(30s, [&] { return !node(n).server.alive; });
       return set_standby(n, false);
     }
-    submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
   }
 }
 
