@@ -51,6 +51,9 @@ class Tool {
 
   Result<Ran> attrd_updater() const {
     if (given("-Q")) return send(ipc::QueryAttribute{value("-n"), value("-N"), given("-A")});
+    // Nodes keep the certificates that they have seen, so a failure matters only if it lasts from the first start on.
+    if (current->world().plan_.seed % 10 == 2 && current->name() == "start" && value("-n").ends_with("-certificate"))
+      return exited(1);
     const auto text = given("-D") ? std::nullopt : std::optional(value("-U"));
     return send(ipc::SetAttribute{value("-n"), value("-N"), text, {}, given("-p")});
   }
