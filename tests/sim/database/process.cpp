@@ -89,10 +89,11 @@ std::optional<Error> Process::suffer(Harm::Kind harm, Time deadline) const {
   using enum Harm::Kind;
   if (harm == none) return std::nullopt;
   const Duration most = std::clamp<Duration>(deadline - now(), 0s, longest_hang);
-  world_.harm_ends_ = std::max(world_.harm_ends_, now() + most);
+  const Duration delay = harm == hangs ? most : harm == is_slow ? world_.ms(0, to_ms(most)) : 0s;
+  here().harm_ends = std::max(here().harm_ends, now() + delay);
   if (harm == is_cut_off) die();
   if (harm == fails) return Error{Errc::not_connected, "the call has failed"};
-  sleep(harm == hangs ? most : world_.ms(0, to_ms(most)));
+  sleep(delay);
   return harm == hangs ? std::optional(Error{Errc::timeout, "no answer"}) : std::nullopt;
 }
 

@@ -280,9 +280,9 @@ void World::check_waits() {
     if (!here.is_promoted || here.server.waiters.empty()) continue;
     const int other = index_of(cluster_.record(n).in_sync);
     waits = waits || (other >= 0 && node(other).is_stopped && reports(n) && cluster_.is_available(other) &&
-                      cluster_.is_member(n, other) && !changes_role(other));
+                      cluster_.is_member(n, other) && !changes_role(other) &&
+                      now_ > std::max(here.harm_ends, node(other).harm_ends));
   }
-  waits = waits && now_ > harm_ends_;
   if (!waits) waits_since_ = never;
   if (waits && waits_since_ == never) waits_since_ = now_;
   if (waits && now_ - waits_since_ > 8s) fail("commits wait for a replica that was stopped", false);
@@ -292,12 +292,14 @@ void World::check_waits() {
 /// has a promotion score. What the nodes publish may be some seconds old, or older while their calls hang.
 void World::check_redundancy() {
   std::string untrue;
+  Time harm_ends{};
   for (int n = 0; n < databases_ && !lost_something_; ++n) {
     if (!promises_takeover(n)) continue;
     const int other = index_of(cluster_.record(n).in_sync);
     if (!reports(n) || !reports(other) || !cluster_.is_member(n, other)) continue;
     count("samples: the status promises a takeover");
     const Node& replica = node(other);
+    harm_ends = std::max({harm_ends, node(n).harm_ends, replica.harm_ends});
     if (parse_int<int>(cluster_.attribute(n, score_attribute)[replica.name]).value_or(0) <= 0)
       untrue = replica.name + " has no promotion score";
     if (plan_.durability == mysql::Durability::lossless && !replica.server.flushes)
@@ -307,7 +309,7 @@ void World::check_redundancy() {
   }
   if (untrue.empty()) untrue_since_ = never;
   if (!untrue.empty() && untrue_since_ == never) untrue_since_ = now_;
-  if (!untrue.empty() && now_ - untrue_since_ > 12s && now_ > harm_ends_ + 2s)
+  if (!untrue.empty() && now_ - untrue_since_ > 12s && now_ > harm_ends + 2s)
     fail("the status promises a takeover, but " + untrue, false);
 }
 

@@ -162,6 +162,7 @@ struct Node {
   bool is_blocked = false;                       // the last action was a stop that has failed
   std::optional<Record> operator_confirmed;      // the operator's confirmation, valid only for this record
   Time safeguards_unknown_until{};               // the manager does not answer that question
+  Time harm_ends{};                              // of the calls that were harmed on this node so far
   Duration disk{};                               // the longest delay of a write
 };
 
@@ -368,7 +369,6 @@ class World {
   int newest_acker_ = 0;  // the primary of that epoch
   Time last_ack_{}, storm_end_{};
   Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
-  Time harm_ends_{};           // of the calls of ports that were harmed so far
   Time untrue_since_ = never;  // the status has promised a takeover since then that would not happen
   int copies_ = 0;             // how many databases were replaced by a copy
   int disks_ = 0;              // how many disks there have been
