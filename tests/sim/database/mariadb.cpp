@@ -251,7 +251,7 @@ void World::connect(int n) {
   const auto found = index_after(other, last);
   if (!found) {
     receiver.diverged = true;
-    receiver.running = false;
+    receiver.running = receiver.acks = false;
     return say(fmt::format("{}: {} does not have its position: diverged", node(n).name, node(source).name));
   }
   const std::size_t next = *found;

@@ -383,6 +383,17 @@ TEST_P(ServerContract, only_a_writable_server_is_followed_and_replicas_are_close
   EXPECT_TRUE(fails_with(Errc::not_connected, port(replica).ask_peer(Servers::name(primary), within())));
 }
 
+TEST_P(ServerContract, a_refused_receiver_no_longer_acknowledges) {
+  start_pair();
+  for (int i = 0; i < 5; ++i) insert(primary);
+  ASSERT_TRUE(succeeds(port(primary).set_semi_sync(lock, false, within())));
+  ASSERT_TRUE(sample(replica).acknowledges);
+  servers->run(primary, ByHand::reset_master);
+  ASSERT_TRUE(
+      succeeds(port(primary).repair_history(lock, {.replicated = {}, .rewound = true}, first_record, within())));
+  EXPECT_TRUE(eventually([&] { return !sample(replica).acknowledges; }));
+}
+
 TEST_P(ServerContract, a_rewind_is_visible_and_its_repair_refuses_replicas) {
   start_pair(false);
   ASSERT_TRUE(succeeds(port(primary).set_semi_sync(lock, false, within())));
