@@ -95,6 +95,7 @@ void Machine::read_changes() {
   node_.password = as_password(mysql::load_credentials(root_ + "/etc/credentials")->replication.password.value());
   database.why_incomplete = mysql::IncompleteMark(settings_).reason().value();
   database.must_follow = mysql::MustFollow(settings_).is_set();
+  database.is_unused = mysql::copied_at(settings_).value().has_value();
   database.needs_copy = !database.why_incomplete.empty();
 }
 

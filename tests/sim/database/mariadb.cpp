@@ -64,7 +64,8 @@ bool World::launch(int n, bool as_replica) {
   server.read_only = true;
   server.source_on = server.slave_enabled = false;
   server.alone = server.lapses = 0;
-  server.has_lost_rows = server.has_lost_rows || (plan_.has_myisam && server.has_crashed && !server.log.empty());
+  server.has_lost_rows =
+      server.has_lost_rows || (plan_.has_myisam && server.has_crashed && !server.is_unused && !server.log.empty());
   server.has_crashed = server.is_locked = server.is_opened = server.is_unguarded = false;
   server.id = static_cast<std::uint32_t>(n) + 1;  // as configured
   server.parameters = parameters_;

@@ -129,7 +129,7 @@ void World::adopt_copy(int n) {
   copy.log_begin = server.ready_copy->log_begin;
   copy.committed = copy.log.size();
   copy.replicated = position_of(copy);
-  copy.must_follow = true;
+  copy.must_follow = copy.is_unused = true;
   copy.life = server.life;
   server = std::move(copy);
   say(fmt::format("{}: starts with the copy {}", node(n).name, server.identity));

@@ -56,7 +56,7 @@ mysql::Reply PortProcess::prepare(const Lock&, const Record&, Time deadline) {
 Result<std::string> PortProcess::check_last_exit() {
   return call(Port::host, "check_last_exit", never, [&] {
     sim_database::Server& server = database();
-    if (!world_.plan_.has_myisam || !server.has_crashed) return Result<std::string>(std::string{});
+    if (!world_.plan_.has_myisam || !server.has_crashed || server.is_unused) return Result<std::string>(std::string{});
     world_.count("crash with MyISAM tables");
     if (server.why_incomplete.empty()) server.why_incomplete = "it has crashed with MyISAM tables";
     return Result<std::string>(server.why_incomplete);
@@ -84,6 +84,7 @@ Result<void> PortProcess::check_recovery(bool, Time deadline) {
 mysql::Reply PortProcess::make_ready(const Lock& lock, Time deadline) {
   const auto closed = database().read_only ? Result<void>() : close(deadline);
   const auto done = closed ? renew_server_id(lock, deadline) : closed;
+  if (done) database().is_unused = false;
   return done ? Reply{} : mysql::failure(done.error().what);
 }
 

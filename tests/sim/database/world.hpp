@@ -57,6 +57,7 @@ struct Server {
   std::size_t log_begin = 0;     // the binary log has those from here on
   mysql::GtidList replicated;    // gtid_slave_pos
   std::uint32_t rewound_id = 0;  // the server_id at the last RESET MASTER, which uses its GTIDs again
+  bool is_unused = false;        // a copy whose first start is not complete
   bool has_crashed = false;
   bool has_lost_rows = false;  // of MyISAM tables, by a crash; its log does not show that
   std::size_t committed = 0;   // transactions after these are prepared: their commits wait for an acknowledgement
