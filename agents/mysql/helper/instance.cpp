@@ -30,9 +30,10 @@ Result<std::string> DatadirManifest::give_identity() const {
   return mysql::give_identity(settings_);
 }
 
-bool DatadirManifest::has_been_used() const {
+Result<bool> DatadirManifest::has_been_used() const {
   const auto copied = copied_at(settings_);
-  return is_folder(settings_.datadir + "/mysql") && (!copied || !*copied);
+  if (!copied) return copied.error();
+  return is_folder(settings_.datadir + "/mysql") && !*copied;
 }
 
 Result<std::string> DatadirManifest::why_incomplete() const {

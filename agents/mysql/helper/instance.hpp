@@ -23,7 +23,7 @@ class DatadirManifest : public Manifest {
 
   Result<std::string> identity() const override;
   Result<std::string> give_identity() const override;
-  bool has_been_used() const override;
+  Result<bool> has_been_used() const override;
   Result<std::string> why_incomplete() const override;
   Result<void> mark_incomplete(const std::string& why) const override;
   Result<void> mark_complete() const override;

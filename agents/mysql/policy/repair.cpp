@@ -257,6 +257,7 @@ class RepairJob {
 
   Result<void> copy() {
     const bool disposable = is_disposable(copy_facts());
+    const auto before = instance_.state.read();
     if (const auto found = find_primary(); !found) return found;
     const auto fetched = port_.fetch_copy(
         primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); },
@@ -266,6 +267,7 @@ class RepairJob {
     if (!lock) return lock.error();
     publish(Step::copying, "the copy is complete; archiving what only this database has");
     if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted;
+    if (before) change([&](Repairs& all) { all.rewinds_before_copy = before->rewinds; });
     return restart();
   }
 

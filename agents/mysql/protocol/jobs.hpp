@@ -141,6 +141,7 @@ struct RepairProgress {
 struct Repairs {
   RepairRequest request = {};
   RepairProgress progress = {};
+  std::uint64_t rewinds_before_copy = 0;  // of the record, when the last complete copy was begun
   bool operator==(const Repairs&) const = default;
 
   /// Returns whether the job has something left to do, or to check again.

@@ -263,7 +263,7 @@ class Manifest {
   /// Like identity(), but a database without one gets one.
   virtual Result<std::string> give_identity() const = 0;
   /// Returns whether there is a database that has been in use. A copy that has never run is not one.
-  virtual bool has_been_used() const = 0;
+  virtual Result<bool> has_been_used() const = 0;
 
   /// Returns why this is not a complete copy of the primary's database; "": it is.
   virtual Result<std::string> why_incomplete() const = 0;

@@ -48,11 +48,15 @@ std::optional<Report> serving_primary(const Manager& manager, const Record& reco
 bool may_have_missed_rewind(const Instance& instance, const Record& record) {
   if (record.rewinds == 0 || record.primary == instance.self()) return false;
   const auto own = instance.state.read();
-  if (own && own->exists() && !missed_rewind(*own, record, instance.self())) return false;
-  if (instance.manifest.has_been_used()) {
-    if (!own || own->exists()) return true;
-  } else if (const auto runs = instance.server.is_running(); runs && !*runs) {
-    return false;  // there may be no database to mark
+  const auto is_used = instance.manifest.has_been_used();
+  if (!is_used || *is_used) {
+    if (!own || missed_rewind(*own, record, instance.self())) return true;
+    if (is_used && own->exists()) return false;
+  } else {
+    if (const auto runs = instance.server.is_running(); runs && !*runs) return false;  // its first start checks it
+    // If the primary has failed to store the count in its database, no copy would be accepted without this.
+    if (const auto repairs = instance.state.repairs(); repairs && repairs->rewinds_before_copy >= record.rewinds)
+      return false;
   }
   const auto stored = instance.server.stored_record(instance.within(instance.sql_timeout));
   return !stored || stored->rewinds < record.rewinds;

@@ -89,6 +89,7 @@ constexpr const char* rare_branches[] = {
     "scenario: the winner of a fencing race continues alone",
     "scenario: a rewind, and a lost record",
     "scenario: a rewind, and a new disk",
+    "scenario: a rewind during a copy",
 };
 
 }  // namespace

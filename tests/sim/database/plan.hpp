@@ -39,8 +39,9 @@ enum class Scenario {
   leave_without_primary,
   split_pair,
   mistaken_force,
+  rewind_during_copy,
 };
-inline constexpr std::array<std::string_view, 19> scenario_names{"none",
+inline constexpr std::array<std::string_view, 20> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -58,7 +59,8 @@ inline constexpr std::array<std::string_view, 19> scenario_names{"none",
                                                                  "upgrade",
                                                                  "leave-without-primary",
                                                                  "split-pair",
-                                                                 "mistaken-force"};
+                                                                 "mistaken-force",
+                                                                 "rewind-during-copy"};
 
 /// What happens to one call of a port.
 struct Harm {

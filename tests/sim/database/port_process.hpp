@@ -128,7 +128,7 @@ class PortProcess final : public Process,
   // mysql::Manifest
   Result<std::string> identity() const override { return database().identity; }
   Result<std::string> give_identity() const override;
-  bool has_been_used() const override { return !database().is_unused; }
+  Result<bool> has_been_used() const override { return !database().is_unused; }
   Result<std::string> why_incomplete() const override;
   Result<void> mark_incomplete(const std::string& why) const override;
   Result<void> mark_complete() const override;

@@ -52,6 +52,8 @@ void World::play_scenario() {
       return run_for(15s);
     case Scenario::rewind_forgotten:
       return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
+    case Scenario::rewind_during_copy:
+      return play_rewind_during_copy(n, replica);
     case Scenario::voter_loses_store:
       return play_voter_loses_store(n, replica);
     case Scenario::slow_promotion:
@@ -185,6 +187,24 @@ void World::play_rewind_at_founding(int n, int replica) {
   run_for(6s);
   if (node(replica).helper_life == life) node(replica).helper->set_frozen(false);
   run_for(10s);
+}
+
+/// The replica's node stores the count of a rewind after it has received a copy, and before it starts with that copy.
+void World::play_rewind_during_copy(int n, int replica) {
+  Node& joiner = node(replica);
+  const std::string identity = joiner.server.identity;
+  file_request(n, mysql::AdminRequest::Kind::reseed);
+  if (!run_until(20s, [&] { return joiner.repairs.progress.kind == mysql::RepairProgress::Kind::awaits_stop; })) return;
+  if (joiner.repair) kill_process(replica, joiner.repair.get());
+  reset_master(n);
+  if (!run_until(5s, [&] { return joiner.own.rewinds > 0; }) || joiner.server.identity != identity) return;
+  kill_server(replica);
+  const auto uses_copy = [&] {
+    return joiner.server.identity != identity && joiner.server.alive && !joiner.server.is_unused;
+  };
+  if (!run_until(20s, uses_copy) || joiner.server.log.size() > node(n).server.log_begin) return;  // it is a later copy
+  count("scenario: a rewind during a copy");
+  if (joiner.server.why_incomplete.empty()) fail("a copy from before a rewind counts as complete", false);
 }
 
 /// The replica is off while it is released. It returns when the primary is off and the third node has lost its store.
