@@ -112,9 +112,8 @@ void World::force(int n) {
   if (is_replaced(view.record, here.name, here.server.identity) || !meaning_of_force(view)) return;
   cluster_.keep_off(other, 15s);
   say(fmt::format("{}: the operator confirms that {} is off", here.name, node(other).name));
-  const int typed_on = victim(databases_);
-  if (typed_on != n && node(typed_on).up && seen_from(overview_on(typed_on), here.name))
-    return submit(typed_on, force_request(facts_of(view), here.name, false));
+  if (view.says(here.name, mysql::has_server) && !view.cut_off && dice_.chance(1, 2))  // as from another node
+    return submit(n, force_request(facts_of(view), here.name, false));
   here.operator_confirmed = view.record;
 }
 

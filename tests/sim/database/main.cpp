@@ -44,6 +44,7 @@ constexpr const char* rare_branches[] = {
     "reconnect",
     "stop for a new copy",
     "request done",
+    "force by request",
     "request completed by its command",
     "new password added",
     "old password dropped",

@@ -40,8 +40,9 @@ enum class Scenario {
   split_pair,
   mistaken_force,
   rewind_during_copy,
+  banned_with_newer_record,
 };
-inline constexpr std::array<std::string_view, 20> scenario_names{"none",
+inline constexpr std::array<std::string_view, 21> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -60,7 +61,8 @@ inline constexpr std::array<std::string_view, 20> scenario_names{"none",
                                                                  "leave-without-primary",
                                                                  "split-pair",
                                                                  "mistaken-force",
-                                                                 "rewind-during-copy"};
+                                                                 "rewind-during-copy",
+                                                                 "banned-with-newer-record"};
 
 /// What happens to one call of a port.
 struct Harm {

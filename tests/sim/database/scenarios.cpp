@@ -11,8 +11,8 @@ void adjust_to_scenario(Plan& plan) {
   const Scenario scenario = plan.scenario;
   if (scenario == none) return;
   const bool fences = scenario == unknown_safeguards || scenario == fenced_node_returns;
-  const bool is_pair =
-      scenario == forced_release || scenario == split_pair || (scenario == mistaken_force && plan.mode == Mode::pair);
+  const bool is_pair = scenario == forced_release || scenario == split_pair || scenario == banned_with_newer_record ||
+                       (scenario == mistaken_force && plan.mode == Mode::pair);
   plan.mode = fences ? Mode::fencing : is_pair ? Mode::pair : Mode::majority;
   if (plan.mode != Mode::majority) plan.nodes = 2;
   if (plan.mode == Mode::pair) plan.loses_stores = false;
@@ -52,6 +52,8 @@ void World::play_scenario() {
       return run_for(15s);
     case Scenario::rewind_forgotten:
       return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
+    case Scenario::banned_with_newer_record:
+      return play_banned_with_newer_record(n, replica);
     case Scenario::rewind_during_copy:
       return play_rewind_during_copy(n, replica);
     case Scenario::voter_loses_store:
@@ -320,6 +322,18 @@ void World::play_mistaken_force(int n, int replica) {
   cluster_.power_off(n, 20s);
   set_standby(replica, false);
   run_for(20s);
+}
+
+/// The stop of a replica has neither shared its record nor lifted its ban, and the primary has stopped, too.
+void World::play_banned_with_newer_record(int n, int replica) {
+  for (const int each : {n, replica}) set_standby(each, true);
+  run_for(10s);
+  node(replica).own = with_in_sync(cluster_.record(n), "");
+  const std::string report = to_string(down_report(node(replica).own, node(replica).server.identity));
+  cluster_.ask(replica, wire::ipc::SetAttribute{mysql::report_attribute(resource), "", report, {}, true});
+  cluster_.ask(n, wire::ipc::SetAttribute{"fail-count-db#takeover_0", node(replica).name, "INFINITY", {}});
+  for (const int each : {n, replica}) set_standby(each, false);
+  if (!run_until(90s, [&] { return primary() >= 0; })) fail("the promotion waits for a node that is banned", false);
 }
 
 /// Without a safeguard, commits wait for a lost replica until an administrator confirms that it is off.

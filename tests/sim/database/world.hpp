@@ -299,6 +299,7 @@ class World {
   void play_fenced_node_returns(int n, int replica);
   void play_rewind_forgotten(int n, int replica);
   void play_rewind_at_founding(int n, int replica);
+  void play_banned_with_newer_record(int n, int replica);
   void play_rewind_during_copy(int n, int replica);
   void play_voter_loses_store(int n, int replica);
   void play_slow_promotion(int n, int replica);
