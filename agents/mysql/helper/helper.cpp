@@ -43,52 +43,64 @@ class Helper {
 
   int run() {
     if (!monitors_) call_.log().info("the helper answers no monitors: {}", monitors_.error().what);
-    for (;;) {
+    while (state_ != InstanceState::stopped || boot_time() - since_ < dead_server_timeout) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
-      SeenServer seen = observer_.sample(wait_for_next_sample());
-      if (close_if_opened(seen)) seen = observer_.sample(seen.alive);
-      const InstanceState state = state_of(seen);
-      const bool is_new = std::exchange(state_, state) != state;
-      if (is_new) since_ = boot_time();
-      may_answer_ = seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
-
-      const SeenServer with_tasks = advance_requests(seen);  // takes no step while writers wait to be released
-      keep_record_true(with_tasks);
-      jobs_.supervise(state);
-      switch (state) {
-        case InstanceState::stopped:
-          if (is_new) report_failure();
-          if (boot_time() - since_ > dead_server_timeout) return 0;
-          break;
-        case InstanceState::unresponsive:
-          report_silence();
-          break;
-        case InstanceState::primary:
-          maintain_server(seen);
-          send_copies();
-          remove_unused_databases();
-          break;
-        case InstanceState::replica:
-          jobs_.repair_if_due(sync_.record());
-          maintain_server(seen);
-          compare_with_primary();
-          remove_unused_databases();
-          break;
-        case InstanceState::detached:
-          jobs_.repair_if_due(sync_.record());
-          maintain_server(seen);
-          break;
-        case InstanceState::starting:
-        case InstanceState::changing_role:
-        case InstanceState::reloading:
-        case InstanceState::stopping:
-          return 1;  // no helper runs during an operation
-      }
+      SeenServer seen = take_sample();
+      enter(state_of(seen));
+      advance_requests(seen);  // takes no step while writers wait to be released
+      keep_record_true(seen);
+      jobs_.supervise(state_);
+      act(seen);
       observer_.run_checks(seen, jobs_.progress(), guard_.manifest_error());
     }
+    return 0;
   }
 
  private:
+  void act(const SeenServer& seen) {
+    switch (state_) {
+      case InstanceState::stopped:
+        report_failure();
+        break;
+      case InstanceState::unresponsive:
+        report_silence();
+        break;
+      case InstanceState::primary:
+        maintain_server(seen);
+        send_copies();
+        remove_unused_databases();
+        break;
+      case InstanceState::replica:
+        jobs_.repair_if_due(sync_.record());
+        maintain_server(seen);
+        compare_with_primary();
+        remove_unused_databases();
+        break;
+      case InstanceState::detached:
+        jobs_.repair_if_due(sync_.record());
+        maintain_server(seen);
+        break;
+      case InstanceState::starting:
+      case InstanceState::changing_role:
+      case InstanceState::reloading:
+      case InstanceState::stopping:
+        break;  // no helper runs during an operation
+    }
+  }
+
+  SeenServer take_sample() {
+    const bool is_alive = wait_for_next_sample();
+    SeenServer seen = observer_.sample(is_alive);
+    if (close_if_opened(seen)) seen = observer_.sample(seen.alive);
+    may_answer_ = seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
+    return seen;
+  }
+
+  void enter(InstanceState state) {
+    is_new_state_ = std::exchange(state_, state) != state;
+    if (is_new_state_) since_ = boot_time();
+  }
+
   /// Answers monitors meanwhile. Returns whether the server's process exists, and returns at once when it ends.
   bool wait_for_next_sample() {
     const Deadline next = Deadline::in(sample_interval);
@@ -111,13 +123,12 @@ class Helper {
     return was_opened;
   }
 
-  /// Takes the next step of what an administrator has asked for. Returns the sample with what this helper is doing.
-  SeenServer advance_requests(SeenServer seen) {
+  /// Takes the next step of what an administrator has asked for, and adds what this helper is doing to the sample.
+  void advance_requests(SeenServer& seen) {
     requests_.step(seen, sync_.reports());
     passwords_.step(seen, sync_.reports());
     sessions_.add_findings(seen);
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
-    return seen;
   }
 
   void keep_record_true(const SeenServer& seen) {
@@ -137,7 +148,7 @@ class Helper {
 
   /// Tells Pacemaker that the server has failed. An operation that stops it on purpose ends the helper first.
   void report_failure() {
-    if (!settings_.report_faults || !agents::pacemaker_called(call_.environment())) return;
+    if (!is_new_state_ || !settings_.report_faults || !agents::pacemaker_called(call_.environment())) return;
     operations::step_aside(instance_.ports(), never);
     if (const auto reported = agents::report_failure(call_); !reported)
       call_.log().warning("{}; the next monitor will report it", reported.error().what);
@@ -191,6 +202,7 @@ class Helper {
   const ServerProcess process_;
   InstanceState state_ = InstanceState::starting;  // at the last sample
   Time since_{};
+  bool is_new_state_ = false;
   bool may_answer_ = false;  // nothing urgent is to be done
   Result<agents::MonitorRequests> monitors_ = agents::MonitorRequests::open(call_.agent_name(), call_.environment());
 
