@@ -12,6 +12,7 @@
 #include "common/client/manager.hpp"
 #include "common/client/stored_attribute.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/interrupt.hpp"
 #include "common/wire/codec.hpp"
 #include "health/failures.hpp"
 #include "health/status.hpp"
@@ -150,8 +151,10 @@ Handovers handovers(const health::Situation& situation, const mysql::AdminReques
   return all;
 }
 
-int ask_for_force(ToolContext& here, const std::string& why) {
-  here.err += fmt::format("{}: {}\nNothing was changed. Wait or fix this first, or add --force.\n", systole_tool, why);
+int ask_for_force(ToolContext& here, const Error& why) {
+  if (why.code == mysql::errc::interrupted) return interrupted_exit_code;
+  here.err +=
+      fmt::format("{}: {}\nNothing was changed. Wait or fix this first, or add --force.\n", systole_tool, why.what);
   return exit_code::needs_force;
 }
 
@@ -243,6 +246,20 @@ int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
   return exit_code::timeout;
 }
 
+Result<void> check_destination(DaemonLink& daemon, const std::string& resource, const std::string& node) {
+  auto situation = gather_situation(daemon);
+  const auto target = situation ? find_target(*situation, resource, node) : situation.error();
+  if (!target) return target.error();
+  const cib::Location wanted = constraint(*target, {.resource = resource, .node = node});
+  std::erase_if(situation->configuration.locations,
+                [&](const cib::Location& each) { return is_own(each, target->id); });
+  if (const auto endings = health::endings_with(*situation, wanted); !endings.empty())
+    return Error{Errc::refused, fmt::format("{} would stop: {}", endings.front().resource, endings.front().why)};
+  const std::string why = health::why_not_there(*situation, wanted);
+  if (why.empty()) return {};
+  return Error{Errc::refused, fmt::format("{} cannot move to {} now: {}", target->id, node, why)};
+}
+
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause) {
   if (options.clear && options.resource.empty()) return clear_moves(here, "");
   if (options.resource.empty()) return usage(here, systole_tool, "move: the resource is missing");
@@ -265,7 +282,8 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
       return code;
   if (const std::string why = options.force || options.node.empty() ? "" : health::why_not_there(*situation, wanted);
       !why.empty())
-    return ask_for_force(here, fmt::format("{} cannot move to {} now: {}", target->id, options.node, why));
+    return ask_for_force(here,
+                         {Errc::refused, fmt::format("{} cannot move to {} now: {}", target->id, options.node, why)});
   const auto moves = [&](const std::string& id, const std::string& primary) {
     const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
     return !options.force && primary != options.node && top != nullptr && cib::id_of(*top).value == target->id;
@@ -273,7 +291,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   const Handovers requests =
       handovers(*situation, {.kind = mysql::AdminRequest::Kind::move, .node = options.node}, moves);
   if (options.dry_run) {
-    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error().what);
+    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error());
     situation->configuration.locations.push_back(wanted);
     return options.dry_run(*situation);
   }
@@ -285,7 +303,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
     if (!forgotten) return fail(here, systole_tool, forgotten.error());
     return answer(here, change(*here.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s)));
   });
-  if (!moved) return ask_for_force(here, moved.error().what);
+  if (!moved) return ask_for_force(here, moved.error());
   if (*moved != exit_code::ok) return *moved;
   here.out += options.node.empty() ? fmt::format("{} moves away from {}.", target->id, target->now_on)
                                    : fmt::format("{} {} on {}.", target->id,
@@ -324,13 +342,13 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
   };
   const Handovers requests = handovers(*situation, {.kind = mysql::AdminRequest::Kind::standby}, moves);
   if (options.dry_run) {
-    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error().what);
+    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error());
     return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
   }
   const auto kept = hand_over(*here.daemon, *situation, requests, [&] {
     return keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node);
   });
-  if (!kept) return ask_for_force(here, kept.error().what);
+  if (!kept) return ask_for_force(here, kept.error());
   if (*kept != exit_code::ok) return *kept;
   here.out += options.off
                   ? fmt::format("{} may run resources again.\n", attribute.node)

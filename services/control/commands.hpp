@@ -26,6 +26,9 @@ struct MoveOptions {
   DryRun dry_run = {};
 };
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
+/// Errc::refused: the configuration would keep the resource away from the node, or a service would end. Earlier moves
+/// do not count.
+Result<void> check_destination(DaemonLink& daemon, const std::string& resource, const std::string& node);
 
 struct StandbyOptions {
   std::string node;  // "" is the local node

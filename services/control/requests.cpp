@@ -90,6 +90,8 @@ Result<int> hand_over(DaemonLink& daemon, const health::Situation& situation, co
       if (const auto ready = filed.back().await(mysql::AdminRequest::Stage::yielding); !ready)
         return cannot_yield(resource, ready.error());
     }
+    for (mysql::FiledRequest& each : filed)  // it may have failed while a later one was checked
+      if (const auto ready = each.await(mysql::AdminRequest::Stage::yielding); !ready) return ready;
     return {};
   };
   const auto ready = await_all();

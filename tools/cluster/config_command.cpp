@@ -376,11 +376,11 @@ class ConfigCommand {
     if (!was_request) return was_request.error();
     if (document == now_.document) return {};
     const auto patched = *was_request ? Result<void>() : patch_cib(daemon_, now_.document, document);
-    return patched ? await_reaction() : patched;
+    return patched ? await_reaction(in_cib) : patched;
   }
 
-  /// Waits while the databases restart their servers for new options. Returns whether one has.
-  Result<bool> await_restarts() const {
+  /// Waits while the changed databases restart their servers for new options. Returns whether one has.
+  Result<bool> await_restarts(const std::vector<CibSetting>& changed) const {
     constexpr Duration request_due = 45s;  // a helper first keeps the result of the previous request for a while
     const Time end = boot_time() + 1h;
     bool is_announced = false;
@@ -388,11 +388,14 @@ class ConfigCommand {
       const auto situation = control::gather_situation(daemon_);
       if (!situation) return situation.error();
       std::vector<std::string> old;
-      for (const auto& [id, facts] : situation->databases)
+      for (const auto& [id, facts] : situation->databases) {
+        const auto is_its = [prefix = id + "."](const CibSetting& each) { return each.name.starts_with(prefix); };
+        if (std::ranges::none_of(changed, is_its)) continue;
         for (const auto& [node, report] : facts.reports) {
           if (report.tasks.awaits_restart) old.push_back(fmt::format("{} on {}", id, node));
           if (report.tasks.request) due = boot_time() + request_due;
         }
+      }
       if (old.empty()) return is_announced;
       if (!std::exchange(is_announced, true)) tell_("\nThe cluster restarts the database servers in turn.\n");
       if (!pause_for(500ms, std::min(due, end)))
@@ -401,11 +404,11 @@ class ConfigCommand {
     }
   }
 
-  Result<void> await_reaction() const {
+  Result<void> await_reaction(const std::vector<CibSetting>& changed) const {
     Result<void> idle;
     for (bool restarts = true; idle && restarts;) {  // a server that changes its role reports nothing for a moment
       idle = control::wait_until_idle(true, 10min);
-      const auto restarted = idle ? await_restarts() : idle.error();
+      const auto restarted = idle ? await_restarts(changed) : idle.error();
       if (!restarted) idle = restarted.error();
       restarts = restarted && *restarted;
     }

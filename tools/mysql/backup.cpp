@@ -109,7 +109,7 @@ class BackupRun {
     if (!log) return log.error();
     if (up_to) log->committed = *up_to;
     const auto count = archive_log(*log, owner_, *newest_);
-    if (!count && count.error().code != Errc::refused) return count.error();
+    if (!count && count.error().code != mysql::errc::archive_ended) return count.error();
     if (!count) {
       say(fmt::format("Note: {}.\n", count.error().what));
       newest_.reset();

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "agents/mysql/binlog/transactions.hpp"
+#include "agents/mysql/protocol/errors.hpp"
 #include "common/base/text.hpp"
 #include "common/os/local_time.hpp"
 
@@ -22,7 +23,7 @@ Result<MappedFile> map_as(const mysql::Owner& owner, const std::string& path) {
 }
 
 Error archive_ends(const Backup& backup, std::string_view why) {
-  return {Errc::refused, fmt::format("the archive of '{}' has ended, because {}", backup.path, why)};
+  return {mysql::errc::archive_ended, fmt::format("the archive of '{}' has ended, because {}", backup.path, why)};
 }
 
 /// Returns the number of the newest file with which the archive can continue.

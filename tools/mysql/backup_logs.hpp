@@ -26,7 +26,7 @@ struct ServerLog {
 Result<ServerLog> ask_server_log(const OwnServer& server, std::uint64_t rewinds);
 
 /// Appends the transactions up to `log.committed` to the backup, and writes its manifest. Returns their number.
-/// Errc::refused: the log does not continue the archive, and never will.
+/// errc::archive_ended: the log does not continue the archive, and never will.
 Result<std::uint64_t> archive_log(const ServerLog& log, const mysql::Owner& owner, Backup& backup);
 
 /// The first thing that a restore leaves out. Without a time and a GTID, that is nothing.

@@ -36,7 +36,7 @@ Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, 
   if (ended) return last.stage == Stage::done ? Result<void>() : Error{Errc::refused, last.why};
   if (const auto withdrawn = request->withdraw(); !withdrawn)
     return Error{ended.error().code, fmt::format("{}; the cluster may still continue", ended.error().what)};
-  if (ended.error().code != Errc::refused) return ended.error();
+  if (ended.error().code != mysql::errc::operation_failed) return ended.error();
   return Error{Errc::refused, fmt::format("the server on {} does not start ({}). Correct the cause there, for example "
                                           "in my.cnf, and run 'systole cleanup {}'",
                                           last.node, ended.error().what, names.resource)};

@@ -114,7 +114,7 @@ class Failures {
     for (const SetupFailure& each : now()) {
       if (!said_.insert(each.operation + each.reason).second) continue;
       if (each.fatal || each.operation == must_succeed_)
-        return Error{Errc::refused, fmt::format("{}: {}", each.operation, each.reason)};
+        return Error{mysql::errc::operation_failed, fmt::format("{}: {}", each.operation, each.reason)};
       say(fmt::format("     {} failed: {}\n", each.operation, each.reason));
       last_ = fmt::format("; {} failed: {}", each.operation, each.reason);
     }

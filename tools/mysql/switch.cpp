@@ -69,16 +69,6 @@ std::string refusal_of_witness(const ToolContext& here) {
                      join(others, " or "));
 }
 
-Result<std::string> clone_of(const std::string& resource) {
-  const auto literal = xpath_literal(resource);
-  if (!literal) return Error{Errc::invalid, fmt::format("'{}' is not a valid resource name", resource)};
-  const auto clone = query_cib(fmt::format("//clone[descendant::primitive[@id={}]]", *literal));
-  if (!clone) return clone.error();
-  const auto id = cib::select_first(*clone, "//clone", "id");
-  if (!id) return Error{Errc::not_found, fmt::format("{} is not part of a clone", resource)};
-  return *id;
-}
-
 bool is_switched(const MysqlView& view, const std::string& target) {
   return leads(view, target) && !view.record.in_sync.empty();
 }
@@ -99,17 +89,12 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
                              "skips this check)",
                              target)};
   if (!crmd_answers()) return {};
-  const auto clone = clone_of(view.resource);
-  if (!clone) return clone.error();
-  const control::MoveOptions trial{.resource = *clone, .node = target, .dry_run = [](const auto&) { return 0; }};
+  SocketLink daemon;
   // The manager may learn only a moment later that the replica can be promoted.
-  Result<void> possible;
-  const Time end = boot_time() + refusal_timeout;
-  do {
-    possible = run_command([&](ToolContext& here) { return control::move_resource(here, trial, {}); });
-  } while (!possible && pause_for(switch_poll, end));
-  const auto turn = possible ? possible : mysql::check_turn({}, facts_of(view));
-  return turn ? possible : turn;
+  for (const Time end = boot_time() + refusal_timeout;;)
+    if (auto possible = control::check_destination(daemon, view.resource, target);
+        possible || !pause_for(switch_poll, end))
+      return possible;
 }
 
 /// Waits for the canary's first result: some networks do not let an address move.
@@ -146,7 +131,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
     return exit_code::error;
   };
   auto target = switch_target(view, options.to);
-  if (!target && target.error().code == Errc::refused)
+  if (!target && view.record.exists() && !view.cut_off)
     await(read_view, boot_time() + refusal_timeout, [&](const MysqlView& now) {
       view = now;
       target = switch_target(view, options.to);

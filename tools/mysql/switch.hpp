@@ -18,9 +18,6 @@ Result<bool> read_cut_off(const ToolContext& here);
 /// Returns why this node is the wrong one for a command about its database: it is a witness; "" if it is not.
 std::string refusal_of_witness(const ToolContext& here);
 
-/// Returns the id of the clone that contains the resource.
-Result<std::string> clone_of(const std::string& resource);
-
 /// Polls until `reached` returns true for a view that could be read. Returns false after Ctrl-C or at the deadline.
 bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached);
 

@@ -81,7 +81,7 @@ class RequestSteps {
     // step, and may take long.
     if (request_.stage != Stage::filed && request_.stage != Stage::restarting &&
         !is_under_way(request_, record_, facts_.now_s - late_step_s))
-      return fail("it has expired while no helper ran on " + facts_.self);
+      return fail("it has expired, because no helper could continue it: see the log on " + facts_.self);
     switch (request_.stage) {
       case Stage::filed:
         return is_overdue() ? fail("it was filed too long ago, or the nodes' clocks differ")
@@ -155,13 +155,21 @@ class RequestSteps {
     const auto target = switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
-    // The check would find this, too, but the dry run of these commands ends before it.
-    const Report& successor = database_.reports.at(*target);
-    const auto lag_s = std::max<std::int64_t>(successor.behind_s, successor.metrics.lag_s);
-    if (request_.yields() && lag_s >= long_lag_s)
-      return wait(
-          fmt::format("{} is {} s or more behind, and clients would wait until it has caught up", *target, lag_s));
+    if (const std::string why = request_.yields() ? objection_in_reports(*target) : ""; !why.empty()) return wait(why);
     return enter(request_.skips_checks ? switching() : Stage::checking, *target);
+  }
+
+  /// What the dry run can know without asking the servers.
+  std::string objection_in_reports(const std::string& target) const {
+    const Report& report = database_.reports.at(target);
+    if (const auto lag_s = std::max<std::int64_t>(report.behind_s, report.metrics.lag_s); lag_s >= long_lag_s)
+      return fmt::format("{} is {} s or more behind, and clients would wait until it has caught up", target, lag_s);
+    if (is_older(releases_, facts_.self, target))
+      return fmt::format("{} could not follow the newer series on {}: see 'systole mysql upgrade'", facts_.self,
+                         target);
+    if (is_closed_to_clients(database_, target))
+      return fmt::format("clients could probably not connect to {0}: check the firewall on {0}", target);
+    return {};
   }
 
   AdminRequest continue_restart() {
@@ -599,6 +607,7 @@ void RequestPolicy::advance() {
   RequestFacts facts{.self = instance_.self(),
                      .database = {newer(*record, *own), *reports},
                      .now_s = instance_.manager.wall_seconds()};
+  drop_outdated(facts.database, facts.self, facts.now_s);
   AdminRequest next = request_->stage == Stage::checking ? *request_ : next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
   if (next.stage == Stage::checking) {  // the check changes nothing, so it may begin before its stage is stored

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The error codes of the database code on which callers act, beside those of Errc. The agent never acts on
+// The error codes of the database code on which callers act, beside those of Errc. No caller acts on
 // Errc::refused: it only means that a person must read the text.
 #pragma once
 
@@ -17,5 +17,9 @@ inline constexpr Errc conflict{102};
 inline constexpr Errc locked{103};
 /// The user has pressed Ctrl-C.
 inline constexpr Errc interrupted{104};
+/// An operation that a command waits for has failed.
+inline constexpr Errc operation_failed{105};
+/// The binary log does not continue a backup's archive, and never will.
+inline constexpr Errc archive_ended{106};
 
 }  // namespace systole::mysql::errc

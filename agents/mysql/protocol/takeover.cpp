@@ -229,7 +229,10 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   const Record& record = facts.record;
   if (has(facts.outdated, node)) return Obstacle{outdated_words(node), ""};
   const auto reported = facts.reports.find(node);
-  const Report report = reported == facts.reports.end() ? Report{} : reported->second;
+  if (reported == facts.reports.end())
+    return Obstacle{fmt::format("no database reports from {}", node),
+                    fmt::format("'systole why {}' says why", resource)};
+  const Report& report = reported->second;
   const bool runs = report.kind != Report::Kind::down;
   if (!report.progress.empty()) return Obstacle{fmt::format("{} {}", node, report.progress), "", true};
   if (!runs && !report.wants_copy)

@@ -18,12 +18,13 @@ class SimulatedCommand final : public mysql::CommandPort {
       : cluster_(cluster), n_(n), name_(std::move(name)), overlooked_(std::move(overlooked)) {}
 
   Result<std::optional<mysql::AdminRequest>> read(const std::string& node, mysql::RequestSlot slot) override {
-    if (node == overlooked_) return std::optional<mysql::AdminRequest>();
+    if (is_filed_ && cluster_.dice_.chance(1, 20)) return Error{Errc::timeout, "no answer"};
+    if (!is_filed_ && node == overlooked_) return std::optional<mysql::AdminRequest>();
     return mysql::parse_admin_request(cluster_.attribute(n_, request_attribute(resource, slot))[node]);
   }
   Result<void> write(const std::string& node, mysql::RequestSlot slot,
                      const std::optional<mysql::AdminRequest>& request) override {
-    overlooked_.clear();
+    is_filed_ = true;
     cluster_.ask(n_, wire::ipc::SetAttribute{
                          request_attribute(resource, slot), node, request ? to_string(*request) : "", {}, true});
     return {};
@@ -36,8 +37,8 @@ class SimulatedCommand final : public mysql::CommandPort {
  private:
   Cluster& cluster_;
   const int n_;
-  const std::string name_;
-  std::string overlooked_;
+  const std::string name_, overlooked_;
+  bool is_filed_ = false;
 };
 
 }  // namespace

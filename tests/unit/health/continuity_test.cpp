@@ -63,7 +63,16 @@ TEST_F(EndingTest, switchover_to_a_lagging_replica_needs_force) {
   EXPECT_EQ(to_standby("n1"), 107);
   EXPECT_TRUE(has_facts(here.err, {"n2", "20 s", "would wait"}));
   EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_TRUE(check_destination(daemon, "db", "n2")) << "'mysql switch --yes' skips the check of the lag";
   EXPECT_EQ(to_standby("n1", true), 0) << here.err;
+}
+
+TEST_F(EndingTest, switchover_to_a_newer_series_needs_force) {
+  record("n2");
+  notify("n1", "primary 3.7 runs=10.11.1");
+  notify("n2", "replica 3.7 streams runs=11.8.1");
+  EXPECT_EQ(to_standby("n1"), 107);
+  EXPECT_TRUE(has_facts(here.err, {"n1", "could not follow"}));
 }
 
 TEST_F(EndingTest, standby_of_the_primary_excludes_a_move) {

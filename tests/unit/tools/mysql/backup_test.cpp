@@ -5,6 +5,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "agents/mysql/protocol/errors.hpp"
 #include "common/os/files.hpp"
 #include "tests/unit/agents/mysql/log_maker.hpp"
 #include "tools/mysql/backup_logs.hpp"
@@ -106,11 +107,11 @@ TEST_F(MysqlArchive, skips_a_transaction_that_a_crash_has_cut) {
 TEST_F(MysqlArchive, ends_at_a_gap_or_another_history) {
   Backup backup = add_backup("0-1-2", 50);
   add_log(4, 6);
-  EXPECT_EQ(archive(backup, "0-1-6").error().code, Errc::refused);
+  EXPECT_EQ(archive(backup, "0-1-6").error().code, mysql::errc::archive_ended);
   backup.archived = at("0-1-5");
-  EXPECT_EQ(archive(backup, "0-7-6", "0-1-4,0-7-6").error().code, Errc::refused);
+  EXPECT_EQ(archive(backup, "0-7-6", "0-1-4,0-7-6").error().code, mysql::errc::archive_ended);
   backup.rewinds = 1;
-  EXPECT_EQ(archive(backup, "0-1-6").error().code, Errc::refused);
+  EXPECT_EQ(archive(backup, "0-1-6").error().code, mysql::errc::archive_ended);
   EXPECT_TRUE(read_backup(backup.path).value().logs.empty());
 }
 
