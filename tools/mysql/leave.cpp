@@ -11,9 +11,11 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/store/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -227,7 +229,36 @@ Result<void> hand_over(const Leaving& it, Log& log) {
                            it.successor, serves.error().what)};
 }
 
-Result<void> act(const Leaving& it) {
+/// Takes the steps of mysql::leave_sync(), in the same order.
+Result<void> try_to_leave_sync(const Leaving& it, Log& log) {
+  const Environment env = process_environment();
+  const mysql::ClusterManager manager(env, log, it.names.resource);
+  const auto record = manager.record(boot_time() + tool_timeout);
+  if (!record) return record.error();
+  if (record->in_sync != it.cluster.self || !has(it.cluster.cib.nodes, record->primary)) return {};
+  if (const auto serves = check_serves(it, record->primary); !serves)
+    return Error{serves.error().code,
+                 fmt::format("this node's copy may be needed, because the primary {} does not serve: {}. Switch it on, "
+                             "or remove it from the cluster if it is gone for good",
+                             record->primary, serves.error().what)};
+  const mysql::Record without = mysql::with_in_sync(*record, "");
+  const Time deadline = boot_time() + tool_timeout;
+  return run_steps({[&] { return mysql::OwnCopy(agents::paths_from(env), it.names.resource).keep(without); },
+                    [&] { return manager.publish(mysql::down_report(without, record->in_sync_id), deadline); },
+                    [&] { return mysql::share_record(manager, *record, without, deadline); }});
+}
+
+/// A replica that is stopped while no primary serves stays in the record. The primary's commits would wait for it
+/// forever, because the cluster no longer runs the agent here.
+Result<void> leave_sync(const Leaving& it, Log& log) {
+  const Time end = boot_time() + stop_timeout;
+  auto left = try_to_leave_sync(it, log);
+  if (!left) say(fmt::format("  - waiting: {}\n", left.error().what));
+  while (!left && pause_for(1s, end)) left = try_to_leave_sync(it, log);
+  return left;
+}
+
+Result<void> act(const Leaving& it, Log& log) {
   if (it.last) {
     if (const auto done = dissolve(it.names, it.cluster.crmd, it.server.settings.place(), ""); !done) return done;
     say(fmt::format("  - the cluster no longer has '{}'\n", it.names.clone()));
@@ -246,9 +277,11 @@ Result<void> act(const Leaving& it) {
   const bool is_stopped = is_absent(mysql::ServerProcess::find(it.server.settings.place()));
   if (!is_stopped && std::ranges::none_of(*services_now, &OwnService::active))
     return Error{Errc::exists, "the cluster has not stopped the server: see 'systole status'"};
+  const bool ended = it.last || !it.cluster.cib.resource;
+  if (is_stopped && !ended)
+    if (const auto done = leave_sync(it, log); !done) return done;
   if (is_stopped)
     if (const auto done = forget_replication(it); !done) return done;
-  const bool ended = it.last || !it.cluster.cib.resource;
   if (const auto done = forget_records(it.names, it.server.settings, it.cluster.self, ended); !done) return done;
   if (const auto done = give_back(it.names, it.drop_in, it.cluster.self); !done) return done;
   const std::string services = names_of(it.drop_in.services);
@@ -282,12 +315,12 @@ Result<void> act(const Leaving& it) {
 
 /// The primary's helper admits no other request meanwhile, such as a switchover to this node.
 Result<void> act_in_turn(const Leaving& it, Log& log) {
-  if (!it.listed || it.last) return act(it);
+  if (!it.listed || it.last) return act(it, log);
   const auto view = check_database(it.names.resource, process_environment(), log);
   if (!view) return view.error();
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::leave, .node = view->self};
   const auto admitted = carry_out(*view, request, mysql::AdminRequest::Stage::leaving);
-  return admitted ? act(it) : admitted;
+  return admitted ? act(it, log) : admitted;
 }
 
 Result<void> leave(const Leaving& it, Log& log) {
@@ -302,7 +335,7 @@ int finish_or_withdraw(const SetupOptions& options, Log& log) {
   const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
   if (!it.listed && !it.drop_in.fault.empty()) return refuse("leave", {it.drop_in.fault});
-  auto done = !it.listed && it.drop_in.ours ? act(it) : Result<void>();
+  auto done = !it.listed && it.drop_in.ours ? act(it, log) : Result<void>();
   if (done) done = Continuation(it.names.resource).remove(true);
   if (!done) complain(fmt::format("systole mysql leave: {}\n", done.error().what));
   return done ? exit_code::ok : exit_code::error;
