@@ -8,6 +8,7 @@ import signal
 import time
 import unittest
 
+from harness import small_var
 from harness.cluster import VIP
 from harness.lossless.grounds import CrmdGrounds, PacemakerGrounds
 from harness.programs import build_folder
@@ -24,19 +25,22 @@ NEIGHBOUR = """<primitive id="slow" class="ocf" provider="systole" type="Slow">
 AGENT = '#!/bin/sh\ncase $1 in start) touch /run/starts; exec sleep 3000;; monitor) exit 7;; esac\n'
 
 
-class Slow(unittest.TestCase):
+class Case(unittest.TestCase):
     def wait(self, condition, what):
         return wait_until(condition, PATIENCE, what, 0.3, self.pair.summary)
 
-    def begin(self, kind, *options):
+    def begin(self, kind, *options, small_disk=False):
         self.pair = kind(BUILD, f"sl{os.getpid() % 10000}", BUILD / "slow" / self._testMethodName, *options)
         if self.pair.missing():
             self.skipTest(self.pair.missing())
         self.addCleanup(self.pair.stop)
+        self.pair.small_disk = small_disk
         self.pair.build_up()
         self.primary = self.wait(self.pair.redundant, "a replica in sync")
         self.replica = self.pair.other(self.primary)
 
+
+class Slow(Case):
     def lose_primary_after_slow_write(self, on_fail="demote"):
         """Returns when the promotion has run out of time."""
         self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text",
@@ -122,6 +126,24 @@ class Slow(unittest.TestCase):
                   "the client's kernel to send what it has kept")
         self.wait(lambda: self.pair.sessions(self.primary) == [], "the session to end")
         self.assertEqual(self.pair.sql(self.primary, "SELECT COUNT(*) FROM demo.ledger", PATIENCE), [["0"]])
+
+
+class FullDisk(Case):
+    def test_a_replica_does_not_wait_for_its_sleeping_receiver(self):
+        """MariaDB's receiver checks only once a minute whether the disk has free space again."""
+        self.begin(CrmdGrounds, "witness", 3000, 2, small_disk=True)
+        session = Session(self.pair, self.primary, "root", "CREATE TABLE demo.large (id SERIAL, filler LONGBLOB)")
+        self.addCleanup(session.close)
+        rows = "SELECT COUNT(*) FROM demo.large"
+        self.wait(lambda: self.pair.sql(self.replica, rows), "the table")
+        small_var.fill(self.pair.rig, self.replica)
+        session.send(0, b"\x03INSERT INTO demo.large VALUES (1, REPEAT('x', 4 << 20))")
+        asleep = "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_IO' AND STATE LIKE '%free space'"
+        self.wait(lambda: self.pair.sql(self.replica, asleep), "the receiver to sleep")
+        small_var.free(self.pair.rig, self.replica)
+        self.wait(lambda: self.pair.sql(self.replica, rows) == [["1"]], "the row")
+        self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.primary)
+        self.assertIn("killing the server, because its replication hangs", self.pair.log_of(self.replica))
 
 
 if __name__ == "__main__":
