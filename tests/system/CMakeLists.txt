@@ -51,6 +51,11 @@ add_test(NAME shop_confined COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/confi
 set_tests_properties(shop_confined PROPERTIES COST 500 LABELS all TIMEOUT 3600 SKIP_RETURN_CODE 77)
 add_test(NAME shop_leave COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product})
 set_tests_properties(shop_leave PROPERTIES COST 300 LABELS all TIMEOUT 3600 SKIP_RETURN_CODE 77)
+foreach(kind mysql pacemaker)
+  add_test(NAME shop_leave_${kind} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product} --${kind})
+  set_tests_properties(shop_leave_${kind} PROPERTIES COST 600 LABELS all TIMEOUT 3600 SKIP_RETURN_CODE 77)
+endforeach()
+needs_mysql(shop_leave_mysql 8.4.2)
 add_test(NAME shop_month COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/month_test.py ${product})
 set_tests_properties(shop_month PROPERTIES COST 900 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77)
 

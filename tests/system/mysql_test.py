@@ -11,57 +11,12 @@ import unittest
 from harness import mysql
 from harness.programs import build_folder
 from harness.scenarios import NEW, SPENT, Scenarios, given
+from harness.system.mysql_package import install_mysql
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop_case import ShopCase
 
 FOLDER = build_folder("build/release")
 EARLIER, LATER = (mysql.FETCHED / release for release in ("8.0.33", "8.4.2"))
-PACKAGE = f"""set -e
-mkdir -p /tmp/p/DEBIAN /etc/mysql/{{conf.d,mysql.conf.d}}
-printf 'Package: mysql-server\\nVersion: 8.0\\nArchitecture: all\\nMaintainer: -\\nDescription: -\\n' \\
-  >/tmp/p/DEBIAN/control
-dpkg-deb --build /tmp/p && dpkg -i /tmp/p.deb
-useradd --system mysql
-install -d -o mysql -g mysql -m 700 /var/lib/mysql /var/log/mysql
-ln -s {EARLIER} /opt/mysql
-ln -s /opt/mysql/bin/mysqld /usr/sbin/
-ln -s /opt/mysql/bin/mysql /opt/mysql/bin/mysqlbinlog /usr/bin/
-printf '#!/bin/sh\\nMYSQL_TEST_LOGIN_FILE=/dev/null exec mysql "$@"\\n' >/usr/bin/mariadb  # for the shop's own commands
-chmod +x /usr/bin/mariadb
-/opt/mysql/bin/mysql_config_editor set --socket /nowhere  # MySQL's client prefers this to all option files
-printf '!includedir /etc/mysql/conf.d/\\n!includedir /etc/mysql/mysql.conf.d/\\n' >/etc/mysql/my.cnf
-cp /etc/mysql/my.cnf /etc/mysql/mysql.cnf
-update-alternatives --force --install /etc/mysql/my.cnf my.cnf /etc/mysql/mysql.cnf 200
-cat >/etc/mysql/mysql.conf.d/mysqld.cnf <<END
-[client]
-socket = /run/mysqld/mysqld.sock
-[mysqld]
-user = mysql
-basedir = /opt/mysql
-datadir = /var/lib/mysql
-socket = /run/mysqld/mysqld.sock
-pid-file = /run/mysqld/mysqld.pid
-bind-address = 127.0.0.1
-log_error = /var/log/mysql/error.log
-{mysql.SMALL}
-END
-cat >/lib/systemd/system/mysql.service <<END
-[Service]
-User=mysql
-ExecStart=/usr/sbin/mysqld
-ExecStartPost=sh -c 'until [ -S /run/mysqld/mysqld.sock ]; do sleep 0.1; done'
-RuntimeDirectory=mysqld
-Restart=on-failure
-[Install]
-WantedBy=multi-user.target
-END
-cat >/tmp/first.sql <<END
-{mysql.ROOT_SQL}
-END
-mysqld --initialize-insecure --init-file=/tmp/first.sql
-systemctl enable --now mysql
-sync
-"""
 
 
 class OnMysql(ShopCase, Scenarios):
@@ -70,7 +25,7 @@ class OnMysql(ShopCase, Scenarios):
         packages = FOLDER if any(FOLDER.glob("*.deb")) else make_packages("deb", FOLDER)
         cls.open_shop(packages, shared=mysql.FETCHED)
         for name in ("db1", "db2"):
-            cls.shop.machine(name).run("bash", "-c", PACKAGE, timeout=600)
+            install_mysql(cls.shop.machine(name), EARLIER)
 
     @given(NEW, leaves="MySQL 8.0")
     def test_two_machines_become_a_pair_without_mariadb(self):

@@ -77,6 +77,11 @@ class ShopCase(unittest.TestCase):
             self.at(former, "systole mysql archives")
         self.until_well(primary)
 
+    def until_redundant(self):
+        """Waits until all is well after a fault that may have moved the primary."""
+        primary = re.search(r"Promoted (\w+)", self.until_status("db1", 0, "2 usable copies", "Promoted"))[1]
+        self.until_rejoined("db1" if primary == "db2" else "db2", primary)
+
     def until_ordered(self):
         """Waits until an order is acknowledged that begins now."""
         begun = time.time()
