@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Nodes on which MariaDB is installed as Debian's packages do it, in a cluster without resources: the initial state for
-`systole mysql create` and `join`. The nodes have no systemd, so the server's service is an init script."""
+`systole mysql create` and `join`. The nodes have no systemd, so the server's service is an init script.
+MySQL gets the same layout."""
 import os
 import pathlib
 import threading
 import time
 import unittest
 
+from harness import mysql
 from harness.cases import PATIENCE
 from harness.cluster import Cluster
 from harness.mariadb import DATABASE_SQL, MARIADB
@@ -22,10 +24,18 @@ SERVER_CNF = """[server]
 [mysqld]
 pid-file = /run/mysqld/mysqld.pid
 basedir = /usr
-bind-address = 127.0.0.1
 expire_logs_days = 10
+bind-address = 127.0.0.1
 character-set-server = utf8mb4
 [mariadb]
+"""
+MYSQL_CNF = mysql.SMALL + """basedir = {}
+datadir = /var/lib/mysql
+log-error = /var/log/mysql.log
+socket = /run/mysqld/mysqld.sock
+[client]
+socket = /run/mysqld/mysqld.sock
+[mysqld]
 """
 SERVICE = """#!/bin/sh
 ### BEGIN INIT INFO
@@ -59,6 +69,10 @@ USER_SQL = "".join(line + "\n" for line in DATABASE_SQL.splitlines() if "repl" n
 class Debian:
     """A mixin for clusters of any cluster manager."""
 
+    @property
+    def service(self):
+        return f"/etc/init.d/{self.product}"
+
     def write_settings(self, node, number, key):
         super().write_settings(node, number, key)
         etc = self.rig.disk(node, "etc")
@@ -67,19 +81,27 @@ class Debian:
         (etc / "mysql/mariadb.cnf").write_text(MY_CNF)
         (etc / "mysql/my.cnf").unlink()
         (etc / "mysql/my.cnf").symlink_to("/etc/mysql/mariadb.cnf")
-        (etc / "mysql/mariadb.conf.d/50-server.cnf").write_text(SERVER_CNF)
+        settings, script = SERVER_CNF, SERVICE
+        if self.is_mysql:
+            settings = settings.replace("basedir = /usr\nexpire_logs_days = 10\n", MYSQL_CNF.format(mysql.prefix()))
+            script = script.replace("mariadbd", "mysqld").replace("mariadb", "mysql")
+        (etc / "mysql/mariadb.conf.d/50-server.cnf").write_text(settings)
         for level in "0123456S":
             (etc / f"rc{level}.d").mkdir(exist_ok=True)
         (etc / "init.d").mkdir(exist_ok=True)
-        (etc / "init.d/mariadb").write_text(SERVICE)
-        (etc / "init.d/mariadb").chmod(0o755)
+        (etc / "init.d" / self.product).write_text(script)
+        (etc / "init.d" / self.product).chmod(0o755)
 
     def install(self, node):
         """Does what the package's scripts do: creates a database, and enables and starts the service."""
-        self.at(node, "mariadb-install-db", "--user=mysql", "--skip-test-db")
-        self.at(node, "update-rc.d", "mariadb", "defaults")
-        self.at(node, "update-rc.d", "mariadb", "enable")
-        self.at(node, "/etc/init.d/mariadb", "start")
+        if self.is_mysql:
+            self.at(node, "tee", "/tmp/first.sql", data=mysql.ROOT_SQL)
+            self.at(node, "mysqld", "--user=mysql", "--initialize-insecure", "--init-file=/tmp/first.sql")
+        else:
+            self.at(node, "mariadb-install-db", "--user=mysql", "--skip-test-db")
+        self.at(node, "update-rc.d", self.product, "defaults")
+        self.at(node, "update-rc.d", self.product, "enable")
+        self.at(node, self.service, "start")
 
     def at_once(self, act):
         """Runs act(node) on all nodes at the same time."""
@@ -94,10 +116,10 @@ class Debian:
         return done.returncode, done.stdout + done.stderr
 
     def service_runs(self, node):
-        return self.at(node, "/etc/init.d/mariadb", "status", check=False).returncode == 0
+        return self.at(node, self.service, "status", check=False).returncode == 0
 
     def service_begins_at_boot(self, node):
-        return any(self.rig.disk(node, "etc/rc3.d").glob("S??mariadb"))
+        return any(self.rig.disk(node, "etc/rc3.d").glob(f"S??{self.product}"))
 
     def cib(self, node="n1"):
         return self.at(node, "cibadmin", "--query").stdout

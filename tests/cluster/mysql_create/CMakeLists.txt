@@ -24,5 +24,9 @@ add_test(NAME one_command_killed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(one_command_killed PROPERTIES COST 400 LABELS all TIMEOUT 3600)
 add_test(NAME one_command_power_loss COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} PowerLoss)
 set_tests_properties(one_command_power_loss PROPERTIES COST 1000 LABELS all TIMEOUT 3600)
+add_test(NAME one_command_power_loss_mysql COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product}
+  --mysql PowerLoss)
+needs_mysql(one_command_power_loss_mysql 8.4.2)
+set_tests_properties(one_command_power_loss_mysql PROPERTIES COST 1200)
 add_test(NAME mysql_leave COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product})
 set_tests_properties(mysql_leave PROPERTIES COST 70 LABELS cluster TIMEOUT 900)

@@ -3,11 +3,12 @@
 """One command on each of three machines makes a pair with a witness. Afterwards its members, times and key are changed
 while clients write, and the primary must stay where it is.
 
-usage: one_command_test.py BUILD_FOLDER [unittest's arguments]"""
+usage: one_command_test.py BUILD_FOLDER [--mysql] [unittest's arguments]"""
 import itertools
 import json
 import os
 import re
+import sys
 import time
 import unittest
 
@@ -21,6 +22,7 @@ from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
+ON_MYSQL = "--mysql" in sys.argv and not sys.argv.remove("--mysql")
 PATIENCE = 180  # s
 LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
 INVITATION = "etc/systole/invitation"
@@ -39,7 +41,8 @@ esac
 
 
 class BareMachines(Fenced, Debian, Cluster):
-    """n1 and n2 have MariaDB. n3 and n4 have nothing yet."""
+    """n1 and n2 have a server. n3 and n4 have nothing yet."""
+    product = "mysql" if ON_MYSQL else "mariadb"
 
     def write_settings(self, node, number, key):
         super().write_settings(node, number, key)
@@ -503,6 +506,7 @@ class PowerLoss(Unattended):
             change.run_to(f"(changing the settings.*){{{number}}}")
             change.signal("CONT")
             self.cycle_power("n1")
+            self.pair.systole("n1", "archives")  # rolled-back writes are a warning until they are listed
             self.pair.children.pop("stepped").wait()
             self.until_ended("n1")
             check()
