@@ -254,8 +254,18 @@ Result<void> leave_sync(const Leaving& it, Log& log) {
   const Time end = boot_time() + stop_timeout;
   auto left = try_to_leave_sync(it, log);
   if (!left) say(fmt::format("  - waiting: {}\n", left.error().what));
-  while (!left && pause_for(1s, end)) left = try_to_leave_sync(it, log);
+  while (!left && not_interrupted() && pause_for(1s, end)) left = try_to_leave_sync(it, log);
   return left;
+}
+
+/// A failover can promote this node just before the configuration is changed. The command is withdrawn then.
+Result<void> stay_if_promoted(const Leaving& it, Log& log) {
+  const auto view = check_database(it.names.resource, process_environment(), log, Tolerates::old_reports);
+  if (!view) return view.error();
+  if (view->record.primary != view->self) return {};
+  const auto listed = modify_cib(joined_xml(it.names, view->self, other_copies(it.cluster).size() + 1));
+  if (!listed) return listed;
+  return Error{Errc::refused, view->self + " has become the primary meanwhile, so it stays in the cluster"};
 }
 
 Result<void> act(const Leaving& it, Log& log) {
@@ -278,8 +288,10 @@ Result<void> act(const Leaving& it, Log& log) {
   if (!is_stopped && std::ranges::none_of(*services_now, &OwnService::active))
     return Error{Errc::exists, "the cluster has not stopped the server: see 'systole status'"};
   const bool ended = it.last || !it.cluster.cib.resource;
-  if (is_stopped && !ended)
+  if (is_stopped && !ended) {
+    if (const auto may_go = stay_if_promoted(it, log); !may_go) return may_go;
     if (const auto done = leave_sync(it, log); !done) return done;
+  }
   if (is_stopped)
     if (const auto done = forget_replication(it); !done) return done;
   if (const auto done = forget_records(it.names, it.server.settings, it.cluster.self, ended); !done) return done;

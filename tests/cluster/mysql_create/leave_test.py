@@ -24,6 +24,13 @@ class Leave(PairTest):
         self.assertIn(f"systole node remove {silent}", said)
         self.assertIn('id="db-clone"', self.pair.cib(node))
 
+    def assert_primary_stays(self, node):
+        """As if the node had been promoted just before an interrupted command changed the configuration."""
+        self.pair.at(node, "cibadmin", "--delete", "--xpath", f"//rsc_location//expression[@value='{node}']")
+        self.wait(lambda: not self.pair.server(node), "the stop")
+        self.assertIn("stays in the cluster", self.systole(node, "leave", "--yes")[1])
+        self.wait(lambda: self.pair.role(node) == "primary", "the return of the primary")
+
     def has_lost(self, node, other):
         """Returns whether the node leads the cluster without the other one, and has started its server."""
         asked = ("attrd_updater", "--query", "--all", "--name", "db-report")
@@ -39,6 +46,7 @@ class Leave(PairTest):
 
         self.pair.at("n1", "systole", "standby", "n2")
         self.wait(lambda: self.pair.record("n2")["s"] == "-" and not self.pair.server("n2"), "n2 to be outdated")
+        self.assert_primary_stays("n1")
         self.pair.rig.poweroff("n1")
         self.wait(lambda: self.pair.at("n2", "systole", "standby", "--off", "n2", check=False).returncode == 0,
                   "n2 to lead")
