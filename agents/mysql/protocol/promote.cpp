@@ -30,8 +30,10 @@ class Promotion {
     if (status->is_writable()) {
       const auto closed = instance_.server.close_if_replica(within(instance_.sql_timeout));
       if (!closed) return failure(closed.error().what);
-      if (!*closed) return {};  // it is promoted already
-      instance_.warn(std::string(opened_replica_closed));
+      if (*closed) instance_.warn(std::string(opened_replica_closed));
+      status = instance_.server.status(within(instance_.sql_timeout));  // the helper may have closed it first
+      if (!status) return failure(status.error().what);
+      if (status->is_writable() && !*closed) return {};  // it is promoted already
     }
     if (!status->gap().empty())
       if (const auto marked = instance_.manifest.mark_incomplete(status->gap()); !marked)
@@ -83,6 +85,9 @@ class Promotion {
       if (permission.granted()) return Grant{*facts, permission};
       if (!permission.passing || !instance_.host.pause(retry_pause, end)) {
         probe("promotion refused");
+        if (facts && facts->other.disagrees)  // it shares its newer record only when its instance runs
+          instance_.warn_unless(instance_.manager.set_banned(other_node(*facts), false, within(tool_timeout)),
+                                "the other node may run the database again only later");
         return Error{Errc::refused, permission.why};
       }
       if (std::exchange(awaited, permission.why) != permission.why) instance_.note("the promotion waits: " + awaited);

@@ -46,9 +46,7 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{confirmation_});
   give_up_takeover(seen);
-  // Also before its promotion, which may need the newer record of a stopped node.
-  const bool is_primary = seen.writable || sync_.record().primary == instance_.self();
-  if (outcomes_.cluster && seen.answers && is_primary) let_stopped_nodes_return(*outcomes_.cluster);
+  if (outcomes_.cluster && seen.answers && seen.writable) let_stopped_nodes_return(*outcomes_.cluster);
   return std::exchange(outcomes_, {});
 }
 
