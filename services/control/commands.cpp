@@ -158,6 +158,28 @@ int ask_for_force(ToolContext& here, const Error& why) {
   return exit_code::needs_force;
 }
 
+/// Returns whether the resource is the database, or must run beside its primary.
+bool follows_primary(const cib::Configuration& configuration, const std::string& resource,
+                     const std::string& database) {
+  const cib::Resource *const top = cib::find_top(configuration, ResourceId{resource}), *const clone = cib::find_top(
+                                                                                           configuration,
+                                                                                           ResourceId{database});
+  return top == clone || std::ranges::any_of(configuration.colocations, [&](const cib::Colocation& each) {
+           return each.score == Score::infinity() && (each.with_role == "Promoted" || each.with_role == "Master") &&
+                  cib::find_top(configuration, each.resource) == top &&
+                  cib::find_top(configuration, each.with) == clone;
+         });
+}
+
+/// Returns exit code 107 and prints the reason if a service or a request needs the node.
+int check_standby(ToolContext& here, const Result<health::Situation>& situation, const std::string& node) {
+  if (!situation) return fail(here, systole_tool, situation.error());
+  for (const auto& [id, facts] : situation->databases)
+    if (const auto turn = mysql::check_turn({}, facts); !turn && facts.record.in_sync == node)
+      return ask_for_force(here, turn.error());
+  return refuse_to_end(here, health::endings_in_standby(*situation, node), "standby of " + node);
+}
+
 /// Waits until the cluster is idle and everything that worked before works again.
 int wait_for_service(ToolContext& here, Duration timeout, const Pause& pause, const health::StatusView& before) {
   return wait_until(here, timeout, pause, [&](const health::StatusView& now) -> std::string {
@@ -251,8 +273,7 @@ Result<void> check_destination(DaemonLink& daemon, const std::string& resource, 
   const auto target = situation ? find_target(*situation, resource, node) : situation.error();
   if (!target) return target.error();
   const cib::Location wanted = constraint(*target, {.resource = resource, .node = node});
-  std::erase_if(situation->configuration.locations,
-                [&](const cib::Location& each) { return is_own(each, target->id); });
+  std::erase_if(situation->configuration.locations, [&](const cib::Location& each) { return each.id == wanted.id; });
   if (const auto endings = health::endings_with(*situation, wanted); !endings.empty())
     return Error{Errc::refused, fmt::format("{} would stop: {}", endings.front().resource, endings.front().why)};
   const std::string why = health::why_not_there(*situation, wanted);
@@ -285,8 +306,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
     return ask_for_force(here,
                          {Errc::refused, fmt::format("{} cannot move to {} now: {}", target->id, options.node, why)});
   const auto moves = [&](const std::string& id, const std::string& primary) {
-    const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
-    return !options.force && primary != options.node && top != nullptr && cib::id_of(*top).value == target->id;
+    return !options.force && primary != options.node && follows_primary(situation->configuration, target->id, id);
   };
   const Handovers requests =
       handovers(*situation, {.kind = mysql::AdminRequest::Kind::move, .node = options.node}, moves);
@@ -333,10 +353,7 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
     return fail(here, systole_tool,
                 {Errc::invalid, fmt::format("{} is a witness, which runs no resources", attribute.node)});
   if (!options.off && !options.force)
-    if (const int code = refuse_to_end(here, health::endings_in_standby(*situation, attribute.node),
-                                       fmt::format("standby of {}", attribute.node));
-        code != 0)
-      return code;
+    if (const int code = check_standby(here, situation, attribute.node); code != 0) return code;
   const auto moves = [&](const std::string&, const std::string& primary) {
     return !options.off && !options.force && primary == attribute.node;
   };
@@ -346,7 +363,9 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
     return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
   }
   const auto kept = hand_over(*here.daemon, *situation, requests, [&] {
-    return keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node);
+    // The requests take a while, in which another node may have gone into standby.
+    const int code = requests.empty() ? 0 : check_standby(here, gather_situation(*here.daemon), attribute.node);
+    return code != 0 ? code : keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node);
   });
   if (!kept) return ask_for_force(here, kept.error());
   if (*kept != exit_code::ok) return *kept;

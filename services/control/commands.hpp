@@ -26,8 +26,8 @@ struct MoveOptions {
   DryRun dry_run = {};
 };
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
-/// Errc::refused: the configuration would keep the resource away from the node, or a service would end. Earlier moves
-/// do not count.
+/// Errc::refused: the configuration would keep the resource away from the node, or a service would end. An earlier move
+/// to a node does not count.
 Result<void> check_destination(DaemonLink& daemon, const std::string& resource, const std::string& node);
 
 struct StandbyOptions {

@@ -388,9 +388,17 @@ class ConfigCommand {
       const auto situation = control::gather_situation(daemon_);
       if (!situation) return situation.error();
       std::vector<std::string> old;
+      std::string why = "see 'systole status'";
       for (const auto& [id, facts] : situation->databases) {
-        const auto is_its = [prefix = id + "."](const CibSetting& each) { return each.name.starts_with(prefix); };
+        const auto is_its = [prefix = id + "."](const CibSetting& each) {
+          return each.name == prefix + "additional_parameters" || each.name == prefix + "log";
+        };
         if (std::ranges::none_of(changed, is_its)) continue;
+        const auto last = daemon_.ask(wire::ipc::QueryAttribute{mysql::request_attribute(id), facts.record.primary});
+        const auto request =
+            last && !last->attributes.empty() ? mysql::parse_admin_request(last->attributes[0].value) : std::nullopt;
+        if (request && request->kind == mysql::AdminRequest::Kind::restart && !request->why.empty())
+          why = without_controls(request->why) + ". 'systole mysql restart' tries again";
         for (const auto& [node, report] : facts.reports) {
           if (report.tasks.awaits_restart) old.push_back(fmt::format("{} on {}", id, node));
           if (report.tasks.request) due = boot_time() + request_due;
@@ -399,8 +407,7 @@ class ConfigCommand {
       if (old.empty()) return is_announced;
       if (!std::exchange(is_announced, true)) tell_("\nThe cluster restarts the database servers in turn.\n");
       if (!pause_for(500ms, std::min(due, end)))
-        return Error{Errc::timeout,
-                     fmt::format("the cluster cannot restart {} now: see 'systole status'", join(old, " and "))};
+        return Error{Errc::timeout, fmt::format("the cluster cannot restart {} now: {}", join(old, " and "), why)};
     }
   }
 

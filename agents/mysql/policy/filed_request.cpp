@@ -24,9 +24,15 @@ Result<FiledRequest> FiledRequest::file(std::unique_ptr<CommandPort> port, const
 
 const AdminRequest& FiledRequest::poll() {
   constexpr Duration acceptance_timeout = 30s;  // a monitor may have to start the helper first
-  const auto stored = request_.is_open() ? port_->read(owner_, RequestSlot::current) : Error{};
+  constexpr Duration delivery_timeout = 5s;
+  if (!request_.is_open()) return request_;
+  const Duration age = port_->time() - filed_at_;
+  // The inbox disappears with its node. It is read first, because the helper empties it last.
+  const bool is_overdue = request_.stage == AdminRequest::Stage::filed && age > delivery_timeout;
+  const auto inbox = is_overdue ? port_->read(owner_, RequestSlot::inbox) : Error{};
+  const auto stored = port_->read(owner_, RequestSlot::current);
   if (!stored) return request_;
-  const bool is_late = port_->time() - filed_at_ > acceptance_timeout;
+  const bool is_late = age > acceptance_timeout || (inbox && !*inbox);
   const bool is_current = *stored && (*stored)->by == request_.by;
   const auto turn = is_current ? Result<void>() : check_turn(request_, *stored);
   if (is_current)

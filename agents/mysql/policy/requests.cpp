@@ -20,7 +20,7 @@ constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, rep
 constexpr Duration ban_again = 10s, upgrade_again = 5s;
 constexpr Duration reload_timeout = 5s;   // until all nodes have the same parameters
 constexpr std::int64_t late_step_s = 10;  // a running helper notices a timeout within this time
-constexpr std::int64_t long_lag_s = 10;
+constexpr std::int64_t long_lag_s = 10, demotion_due_s = 20;
 constexpr std::string_view helper_user = "systole@";
 
 /// The helper files no request while the result of another one is kept, so this delays the repetition of its own.
@@ -126,7 +126,7 @@ class RequestSteps {
         (is_own_turn && (request_.stage == Stage::following || request_.stage == Stage::restarting)) ||
         (request_.stage == Stage::switching && record_.primary == request_.node);
     if (has_switched ? !is_mine : is_mine && record_.epoch == request_.epoch) return {};
-    return fmt::format("{} was promoted meanwhile", record_.primary);
+    return fmt::format("{} was promoted {}meanwhile", record_.primary, is_mine ? "again " : "");
   }
 
   AdminRequest begin_next_step() {
@@ -274,6 +274,9 @@ class RequestSteps {
   }
 
   AdminRequest await_promotion() {
+    const bool serves = switch_target(database_, "", facts_.self) && record_.primary == facts_.self;
+    if (request_.yields() && serves && facts_.now_s - request_.since_s > demotion_due_s)
+      return fail("its command has not changed the configuration, or the change was undone");
     if (record_.primary == facts_.self)
       return record_.in_sync == request_.node ? wait(request_.node + " was not promoted")
                                               : fail(request_.node + " is no longer in sync");

@@ -83,6 +83,38 @@ TEST_F(EndingTest, standby_of_the_primary_excludes_a_move) {
   EXPECT_EQ(daemon.document.find("cli-prefer"), std::string::npos);
 }
 
+TEST_F(EndingTest, two_overlapping_standbys_never_end_the_database) {
+  record("n2");
+  notify("n1",
+         to_string(mysql::Report{.kind = mysql::Report::Kind::primary, .tasks = {.request = mysql::AdminRequest{}}}));
+  EXPECT_EQ(to_standby("n2"), 107);
+  EXPECT_TRUE(has_facts(here.err, {"under way"}));
+  record("n2");
+  daemon.on_attribute = [this] {
+    take_request();
+    daemon.status.nodes[NodeName{"n2"}].transient["standby"] = "on";
+  };
+  EXPECT_EQ(to_standby("n1"), 107);
+  EXPECT_FALSE(mysql::parse_admin_request(daemon.attributes[{"n1", "db-request"}])) << "it is withdrawn";
+}
+
+TEST_F(EndingTest, a_move_of_the_address_is_a_request) {
+  record("n2");
+  notify("n2", "replica 3.7 streams behind=20");
+  EXPECT_EQ(move_resource(here, {.resource = "vip", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_TRUE(has_facts(here.err, {"would wait"}));
+}
+
+TEST_F(EndingTest, a_ban_from_a_move_rules_a_switchover_out) {
+  record("n2");
+  daemon.change(R"(<constraints><rsc_location id="cli-ban-db-clone-on-n2" rsc="db-clone" role="Promoted" node="n2"
+    score="-INFINITY"/></constraints>)",
+                "constraints");
+  const auto possible = check_destination(daemon, "db", "n2");
+  ASSERT_FALSE(possible);
+  EXPECT_TRUE(has_facts(possible.error().what, {"cli-ban"}));
+}
+
 TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
   record("-");
   EXPECT_EQ(to_standby("n1", true), 0) << here.err;

@@ -55,7 +55,7 @@ TEST_F(AdminRequests, for_a_move_expire_without_their_command) {
   request.kind = AdminRequest::Kind::move;
   facts.objection = "";
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::yielding));
-  facts.now_s += 61;
+  facts.now_s += 21;
   EXPECT_EQ(step_while_healthy(), Stage::failed);
 }
 
