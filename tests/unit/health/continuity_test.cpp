@@ -112,7 +112,7 @@ TEST_F(EndingTest, a_ban_from_a_move_rules_a_switchover_out) {
                 "constraints");
   const auto possible = check_destination(daemon, "db", "n2");
   ASSERT_FALSE(possible);
-  EXPECT_TRUE(has_facts(possible.error().what, {"cli-ban"}));
+  EXPECT_TRUE(has_facts(possible.error().what, {"moved away", "cleared"}));
 }
 
 TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
