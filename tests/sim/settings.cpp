@@ -143,7 +143,7 @@ class SettingsWorld final : private World, private tools::SettingsPort {
       if (!reply) return reply.error();
       all.push_back({info_of(node), reply->exit_code == exit_code::ok});
     }
-    std::ranges::rotate(all, all.begin() + owner_->id.value);  // the request's own node comes last
+    std::rotate(all.begin(), all.begin() + owner_->id.value, all.end());  // the request's own node comes last
     for (tools::MemberSample& each : all) {
       const auto reply = ask(ipc::EditSettings{.member = each.member.name, .asks_if_ready = true});
       each.is_ready = reply && reply->exit_code == exit_code::ok;
