@@ -187,7 +187,8 @@ class Requests(Case):
     def test_a_restart_outlives_its_command_and_excludes_others(self):
         before, replica = self.servers(), self.replica
         self.reach(0, "restart", "--yes")
-        self.assertRegex(self.said(replica, self.pair.tool, "mysql", "status"), f"request +restart by .*@{replica}")
+        shown = re.compile(f"request +restart by .*@{replica}")  # the helper reports a stage after it has stored it
+        self.wait(lambda: shown.search(self.said(replica, self.pair.tool, "mysql", "status")), "its line in the status")
         self.assertIn("nothing was changed", self.said(replica, self.pair.tool, "mysql", "switch", "--yes"))
         self.assert_nothing_lost_or_left()
         self.assertEqual(self.primary, replica)
