@@ -50,12 +50,12 @@ void PasswordPolicy::step(SeenServer& seen, const std::map<std::string, Report>&
       instance_.warn_unless(done, "the replication password");
   }
 
-  if (before_)
+  if (awaits_reconnect_)
     if (const auto repairs = instance_.state.repairs(); repairs && (!repairs->request.wants_reconnect || !seen.streams))
-      before_.reset();
-  seen.tasks.password = before_.value_or(port_.own_round());
+      awaits_reconnect_ = false;
+  seen.tasks.password = port_.own_round();
   if (seen.writable) seen.tasks.password = std::min(wanted_, account_.value_or(AccountState{}).round);
-  seen.tasks.keeps_old_password = seen.writable && account_ && account_->keeps_old;
+  seen.tasks.keeps_old_password = seen.writable ? account_ && account_->keeps_old : awaits_reconnect_;
   for (const auto& [node, report] : reports)
     if (report.tasks.request && report.tasks.request->stage == AdminRequest::Stage::renewing)
       std::tie(seen.tasks.answers, seen.tasks.refusal) = std::pair(report.tasks.request->by, error_);
@@ -85,7 +85,9 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
   const PasswordRound own = port_.own_round();
   const bool is_valid = account_->round == wanted_;
   const auto has_changed = [&](const auto& each) {
-    return each.second.kind == Report::Kind::down || each.second.tasks.password == wanted_;
+    const Report& report = each.second;
+    const bool needs_old = report.kind == Report::Kind::replica && report.tasks.keeps_old_password;
+    return report.kind == Report::Kind::down || (report.tasks.password == wanted_ && !needs_old);
   };
   // The primary changes last, so that all nodes still have the old password if a replica cannot take the new one.
   if (is_valid && account_->keeps_old &&
@@ -109,11 +111,10 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
 
 Result<void> PasswordPolicy::follow(const std::map<std::string, Report>& reports) {
   account_.reset();
-  const PasswordRound own = port_.own_round();
   const auto adopted = adopt_from_primary(port_, reports, instance_.within(instance_.rules.ack_timeout));
   if (!adopted || !*adopted) return adopted ? Result<void>() : adopted.error();
   // A receiver that misses this is set up again when its login fails.
-  before_ = own;
+  awaits_reconnect_ = true;
   request_reconnect(instance_);
   return {};
 }

@@ -50,7 +50,7 @@ class PasswordPolicy {
   const Instance& instance_;
   PasswordPort& port_;
   std::optional<AccountState> account_;  // of a primary; nullopt: unknown
-  std::optional<PasswordRound> before_;  // of a replica: its receiver may still have this one
+  bool awaits_reconnect_ = false;        // the receiver still uses the previous password
   PasswordRound wanted_;                 // of a primary
   Time next_attempt_{};
   std::string error_;  // of the last attempt

@@ -75,7 +75,7 @@ struct Tasks {
   std::string answers = {};                  // AdminRequest::by of the last one in which this node had a step
   std::string refusal = {};                  // why it has not taken that step; "": it has
   PasswordRound password = {};               // that this node uses; primary: that it offers
-  bool keeps_old_password = false;           // primary: the account also accepts the one before
+  bool keeps_old_password = false;           // the account accepts, or a receiver uses, the one before
   bool awaits_restart = false;               // the server was started with other parameters than the present ones
   bool operator==(const Tasks&) const = default;
 };
