@@ -18,6 +18,7 @@
 #include "common/client/json.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
