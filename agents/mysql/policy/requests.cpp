@@ -245,6 +245,8 @@ class RequestSteps {
     if (!runs(node)) return fail(fmt::format("the server on {} has stopped, or does not report", node));
     const Report& report = database_.reports.at(node);
     if (report.release.old_tables) return enter(Stage::upgrading, node);
+    if (is_older(releases_, node, record_.primary))
+      return fail(fmt::format("{} still runs an older series than {}, and cannot follow it", node, record_.primary));
     if (!report.why_incomplete.empty())
       return fail(fmt::format("{} needs a new copy: {}", node, report.why_incomplete));
     return has_caught_up(node) && report.behind_s == 0 ? finish(node) : wait(node + " has not caught up");

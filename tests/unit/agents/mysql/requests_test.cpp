@@ -112,6 +112,13 @@ TEST_F(AdminRequests, for_an_upgrade_leave_no_server_unable_to_follow) {
             Stage::failed);
 }
 
+TEST_F(AdminRequests, for_an_upgrade_never_wait_for_an_older_series) {
+  request.kind = AdminRequest::Kind::upgrade;
+  request.stage = Stage::following;
+  request.restarted = {request.node = "n2"};
+  EXPECT_EQ(step(before, "primary 3.1 runs=11.8.1", "replica 3.1 runs=10.11.1"), Stage::failed);
+}
+
 TEST_F(AdminRequests, for_an_upgrade_end_with_the_jobs_failure) {
   request.kind = AdminRequest::Kind::upgrade;
   request.restarted = {"n2"};
