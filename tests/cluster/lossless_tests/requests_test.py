@@ -156,7 +156,9 @@ class Requests(Case):
             replica, primary = ([f"{stage} .* {node} \\d+ " for stage in ("restarting", "upgrading")]
                                 for node in (self.replica, self.primary))
             stages = [*replica, "switching", *primary, "done"]
-        self.pair.at(self.primary, "attrd_updater", "--private", "--name", "db-request", "--update", "")
+        for node in self.pair.names:  # the result of an earlier request would count as this one's
+            self.pair.at(node, "attrd_updater", "--private", "--name", "db-request", "--update", "")
+        self.wait(lambda: " done " not in self.requests(self.primary), "no earlier result")
         child = self.pair.background("command", self.replica, self.pair.tool, "mysql", *command)
         reached = rf'value="{command[0]} ({"|".join(stages[step:])})'
         self.wait(lambda: re.search(reached, self.requests(self.primary)), reached, 0.05)
