@@ -215,6 +215,8 @@ bool PortProcess::catch_up(const mysql::History& position, Time deadline) {
 
 Result<mysql::Server::Abandoned> PortProcess::abandon_received(const Lock&, Time deadline) {
   return call(Port::server, "abandon_received", deadline, [&] {
+    if (database().applier_failed && here().operator_confirmed)  // `force` says that it gives these up
+      for (const Trx& trx : database().relay) world_.excuse(trx.id);
     database().applier = false;
     return Result<Abandoned>(Abandoned{applied_by(database(), world_.plan_.is_mysql)});
   });
