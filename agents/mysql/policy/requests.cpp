@@ -231,6 +231,7 @@ class RequestSteps {
     const Report* const report = report_from(database_, node);
     if (report == nullptr) return wait(node + " does not report");
     if (std::to_string(report->pid) == request_.subject) return wait(node + " was not stopped");
+    if (!is_upgrade() && is_older(releases_, node, record_.primary)) return fail_for_series(node);
     if (is_upgrade() ? !report->release.running : !has_caught_up(node)) return wait(node + " does not replicate again");
     request_.restarted.push_back(node);
     return is_upgrade() ? enter(Stage::following, node) : finish(node);
@@ -245,11 +246,14 @@ class RequestSteps {
     if (!runs(node)) return fail(fmt::format("the server on {} has stopped, or does not report", node));
     const Report& report = database_.reports.at(node);
     if (report.release.old_tables) return enter(Stage::upgrading, node);
-    if (is_older(releases_, node, record_.primary))
-      return fail(fmt::format("{} still runs an older series than {}, and cannot follow it", node, record_.primary));
+    if (is_older(releases_, node, record_.primary)) return fail_for_series(node);
     if (!report.why_incomplete.empty())
       return fail(fmt::format("{} needs a new copy: {}", node, report.why_incomplete));
     return has_caught_up(node) && report.behind_s == 0 ? finish(node) : wait(node + " has not caught up");
+  }
+
+  AdminRequest fail_for_series(const std::string& node) {
+    return fail(fmt::format("{} still runs an older series than {}, and cannot follow it", node, record_.primary));
   }
 
   AdminRequest await_tables() {
