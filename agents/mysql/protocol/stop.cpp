@@ -127,6 +127,7 @@ void probe_stopped(const Instance& instance, Time deadline) {
                          "the promotion score could not be set");
   publish_down(instance, instance.within(tool_timeout, deadline));
   leave_sync(instance, WhenToLeave::commits_wait, instance.within(tool_timeout, deadline));
+  end_ban(instance, deadline);  // the server may have been ended without a stop
 }
 
 /// This decides only where the database runs next. Whether that node has every acknowledged write is checked again when
