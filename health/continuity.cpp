@@ -140,6 +140,10 @@ std::vector<std::string> cures_of(const Situation& now, const Failure& failure) 
     return {fmt::format("on {}, make room on the disk (df -h), then run 'systole cleanup {}'", failure.node,
                         failure.resource)};
   const auto database = now.databases.find(failure.resource);
+  if (database != now.databases.end() && database->second.reports.contains(failure.node) &&
+      database->second.reports.at(failure.node).wants_copy)
+    return {
+        fmt::format("wait until {0} has its new copy: 'systole mysql status' on {0} shows the progress", failure.node)};
   if (database == now.databases.end() || failure.cause < Cause::refused_to_start ||
       !mysql::has_whole_copy_elsewhere(database->second, failure.node))
     return {
@@ -147,8 +151,8 @@ std::vector<std::string> cures_of(const Situation& now, const Failure& failure) 
   if (failure.cause != Cause::damaged)
     return {fmt::format("on {}, fix the cause, then run 'systole cleanup {}'", failure.node, failure.resource)};
   return {
-      fmt::format("on {}, run 'systole mysql reseed {}', which replaces a damaged database by a new copy", failure.node,
-                  failure.resource),
+      fmt::format("run {}, which replaces a damaged database by a new copy",
+                  mysql::reseed_command(failure.resource, failure.node)),
       fmt::format("if the database is not damaged: fix the cause, then run 'systole cleanup {}'", failure.resource)};
 }
 

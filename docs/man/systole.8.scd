@@ -437,8 +437,10 @@ Replaces this node's database by a new copy of the primary's. Use it if the data
 automatically, for example with the agent's parameter *reseed=ask*. The command refuses if this node and the primary have different
 release series of MariaDB.
 
+If the replica's server is not running, the cluster tries to start it once more, and makes the copy if that fails. The old database is kept.
+
 *--node* _NODE_
-	Replace the replica on that node instead. Its server must be running.
+	Replace the replica on that node instead.
 
 *--yes*
 	Replace the database even if no fault is known. The primary's database is never replaced. Without this option, the command says in

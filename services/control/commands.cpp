@@ -171,6 +171,13 @@ bool follows_primary(const cib::Configuration& configuration, const std::string&
          });
 }
 
+Result<void> check_arrival(const health::Situation& situation, const cib::Location& wanted) {
+  const std::string why = health::why_not_there(situation, wanted);
+  if (why.empty()) return {};
+  return Error{Errc::refused,
+               fmt::format("{} cannot move to {} now: {}", wanted.resource.value, wanted.node.value, why)};
+}
+
 /// Returns exit code 107 and prints the reason if a service or a request needs the node.
 int check_standby(ToolContext& here, const Result<health::Situation>& situation, const std::string& node) {
   if (!situation) return fail(here, systole_tool, situation.error());
@@ -178,6 +185,18 @@ int check_standby(ToolContext& here, const Result<health::Situation>& situation,
     if (const auto turn = mysql::check_turn({}, facts); !turn && facts.record.in_sync == node)
       return ask_for_force(here, turn.error());
   return refuse_to_end(here, health::endings_in_standby(*situation, node), "standby of " + node);
+}
+
+/// Returns exit code 107 and prints the reason if the move would end a service, or would not happen.
+int check_move(ToolContext& here, Result<health::Situation> situation, const Target& target,
+               const MoveOptions& options) {
+  if (!situation) return fail(here, systole_tool, situation.error());
+  const cib::Location wanted = constraint(target, options);
+  std::erase_if(situation->configuration.locations, [&](const cib::Location& each) { return is_own(each, target.id); });
+  if (const int code = refuse_to_end(here, health::endings_with(*situation, wanted), "this move"); code != 0)
+    return code;
+  const auto arrives = options.node.empty() ? Result<void>() : check_arrival(*situation, wanted);
+  return arrives ? exit_code::ok : ask_for_force(here, arrives.error());
 }
 
 /// Waits until the cluster is idle and everything that worked before works again.
@@ -276,9 +295,7 @@ Result<void> check_destination(DaemonLink& daemon, const std::string& resource, 
   std::erase_if(situation->configuration.locations, [&](const cib::Location& each) { return each.id == wanted.id; });
   if (const auto endings = health::endings_with(*situation, wanted); !endings.empty())
     return Error{Errc::refused, fmt::format("{} would stop: {}", endings.front().resource, endings.front().why)};
-  const std::string why = health::why_not_there(*situation, wanted);
-  if (why.empty()) return {};
-  return Error{Errc::refused, fmt::format("{} cannot move to {} now: {}", target->id, node, why)};
+  return check_arrival(*situation, wanted);
 }
 
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause) {
@@ -296,15 +313,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   }
   const health::StatusView before = health::make_status(*situation);
   const cib::Location wanted = constraint(*target, options);
-  std::erase_if(situation->configuration.locations,
-                [&](const cib::Location& each) { return is_own(each, target->id); });
-  if (!options.force)
-    if (const int code = refuse_to_end(here, health::endings_with(*situation, wanted), "this move"); code != 0)
-      return code;
-  if (const std::string why = options.force || options.node.empty() ? "" : health::why_not_there(*situation, wanted);
-      !why.empty())
-    return ask_for_force(here,
-                         {Errc::refused, fmt::format("{} cannot move to {} now: {}", target->id, options.node, why)});
+  if (const int code = options.force ? 0 : check_move(here, situation, *target, options); code != 0) return code;
   const auto moves = [&](const std::string& id, const std::string& primary) {
     return !options.force && primary != options.node && follows_primary(situation->configuration, target->id, id);
   };
@@ -312,11 +321,16 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
       handovers(*situation, {.kind = mysql::AdminRequest::Kind::move, .node = options.node}, moves);
   if (options.dry_run) {
     if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error());
+    std::erase_if(situation->configuration.locations, [&](const auto& each) { return is_own(each, target->id); });
     situation->configuration.locations.push_back(wanted);
     return options.dry_run(*situation);
   }
-  const std::int64_t until_s = options.lasts > Duration{} ? situation->now_s + to_ms(options.lasts) / 1000 : 0;
+  const std::int64_t lasts_s = to_ms(options.lasts) / 1000;
   const auto moved = hand_over(*here.daemon, *situation, requests, [&] {
+    // The requests take a while, in which the cluster may have changed.
+    const auto now = requests.empty() ? situation : gather_situation(*here.daemon);
+    if (const int code = requests.empty() ? 0 : check_move(here, now, *target, options); code != 0) return code;
+    const std::int64_t until_s = options.lasts > Duration{} ? now->now_s + lasts_s : 0;
     // An earlier move of the resource would contradict this one.
     const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
     const auto forgotten = change(*here.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
@@ -329,7 +343,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
                                    : fmt::format("{} {} on {}.", target->id,
                                                  target->promotable ? "will be promoted" : "will run", options.node);
   here.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
-                          until_s > 0 ? fmt::format("for {} s, or ", to_ms(options.lasts) / 1000) : "", target->id);
+                          options.lasts > Duration{} ? fmt::format("for {} s, or ", lasts_s) : "", target->id);
   if (!options.wait) return 0;
   if (const int code = wait_for_service(here, options.timeout, pause, before); code != 0) return code;
   const auto status = gather_status(*here.daemon);

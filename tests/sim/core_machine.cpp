@@ -170,8 +170,15 @@ class WholeCore final : public Machine {
   static std::string proof_of(const std::string& text) { return std::to_string(std::hash<std::string>()(text)); }
   static std::string name_of(NodeId node) { return fmt::format("node{}", node.value); }
 
+  /// All nodes parse the same document, one after the other.
+  static Result<cib::Configuration> parse_once(const std::string& document) {
+    thread_local std::optional<std::pair<std::string, Result<cib::Configuration>>> last;
+    if (!last || last->first != document) last.emplace(document, cib::parse_configuration(document));
+    return last->second;
+  }
+
   static controller::DocumentRules rules_for(bool witness, const Disk& disk) {
-    return {.parse = [](const std::string& document) { return cib::parse_configuration(document); },
+    return {.parse = parse_once,
             .apply = [](const std::string& document, const cib::Header& header, const cib::Status& status,
                         const cib::Change& request,
                         std::int64_t epoch_s) { return cib::apply(document, header, status, request, epoch_s); },

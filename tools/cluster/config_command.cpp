@@ -10,6 +10,8 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "agents/mysql/policy/overview.hpp"
+#include "agents/mysql/server/settings.hpp"
 #include "cib/model/options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
@@ -33,6 +35,27 @@ using cib::Pairs;
 /// The last change on this node: [name, value before, value after] for each setting.
 constexpr const char* last_change_file = "/var/lib/systole/last-change.json";
 constexpr std::string_view hidden_value = "********";
+
+struct RunningServer {
+  std::string resource, node;
+  int pid = 0;
+};
+
+/// Returns the database servers that use one of these settings only after a restart.
+std::vector<RunningServer> servers_to_restart(const health::Situation& now, const std::vector<CibSetting>& changed) {
+  std::vector<RunningServer> all;
+  for (const auto& [id, facts] : now.databases) {
+    const auto needs_restart = [prefix = id + "."](const CibSetting& each) {
+      return each.name.starts_with(prefix) &&
+             std::ranges::count(mysql::launch_parameter_names, each.name.substr(prefix.size())) > 0;
+    };
+    if (std::ranges::none_of(changed, needs_restart)) continue;
+    for (const auto& [node, report] : facts.reports)
+      if (mysql::has_server(report)) all.push_back({id, node, report.pid});
+    for (const std::string& node : facts.outdated) all.push_back({id, node});
+  }
+  return all;
+}
 
 bool is_shared_word(const std::string& name) {
   return has(words(config::shared_words), name);
@@ -373,53 +396,59 @@ class ConfigCommand {
     std::vector<CibSetting> in_cib;
     for (const Json& row : record)
       if (!is_shared_word(row[0])) in_cib.push_back({row[0], row[1], row[2]});
+    const auto before = control::gather_situation(daemon_);
+    if (!before) return before.error();
     const auto was_request = shared.empty() ? false : set_words(daemon_, console_, shared, in_cib, false);
     if (!was_request) return was_request.error();
     if (document == now_.document) return {};
     const auto patched = *was_request ? Result<void>() : patch_cib(daemon_, now_.document, document);
-    return patched ? await_reaction(in_cib) : patched;
+    return patched ? await_reaction(servers_to_restart(*before, in_cib)) : patched;
   }
 
-  /// Waits while the changed databases restart their servers for new options. Returns whether one has.
-  Result<bool> await_restarts(const std::vector<CibSetting>& changed) const {
+  /// Says why the last restart of the database has failed.
+  std::string why_not_restarted(const std::string& id, const mysql::DatabaseFacts& facts) const {
+    const auto last = daemon_.ask(wire::ipc::QueryAttribute{mysql::request_attribute(id), facts.record.primary});
+    const auto request =
+        last && !last->attributes.empty() ? mysql::parse_admin_request(last->attributes[0].value) : std::nullopt;
+    if (!request || request->kind != mysql::AdminRequest::Kind::restart || request->why.empty())
+      return "see 'systole status'";
+    return without_controls(request->why) + ". 'systole mysql restart' tries again";
+  }
+
+  /// Waits until each server reports that it has the new options.
+  Result<void> await_restarts(std::vector<RunningServer> old) const {
+    constexpr Duration report_due = 5s;    // after its reload, a helper says whether the change concerns its server
     constexpr Duration request_due = 45s;  // a helper first keeps the result of the previous request for a while
-    const Time end = boot_time() + 1h;
+    const Time begin = boot_time();
     bool is_announced = false;
-    for (Time due = boot_time() + request_due;;) {
+    for (Time due = begin + request_due; !old.empty();) {
       const auto situation = control::gather_situation(daemon_);
       if (!situation) return situation.error();
-      std::vector<std::string> old;
-      std::string why = "see 'systole status'";
-      for (const auto& [id, facts] : situation->databases) {
-        const auto is_its = [prefix = id + "."](const CibSetting& each) {
-          return each.name == prefix + "additional_parameters" || each.name == prefix + "log";
-        };
-        if (std::ranges::none_of(changed, is_its)) continue;
-        const auto last = daemon_.ask(wire::ipc::QueryAttribute{mysql::request_attribute(id), facts.record.primary});
-        const auto request =
-            last && !last->attributes.empty() ? mysql::parse_admin_request(last->attributes[0].value) : std::nullopt;
-        if (request && request->kind == mysql::AdminRequest::Kind::restart && !request->why.empty())
-          why = without_controls(request->why) + ". 'systole mysql restart' tries again";
-        for (const auto& [node, report] : facts.reports) {
-          if (report.tasks.awaits_restart) old.push_back(fmt::format("{} on {}", id, node));
+      std::erase_if(old, [&](const RunningServer& server) {
+        const auto database = situation->databases.find(server.resource);
+        if (database == situation->databases.end()) return true;  // it has been removed
+        const auto& reports = database->second.reports;
+        for (const auto& [node, report] : reports)
           if (report.tasks.request) due = boot_time() + request_due;
-        }
-      }
-      if (old.empty()) return is_announced;
-      if (!std::exchange(is_announced, true)) tell_("\nThe cluster restarts the database servers in turn.\n");
-      if (!pause_for(500ms, std::min(due, end)))
-        return Error{Errc::timeout, fmt::format("the cluster cannot restart {} now: {}", join(old, " and "), why)};
+        const auto found = reports.find(server.node);
+        if (found == reports.end() || !mysql::has_server(found->second)) return false;
+        if (found->second.tasks.awaits_restart && !std::exchange(is_announced, true))
+          tell_("\nThe cluster restarts the database servers in turn.\n");
+        return !found->second.tasks.awaits_restart &&
+               (found->second.pid != server.pid || boot_time() - begin > report_due);
+      });
+      if (old.empty() || pause_for(500ms, std::min(due, begin + 1h))) continue;
+      const auto& [id, node, pid] = old.front();
+      return Error{Errc::timeout, fmt::format("the cluster cannot restart {} on {} now: {}", id, node,
+                                              why_not_restarted(id, situation->databases.at(id)))};
     }
+    return {};
   }
 
-  Result<void> await_reaction(const std::vector<CibSetting>& changed) const {
-    Result<void> idle;
-    for (bool restarts = true; idle && restarts;) {  // a server that changes its role reports nothing for a moment
-      idle = control::wait_until_idle(true, 10min);
-      const auto restarted = idle ? await_restarts(changed) : idle.error();
-      if (!restarted) idle = restarted.error();
-      restarts = restarted && *restarted;
-    }
+  Result<void> await_reaction(const std::vector<RunningServer>& old) const {
+    Result<void> idle = control::wait_until_idle(true, 10min);
+    if (idle && !old.empty()) idle = await_restarts(old);
+    if (idle && !old.empty()) idle = control::wait_until_idle(true, 10min);
     const auto view = idle ? control::gather_status(daemon_) : idle.error();
     const std::string trouble =
         view ? join(view->findings.texts(health::Health::out_of_service), "; ") : view.error().what;

@@ -40,7 +40,6 @@ struct SetupOptions {
   bool finishes = false;      // leave: only complete or withdraw an earlier run
   bool discard_data = false;  // join: an existing datadir may be moved aside
   bool is_one_step = false;   // create: `systole init` says what comes next
-  bool again = false;         // join: the cluster manages this server already, and keeps doing so if the copy fails
 };
 
 /// For `backup` and `restore`; see backup.hpp.

@@ -89,7 +89,7 @@ struct Joining : SetupState {
   Result<std::vector<std::string>> differences = std::vector<std::string>();
 
   /// An earlier run may have fetched the copy already.
-  bool needs_copy() const { return options.again || (data.state != State::copied && data.state != State::moving); }
+  bool needs_copy() const { return data.state != State::copied && data.state != State::moving; }
   bool has_no_user_data() const { return data.state == State::missing || data.state == State::fresh; }
 };
 
@@ -372,8 +372,7 @@ Result<void> take_out(const Joining& it) {
 }
 
 Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
-  Undo kept(complain);  // never used
-  SetupSteps steps(it.names, it.server, it.options.again ? kept : undo);
+  SetupSteps steps(it.names, it.server, undo);
   const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
   const std::vector<std::function<Result<void>()>> all{
       [&] { return take_out(it); },
@@ -479,32 +478,6 @@ int mysql_join(const SetupOptions& options) {
     if (!options.yes) return end_dry_run("join");
   }
   return act(it, log);
-}
-
-int mysql_join_again(SetupOptions options) {
-  Log log;
-  agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
-  const SetupNames names{options.resource};
-  const ClusterSeen cluster = check_cluster(options, names, log);
-  const OwnServer server = check_server(names.credentials_file());
-  for (const auto* const faults : {&cluster.faults, &server.faults})
-    if (!faults->empty()) return refuse("reseed", *faults);
-  say(fmt::format("The server of '{}' does not run on {}, so its database is replaced by a new copy.\n", names.resource,
-                  cluster.self));
-  say(fmt::format("  - waiting until the cluster no longer tries to start it on {}\n", cluster.self));
-  if (const auto left = leave_cluster(names, cluster.self, cluster.crmd, server.settings.place()); !left)
-    return refuse("reseed", {left.error().what});
-  if (const auto forgotten = forget_failures(names, cluster.crmd); !forgotten)
-    complain(fmt::format("systole mysql reseed: the cluster may start the copy up to a minute late: {}\n",
-                         forgotten.error().what));
-  else
-    say(fmt::format("  - the cluster has forgotten the failures of '{}'\n", names.resource));
-  options.discard_data = options.yes = options.again = true;
-  const int code = mysql_join(options);
-  if (code != exit_code::ok)  // the cluster starts nothing here until there is a copy
-    complain(fmt::format("systole mysql reseed: {} is not a replica yet: fix the cause, then run this command again\n",
-                         cluster.self));
-  return code;
 }
 
 }  // namespace systole::tools

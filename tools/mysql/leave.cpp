@@ -50,7 +50,7 @@ class Continuation {
         "# Written by 'systole mysql leave', which also removes it.\n[Unit]\n"
         "Description=Complete 'systole mysql leave {0}'\nAfter=systole.service pacemaker.service\n"
         "StartLimitIntervalSec=infinity\nStartLimitBurst=720\n\n"
-        "[Service]\nExecStart={1} mysql leave --finish {0}\nRestart=on-abnormal\nRestartSec=5\n\n"
+        "[Service]\nExecStart={1} mysql leave --finish {0}\nRestart=on-failure\nRestartSec=5\n\n"
         "[Install]\nWantedBy=multi-user.target\n",
         resource_, program);
     if (auto written = write_file(path_, text, true); !written) return written;

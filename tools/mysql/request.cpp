@@ -84,7 +84,9 @@ Result<void> check_no_database_request() {
   const Environment env = process_environment();
   Log log;
   for (const std::string& resource : *databases) {
-    const auto record = mysql::ClusterManager(env, log, resource).record(tool_deadline());
+    auto record = mysql::ClusterManager(env, log, resource).record(tool_deadline());
+    if (!record && record.error().code == Errc::invalid)
+      record = mysql::Record{};  // no request counts as complete then
     if (!record) return record.error();
     for (const RequestSlot slot : {RequestSlot::inbox, RequestSlot::current}) {  // the order in which a request moves
       const auto texts = agents::Attributes(env).everywhere(request_attribute(resource, slot), tool_deadline());

@@ -16,15 +16,12 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
   if (node == view.self && is_primary(view) && view.record.primary != node) {
     const std::string why = why_versions_forbid_reseed(view, server_of(view.resource).release);
     if (!why.empty()) return fail(here, tool, {Errc::refused, "nothing was changed: " + why});
-    if (!view.says(node, mysql::has_server)) {  // a server that does not start has no helper
-      SetupOptions setup = options.setup;
-      setup.resource = view.resource;
-      return mysql_join_again(std::move(setup));
-    }
   }
   const auto meaning = meaning_of_reseed(view, node);
   if (!meaning) return fail(here, tool, meaning.error());
-  if (!needs_copy(facts_of(view), node) && !(node == view.self && view.repair.needs_copy())) {
+  // A stopped server is replaced only if its start fails.
+  if (view.says(node, mysql::has_server) && !needs_copy(facts_of(view), node) &&
+      !(node == view.self && view.repair.needs_copy())) {
     say(*meaning + "\n");
     if (!options.yes) return end_dry_run("reseed");
   }

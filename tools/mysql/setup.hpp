@@ -101,9 +101,6 @@ std::string time_for_names();
 
 int mysql_create(const SetupOptions& options);
 int mysql_join(const SetupOptions& options);
-/// Removes this node's server, which does not start, from the cluster's database and joins it again with a new copy.
-/// The old data are moved aside.
-int mysql_join_again(SetupOptions options);
 int mysql_leave(const SetupOptions& options);
 /// Called after a change of the servers' configuration or programs.
 int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);

@@ -33,6 +33,53 @@ constexpr Duration silence_reported_after = 3s;
 // new helper.
 constexpr Duration dead_server_timeout = 5min;
 
+/// Answers the monitors that have nothing to report, in the time between two samples.
+class MonitorService {
+ public:
+  explicit MonitorService(LocalInstance& instance)
+      : check_(instance.server.program().routine_monitor),
+        requests_(agents::MonitorRequests::open(instance.call.agent_name(), instance.call.environment())) {
+    if (!requests_) instance.call.log().info("the helper answers no monitors: {}", requests_.error().what);
+  }
+
+  /// While something urgent is to be done, monitors must run the agent.
+  void note(const SeenServer& seen) {
+    may_answer_ = check_ && seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
+  }
+
+  /// Returns whether the server's process exists, and returns at once when it ends.
+  bool serve_until(Deadline end, const ServerProcess& process) {
+    while (!process.ended_by(end, requests_ ? requests_->fd() : -1)) {
+      if (end.over() || !requests_) return true;
+      requests_->answer([&](Environment env) { return may_answer_ ? check_(std::move(env)) : std::nullopt; });
+    }
+    // The failover begins with a monitor, which must not wait for an answer.
+    if (requests_) std::move(*requests_).close();
+    requests_ = Error{Errc::not_found, "the server has ended"};
+    return false;
+  }
+
+ private:
+  const decltype(Program::routine_monitor) check_;
+  Result<agents::MonitorRequests> requests_;
+  bool may_answer_ = false;
+};
+
+/// A replaced database is needed until its copy has caught up. An incomplete copy is of no use to a primary.
+Result<void> start_removal(const LocalInstance& instance, bool is_primary) {
+  if (MustFollow(instance.settings).may_be_set() || instance.jobs.may_be_alive(Job::removal)) return {};
+  const CopyPlaces places(instance.settings);
+  const bool has_incoming = is_primary && is_folder(places.incoming());
+  if (!has_incoming && !places.can_remove_replaced()) return {};
+  const auto child = instance.jobs.start(Job::removal, instance.settings, [=](agents::Call& own, Settings&) {
+    own.log().notice("removing {}", has_incoming ? "an incomplete copy" : "the database that a new copy has replaced");
+    const auto removed = has_incoming ? places.remove_incoming() : places.remove_replaced();
+    if (!removed) own.log().warning("{}", removed.error().what);
+    return removed ? 0 : 1;
+  });
+  return child ? Result<void>() : child.error();
+}
+
 class Helper {
  public:
   Helper(LocalInstance& instance, Settings& settings, ServerProcess process, std::string identity, Record own)
@@ -42,7 +89,6 @@ class Helper {
         supervisor_(instance.ports(), std::move(identity), std::move(own)) {}
 
   int run() {
-    if (!monitors_) call_.log().info("the helper answers no monitors: {}", monitors_.error().what);
     while (state_ != InstanceState::stopped || boot_time() - since_ < dead_server_timeout) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
       SeenServer seen = take_sample();
@@ -89,31 +135,19 @@ class Helper {
   }
 
   SeenServer take_sample() {
-    const bool is_alive = wait_for_next_sample();
-    SeenServer seen = observer_.sample(is_alive);
+    const Deadline next = Deadline::in(sample_interval);
+    if (state_ == InstanceState::stopped) pause_for(sample_interval, next.at());
+    SeenServer seen = observer_.sample(monitors_.serve_until(next, process_));
     if (close_if_opened(seen)) seen = observer_.sample(seen.alive);
-    may_answer_ = seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
+    sessions_.add_findings(seen);
+    seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
+    monitors_.note(seen);
     return seen;
   }
 
   void enter(InstanceState state) {
     is_new_state_ = std::exchange(state_, state) != state;
     if (is_new_state_) since_ = boot_time();
-  }
-
-  /// Answers monitors meanwhile. Returns whether the server's process exists, and returns at once when it ends.
-  bool wait_for_next_sample() {
-    const Deadline next = Deadline::in(sample_interval);
-    if (state_ == InstanceState::stopped) pause_for(sample_interval, next.at());
-    const auto check = instance_.server.program().routine_monitor;
-    while (!process_.ended_by(next, monitors_ ? monitors_->fd() : -1)) {
-      if (next.over() || !monitors_) return true;
-      monitors_->answer([&](Environment env) { return may_answer_ && check ? check(std::move(env)) : std::nullopt; });
-    }
-    // The failover begins with a monitor, which must not wait for an answer.
-    if (monitors_) std::move(*monitors_).close();
-    monitors_ = Error{Errc::not_found, "the server has ended"};
-    return false;
   }
 
   /// Returns whether a replica had been opened for writers. The sample is outdated then.
@@ -123,24 +157,17 @@ class Helper {
     return was_opened;
   }
 
-  /// Takes the next step of what an administrator has asked for, and adds what this helper is doing to the sample.
+  /// Takes the next step of what an administrator has asked for, and sets the sample's `tasks`.
   void advance_requests(SeenServer& seen) {
     requests_.step(seen, sync_.reports());
     passwords_.step(seen, sync_.reports());
-    sessions_.add_findings(seen);
-    seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
   }
 
   void keep_record_true(const SeenServer& seen) {
     const Supervisor::Outcomes found = supervisor_.step(seen);
     if (!found.complaint.empty()) log_.state.complaint = found.complaint;
     if (!found.undone.empty()) log_.report_undone(found.undone);
-    if (found.cluster) {
-      observer_.note(*found.cluster);
-      joiners_.clear();
-      for (const auto& [node, report] : found.cluster->reports)
-        if (report.wants_copy && node != instance_.cluster.self()) joiners_.push_back(node);
-    }
+    if (found.cluster) observer_.note(*found.cluster);
     if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
     if (const auto gives_way = observer_.gives_way()) supervisor_.publish_score(seen.why_incomplete, *gives_way);
     log_.store(sync_);
@@ -172,7 +199,9 @@ class Helper {
   }
 
   void send_copies() {
-    for (const std::string& node : std::exchange(joiners_, {})) donor_.see(node);
+    if (!copies_.is_due()) return;
+    for (const auto& [node, report] : sync_.reports())
+      if (report.wants_copy && node != instance_.cluster.self()) donor_.see(node);
   }
 
   void compare_with_primary() {
@@ -180,20 +209,9 @@ class Helper {
       instance_.ports().warn_unless(handle_comparison(call_, settings_), "the comparison with the primary");
   }
 
-  /// A replaced database is needed until its copy has caught up. An incomplete copy is of no use to a primary.
   void remove_unused_databases() {
-    if (!removal_.is_due() || MustFollow(settings_).may_be_set() || instance_.jobs.may_be_alive(Job::removal)) return;
-    const CopyPlaces places(settings_);
-    const bool has_incoming = state_ == InstanceState::primary && is_folder(places.incoming());
-    if (!has_incoming && !places.can_remove_replaced()) return;
-    const auto child = instance_.jobs.start(Job::removal, settings_, [=](agents::Call& own, Settings&) {
-      own.log().notice("removing {}",
-                       has_incoming ? "an incomplete copy" : "the database that a new copy has replaced");
-      const auto removed = has_incoming ? places.remove_incoming() : places.remove_replaced();
-      if (!removed) own.log().warning("{}", removed.error().what);
-      return removed ? 0 : 1;
-    });
-    if (!child) call_.log().warning("{}", child.error().what);
+    if (removal_.is_due())
+      instance_.ports().warn_unless(start_removal(instance_, state_ == InstanceState::primary), "an unused database");
   }
 
   LocalInstance& instance_;
@@ -203,8 +221,6 @@ class Helper {
   InstanceState state_ = InstanceState::starting;  // at the last sample
   Time since_{};
   bool is_new_state_ = false;
-  bool may_answer_ = false;  // nothing urgent is to be done
-  Result<agents::MonitorRequests> monitors_ = agents::MonitorRequests::open(call_.agent_name(), call_.environment());
 
   Supervisor supervisor_;
   const SyncCoordinator& sync_ = supervisor_.sync();
@@ -217,14 +233,14 @@ class Helper {
   Donor donor_{call_, settings_, instance_.cluster.self()};
 
   HelperLog log_{call_};
+  MonitorService monitors_{instance_};
   ServerGuard guard_{instance_, sync_, log_};
   SessionWatch sessions_{settings_, instance_.server.sampler(), call_.log()};
   AddressWatch address_{instance_};
   WarmUp warm_up_{call_, settings_};
   Observer observer_{instance_, settings_, process_, supervisor_, log_};
 
-  Interval comparison_{5s}, removal_{5s}, silence_{1min};
-  std::vector<std::string> joiners_;  // the nodes that wait for a copy
+  Interval copies_{250ms}, comparison_{5s}, removal_{5s}, silence_{1min};
 };
 
 }  // namespace

@@ -82,7 +82,7 @@ bool FaultReporter::can_give_way(const Seen& seen) const {
   const Record& record = seen.record;
   if (record.primary != self_ || record.in_sync.empty()) return false;
   const Time deadline = boot_time() + tool_timeout;
-  const auto facts = facts_with(shared_, record, deadline);
+  const auto facts = facts_with(shared_, self_, record, deadline);
   return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync) &&
          facts->reports.at(record.in_sync).behind_s == 0;
 }

@@ -18,7 +18,8 @@ constexpr Duration step_timeout = 24h;
 }  // namespace
 
 Result<void> LocalRepairPort::start_job(RepairCause cause) {
-  const auto child = instance_.jobs.start(Job::repair, settings_, [cause](agents::Call& own, Settings& settings) {
+  const Job job = cause == RepairCause::failed_start ? Job::replacement : Job::repair;
+  const auto child = instance_.jobs.start(job, settings_, [cause](agents::Call& own, Settings& settings) {
     LocalInstance instance(own, settings);
     LocalRepairPort port(instance, settings);
     repair(instance.ports(), port, cause);

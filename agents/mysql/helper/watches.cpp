@@ -91,15 +91,16 @@ bool ServerGuard::close_if_opened(const SeenServer& seen) {
 void ServerGuard::restore_server(const SeenServer& seen) {
   if (sampler_.changes().empty())
     were_settings_right_ = true;
-  else if (const auto lock = instance_.jobs.try_lock(); lock || lock.error().code != errc::locked)
-    restore_settings();  // but not while a repair runs, which changes some of them on purpose
+  else if (const auto lock = instance_.jobs.try_lock())  // a repair changes some of them on purpose
+    restore_settings(*lock);
   // While commits wait, the helper would wait with them.
-  if (seen.longest_wait < 100ms && logs_.is_due()) forget_deleted_logs();
+  if (seen.longest_wait >= 100ms || !logs_.is_due()) return;
+  if (const auto lock = instance_.jobs.try_lock()) forget_deleted_logs(*lock);
 }
 
 /// Failures are logged only now and then, because every sample tries again. A setting that was never right was not
 /// changed at run time: another program has started the server.
-void ServerGuard::restore_settings() {
+void ServerGuard::restore_settings(const Lock&) {
   std::vector<std::string> adapted;
   for (const Change& change : sampler_.changes()) {
     const auto undone = sampler_.run(undoing(change), instance_.settings.ack_timeout);
@@ -120,7 +121,7 @@ void ServerGuard::restore_settings() {
 
 /// A replica that needs a deleted log then gets an error, and so a new copy. A log must be missing twice, because the
 /// server may just have purged it.
-void ServerGuard::forget_deleted_logs() {
+void ServerGuard::forget_deleted_logs(const Lock&) {
   const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
   if (!deleted_logs_) is_deletion_reported_ = false;
   if (!deleted_logs_ || deleted_logs_ != before) return;

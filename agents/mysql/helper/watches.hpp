@@ -87,8 +87,8 @@ class ServerGuard {
   const std::string& manifest_error() const { return manifest_error_; }
 
  private:
-  void restore_settings();
-  void forget_deleted_logs();
+  void restore_settings(const Lock& lock);
+  void forget_deleted_logs(const Lock& lock);
   Result<void> check_identity(const SeenServer& seen);
 
   LocalInstance& instance_;

@@ -41,7 +41,7 @@ class Cluster {
 
   /// Whether the server is known to have been launched with other parameters than the present ones.
   bool has_old_parameters() const {
-    return !last_known_.parameters.empty() && last_known_.parameters != settings_.launch_parameters();
+    return !last_known_.parameters.empty() && last_known_.parameters != settings_.launch_parameters;
   }
 
   void note_primary(const std::string& node, const std::string& host);

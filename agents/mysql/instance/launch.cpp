@@ -215,7 +215,7 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
   cluster_.remember([&](LastKnown& last_known) {
     last_known = {
         .readable = last_known.readable,
-        .parameters = settings_.launch_parameters(),
+        .parameters = settings_.launch_parameters,
         .copies = old->empty() ? last_known.copies : after_copy(last_known.copies, boot_seconds(), record.epoch)};
   });
   return {};

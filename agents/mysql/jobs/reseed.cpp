@@ -7,11 +7,14 @@
 
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::mysql {
 
@@ -102,31 +105,25 @@ Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline dead
   return ready;
 }
 
-/// Reads the server's series, and checks that all of its data is in the datadir, because a copy replaces only that.
-Result<void> Reseed::check_server(Deadline deadline) {
-  auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
-  if (!server) return server.error();
-  const auto reported = server->ask(
-      "SELECT COALESCE(@@global.innodb_data_home_dir, '') AS innodb_data_home_dir, "
-      "COALESCE(@@global.innodb_log_group_home_dir, '') AS innodb_log_group_home_dir, "
-      "COALESCE(@@global.innodb_undo_directory, '') AS innodb_undo_directory",
-      deadline.within(settings_.sql_timeout));
-  if (!reported) return reported.error();
-  const auto version = running_version(server->connection(), deadline.within(settings_.sql_timeout));
-  if (!version) return version.error();
-  series_ = series_of(*version);
-  for (const char* const name : {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory"}) {
-    const std::string folder = reported->text(0, name);
-    if (!is_within(folder, settings_.datadir))
+/// Reads the series of the program that will use the copy, and checks that it keeps all of its data in the datadir,
+/// because a copy replaces only that.
+Result<void> Reseed::check_program(Deadline deadline) {
+  const auto program = ask_program(settings_, process_environment(), deadline.within(settings_.sql_timeout));
+  if (!program) return program.error();
+  series_ = series_of(program->version());
+  auto options = configured_options(settings_, process_environment(), deadline.within(settings_.sql_timeout));
+  if (!options) return options.error();
+  options->insert(options->end(), settings_.additional.begin(), settings_.additional.end());
+  for (const char* const name : {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory"})
+    if (const auto folder = option_value(*options, name); folder && !is_within(*folder, settings_.datadir))
       return Error{
           Errc::refused,
-          fmt::format("the server's {} is '{}', outside of its datadir, so a copy cannot replace it", name, folder)};
-  }
+          fmt::format("the server's {} is '{}', outside of its datadir, so a copy cannot replace it", name, *folder)};
   return {};
 }
 
 Result<void> Reseed::fetch(Deadline deadline) {
-  if (auto good = check_server(deadline); !good) return good;
+  if (auto good = check_program(deadline); !good) return good;
   if (auto possible = places_.check_replaceable(); !possible) return possible;
   if (auto copied = Joiner(settings_, from_, series_, log_).fetch(places_.incoming(), deadline); !copied) return copied;
   return keep_persisted(settings_, database_in(places_.incoming()));

@@ -30,7 +30,7 @@ class Reseed {
   Result<void> make_ready(const Lock& lock, bool disposable, Deadline deadline);
 
  private:
-  Result<void> check_server(Deadline deadline);
+  Result<void> check_program(Deadline deadline);
   Result<void> shut_writers_out(const Lock& lock, Deadline deadline);
   Result<std::string> archive_errant(const Lock& lock, Deadline deadline);
 

@@ -27,9 +27,9 @@ bool is_disposable(const CopyFacts& facts) {
 std::string why_copy_needs_person(const CopyFacts& facts) {
   if (facts.policy == CopyPolicy::never) return "reseed=never";
   if (facts.asked) return {};
-  if (facts.policy == CopyPolicy::asked_for) return "reseed=ask: run 'systole mysql reseed' here to start it";
+  if (facts.policy == CopyPolicy::asked_for) return "reseed=ask: 'systole mysql reseed' starts it";
   if (facts.is_undecided)
-    return "waiting for your decision: save what the primary lacks, then run 'systole mysql reseed' here";
+    return "waiting for your decision: save what the primary lacks, then run 'systole mysql reseed'";
   return {};
 }
 

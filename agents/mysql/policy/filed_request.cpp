@@ -31,6 +31,7 @@ const AdminRequest& FiledRequest::poll() {
   const bool is_overdue = request_.stage == AdminRequest::Stage::filed && age > delivery_timeout;
   const auto inbox = is_overdue ? port_->read(owner_, RequestSlot::inbox) : Error{};
   const auto stored = port_->read(owner_, RequestSlot::current);
+  is_up_to_date_ = stored.has_value();
   if (!stored) return request_;
   const bool is_late = age > acceptance_timeout || (inbox && !*inbox);
   const bool is_current = *stored && (*stored)->by == request_.by;
@@ -47,7 +48,7 @@ const AdminRequest& FiledRequest::poll() {
 
 Result<void> FiledRequest::await(AdminRequest::Stage until) {
   constexpr Duration request_timeout = 3min;  // each step has a shorter limit of its own
-  while (poll().is_open() && request_.stage != until) {
+  while (poll().is_open() && (request_.stage != until || !is_up_to_date_)) {
     const bool is_interrupted = !port_->pause(100ms);
     if (!is_interrupted && port_->time() - filed_at_ < request_timeout) continue;
     if (const auto withdrawn = withdraw(); !withdrawn) return withdrawn;

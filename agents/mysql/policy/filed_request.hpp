@@ -32,7 +32,7 @@ class FiledRequest {
 
   /// Returns the request as it was last read. One that has disappeared, or that no helper takes up, has failed.
   const AdminRequest& poll();
-  /// Waits until the request is done, or has reached that stage. An interruption withdraws it.
+  /// Waits until the request is done, or is seen in that stage now. An interruption withdraws it.
   Result<void> await(AdminRequest::Stage until = AdminRequest::Stage::done);
   /// Ends the request if it is open. A step that the cluster has begun is still completed.
   Result<void> withdraw();
@@ -45,6 +45,7 @@ class FiledRequest {
   std::unique_ptr<CommandPort> port_;
   std::string owner_;  // the node that has it
   AdminRequest request_;
+  bool is_up_to_date_ = false;  // the last read has succeeded
   Time filed_at_ = port_->time();
 };
 

@@ -10,6 +10,7 @@
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
+#include "agents/mysql/protocol/records.hpp"
 #include "common/base/probe.hpp"
 
 namespace systole::mysql {
@@ -18,17 +19,35 @@ namespace {
 
 using Step = RepairProgress::Kind;
 
-constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
+constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms, monitor_poll = 100ms;
 constexpr Duration follow_timeout = 60s, peer_timeout = 2s, catch_up_timeout = 2s, stop_timeout = 5s;
 // The first attempts of a rejoin fail while the new primary is being promoted, which needs no attention.
 constexpr Duration short_obstacle = 5s;
 constexpr std::string_view requested = "an administrator requested it";
 
+Result<void> check_serves(const Instance& instance, const std::string& primary) {
+  if (primary.empty()) return Error{Errc::not_connected, "no other node is the primary"};
+  const auto peer = instance.server.ask_peer(primary, instance.within(peer_timeout));
+  if (peer && peer->writable) return {};
+  return Error{Errc::not_connected, fmt::format("this database may be needed, because the primary {} {}", primary,
+                                                peer ? "is read-only" : "does not answer: " + peer.error().what)};
+}
+
+/// The primary must answer now, because its report can be older than its failure.
+Result<void> may_give_database_up(const Instance& instance, RepairPort& port, const std::string& primary) {
+  if (!instance.rejoins || port.copy_facts().policy == CopyPolicy::never)
+    return Error{Errc::refused, "the parameter reseed or rejoin is 'never'"};
+  const auto fits = port.check_room();
+  return fits ? check_serves(instance, primary) : fits;
+}
+
 class RepairJob {
  public:
-  RepairJob(const Instance& instance, RepairPort& port) : instance_(instance), port_(port) {}
+  RepairJob(const Instance& instance, RepairPort& port, RepairCause cause)
+      : instance_(instance), port_(port), cause_(cause) {}
 
-  void run(RepairCause cause) {
+  void run() {
+    if (cause_ == RepairCause::failed_start) return replace_without_server();
     const auto before = instance_.state.repairs();
     if (!before) return instance_.warn("the state of the repair: " + before.error().what);
     progress_ = before->progress;
@@ -43,7 +62,7 @@ class RepairJob {
     facts.why_incomplete = *lacks;
     const Verdict verdict = judge(facts, {});
 
-    if (cause == RepairCause::requested && !progress_.is_under_way())
+    if (cause_ == RepairCause::requested && !progress_.is_under_way())
       if (const auto restored = restore_replication(facts, verdict)) {
         if (*restored) return conclude(Step::none, "");
         return handle_failure(facts, restored->error());
@@ -52,18 +71,15 @@ class RepairJob {
     if (progress_.is_under_way()) return handle_divergence(facts, progress_.text);
     if (request_.wants_copy) return handle_divergence(facts, std::string(requested));
     if (verdict.readable) conclude(Step::none, "");
-    if (cause != RepairCause::stuck && instance_.rejoins) handle_divergence(facts, "clients wrote to this replica");
+    if (cause_ != RepairCause::stuck && instance_.rejoins) handle_divergence(facts, "clients wrote to this replica");
   }
 
  private:
-  /// A database without a known fault counts as incomplete from now on, so it can no longer take over. Therefore the
-  /// primary must answer now; its report can be older than its failure.
+  /// A database without a known fault counts as incomplete from now on, so it can no longer take over.
   void check_copy_request() {
     if (!request_.wants_copy || request_.reason.empty()) return;
     if (const auto lacks = instance_.manifest.why_incomplete(); lacks && !lacks->empty()) return;
-    const bool is_allowed = instance_.rejoins && port_.copy_facts().policy != CopyPolicy::never;
-    auto accepted = is_allowed ? port_.check_room() : Error{Errc::refused, "the parameter reseed or rejoin is 'never'"};
-    if (accepted) accepted = check_primary_serves();
+    auto accepted = may_give_database_up(instance_, port_, primary_);
     if (accepted) accepted = instance_.manifest.mark_incomplete(request_.reason);
     if (accepted) return;
     probe("request for a copy refused");
@@ -73,14 +89,6 @@ class RepairJob {
       all.request.wants_copy = false;
       all.request.refusal = accepted.error().what;
     });
-  }
-
-  Result<void> check_primary_serves() {
-    if (primary_.empty()) return Error{Errc::not_connected, "no other node is the primary"};
-    const auto peer = instance_.server.ask_peer(primary_, instance_.within(peer_timeout));
-    if (peer && peer->writable) return {};
-    return Error{Errc::not_connected, fmt::format("this database may be needed, because the primary {} {}", primary_,
-                                                  peer ? "is read-only" : "does not answer: " + peer.error().what)};
   }
 
   /// Makes the repair that keeps all data as it is. Returns nullopt if none is needed or possible.
@@ -111,7 +119,7 @@ class RepairJob {
   Result<void> reconnect(const Replication& replication) {
     if (replication.behind_s.value_or(0) > 1)
       return Error{Errc::timeout, "the replica is behind, and reconnects later"};
-    if (const auto serves = check_primary_serves(); !serves) return serves;
+    if (const auto serves = check_serves(instance_, primary_); !serves) return serves;
     probe("reconnect");
     const auto followed = follow([&](const Lock& lock) -> Result<void> {
       const auto drained = instance_.server.drain(lock, instance_.within(instance_.sql_timeout));
@@ -163,7 +171,14 @@ class RepairJob {
     if (*remedy == Remedy::none) return conclude(Step::none, "");
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
     if (!progress_.is_under_way()) publish(Step::rejoining, cause.substr(0, cause.find(". ")));
+    if (cause_ != RepairCause::requested) await_monitor();
     rejoin();
+  }
+
+  /// Each monitor asks for a repair while one is under way. Without any, the database is in maintenance.
+  void await_monitor() {
+    for (;; instance_.host.pause(monitor_poll, never))
+      if (const auto repairs = instance_.state.repairs(); repairs && repairs->request.is_due) return;
   }
 
   /// Returns whether a rejoin was interrupted just before it followed. The threads still show their old errors then.
@@ -245,6 +260,34 @@ class RepairJob {
     }
   }
 
+  /// The manager keeps trying to start the server meanwhile. If that succeeds, the helper ends this job, and the job
+  /// `repair` fulfils the request.
+  void replace_without_server() {
+    const Time end = instance_.within(spec_of(Job::replacement).timeout);
+    for (Duration pause = first_pause; wants_copy() && instance_.host.time() < end; rest(pause)) {
+      const auto copied = copy();
+      if (copied) return;
+      instance_.warn("no copy yet: " + copied.error().what);
+      report_obstacle(copied.error().what);
+    }
+  }
+
+  /// Without a server, no helper publishes it.
+  void report_obstacle(const std::string& obstacle) {
+    const bool is_new = std::exchange(progress_.obstacle, obstacle) != obstacle;
+    if (cause_ != RepairCause::failed_start || !is_new) return;
+    publish(Step::copying, obstacle.empty() ? "the copy has begun" : "no copy yet: " + obstacle);
+    const Time deadline = instance_.within(tool_timeout);
+    if (const auto lock = await_lock(instance_, deadline); lock && check_stopped()) publish_down(instance_, deadline);
+  }
+
+  /// The answer stays true while the caller holds the lock.
+  Result<void> check_stopped() {
+    const auto runs = instance_.server.is_running();
+    if (!runs) return runs.error();
+    return *runs ? Error{Errc::exists, "the server has been started"} : Result<void>();
+  }
+
   /// Waits for as long as the limits on automatic copies demand.
   void await_turn(const std::string& why) {
     for (std::string wait; !(wait = why_copy_waits(copy_facts())).empty(); instance_.host.pause(poll_interval, never)) {
@@ -260,25 +303,35 @@ class RepairJob {
     const auto before = instance_.state.read();
     if (const auto found = find_primary(); !found) return found;
     const auto fetched = port_.fetch_copy(
-        primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); },
-        [&] { progress_.obstacle.clear(); });
+        primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); }, [&] { report_obstacle(""); });
     if (!fetched) return fetched;
     const auto lock = await_lock(instance_, instance_.within(follow_timeout));
     if (!lock) return lock.error();
+    if (cause_ == RepairCause::failed_start) {  // nothing ends this job for a restore, or when its node leaves
+      if (const auto stopped = check_stopped(); !stopped) return stopped;
+      if (const auto serves = check_serves(instance_, primary_); !serves) return serves;
+      if (!wants_copy()) return {};
+    }
     publish(Step::copying, "the copy is complete; archiving what only this database has");
     if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted;
     if (before) change([&](Repairs& all) { all.rewinds_before_copy = before->rewinds; });
-    return restart();
+    if (cause_ != RepairCause::failed_start) return restart();
+    conclude(Step::none, "");
+    instance_.warn_unless(instance_.manager.forget_failures(instance_.self(), instance_.within(tool_timeout)),
+                          "the server is started with its copy only later");
+    return {};
   }
 
   /// Only the operation start launches servers, so the manager must restart the instance. Its stop ends this job. If
-  /// that does not come, the server is killed, which the manager counts as a failure.
+  /// that does not come although monitors run, the server is killed, which the manager counts as a failure.
   Result<void> restart() {
     instance_.note("the copy is ready: the server will be restarted with it");
     publish(Step::awaits_stop, "the copy is ready; the server will be started with it");
+    change([](Repairs& all) { all.request.is_due = false; });
     const auto banned = instance_.manager.set_banned(instance_.self(), true, instance_.within(tool_timeout));
     instance_.warn_unless(banned, "the restart");
     if (banned) instance_.host.pause(stop_timeout, never);
+    await_monitor();
     return instance_.server.kill();
   }
 
@@ -322,15 +375,46 @@ class RepairJob {
 
   const Instance& instance_;
   RepairPort& port_;
+  const RepairCause cause_;
   std::string primary_;
   RepairRequest request_;  // when this job began, and only as far as it was accepted
   RepairProgress progress_;
 };
 
+/// Returns the request of the primary that names this node's database.
+std::optional<AdminRequest> copy_request_of(const Instance& instance, const std::string& primary) {
+  const auto asked = instance.manager.admin_request(primary, RequestSlot::current, instance.within(tool_timeout));
+  if (!asked || !*asked || (*asked)->stage != AdminRequest::Stage::copying || (*asked)->node != instance.self())
+    return std::nullopt;
+  const auto identity = instance.manifest.identity();
+  return (*asked)->subject == (identity ? *identity : "") ? *asked : std::nullopt;
+}
+
 }  // namespace
 
 void repair(const Instance& instance, RepairPort& port, RepairCause cause) {
-  RepairJob(instance, port).run(cause);
+  RepairJob(instance, port, cause).run();
+}
+
+void replace_if_requested(const Instance& instance, RepairPort& port) {
+  auto repairs = instance.state.repairs();
+  const std::string primary = operations::primary_to_follow(instance, instance.within(tool_timeout));
+  if (!repairs || primary.empty()) return;
+  RepairRequest& request = repairs->request;
+  const bool has_copy = instance.manifest.has_ready_copy();
+  if (const auto asked = copy_request_of(instance, primary); asked && asked->by != request.by) {
+    const auto accepted = has_copy ? Error{Errc::exists, "its start fails before it can use the copy that is ready"}
+                                   : may_give_database_up(instance, port, primary);
+    request = {.wants_copy = accepted.has_value(),
+               .reason = "a new copy was requested on " + instance.self(),
+               .refusal = accepted ? "" : accepted.error().what,
+               .by = asked->by};
+    if (const auto stored = instance.state.change_repairs([&](Repairs& all) { all.request = request; }); !stored)
+      return instance.warn("the request for a new copy: " + stored.error().what);
+  }
+  if (!request.wants_copy || has_copy || is_being_replaced(instance)) return;
+  probe("copy for a server that does not start");
+  instance.warn_unless(port.start_job(RepairCause::failed_start), "the new copy");
 }
 
 }  // namespace systole::mysql

@@ -13,11 +13,13 @@
 namespace systole::mysql {
 
 enum class RepairCause {
-  /// A monitor, an operation or a command has asked. Only then is replication restarted, because an administrator may
-  /// stop it during maintenance, when no monitor runs.
+  /// A monitor, an operation or a command has asked. Before that, the server is only examined, because an administrator
+  /// may stop replication or write to it during maintenance, when no monitor runs.
   requested,
   written_to,  // clients may have written to this replica
   stuck,       // replication does not work; in the other cases, the histories are compared even if it does
+  /// The server does not start, and an administrator wants a new copy. This cause has the job `replacement`.
+  failed_start,
 };
 
 /// What only repairs need of the machine, beside the ports of the Instance.
@@ -51,5 +53,9 @@ class RepairPort {
 /// Returns when the server follows, when it has been ended for its new copy, or when this job can do nothing more. The
 /// result is in Repairs::progress.
 void repair(const Instance& instance, RepairPort& port, RepairCause cause);
+
+/// Call this after a failed start, before its stop. It answers a request for a new copy on this node, and starts the
+/// job `replacement` for one that was accepted, also if an earlier job has died or is frozen.
+void replace_if_requested(const Instance& instance, RepairPort& port);
 
 }  // namespace systole::mysql

@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "agents/mysql/policy/overview.hpp"
+#include "agents/mysql/protocol/records.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
@@ -17,7 +18,7 @@ namespace {
 using Stage = AdminRequest::Stage;
 
 constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, replica_request_read_every = 10s;
-constexpr Duration ban_again = 10s, upgrade_again = 5s;
+constexpr Duration repeat_after = 10s, upgrade_again = 5s;
 constexpr Duration reload_timeout = 5s;   // until all nodes have the same parameters
 constexpr std::int64_t late_step_s = 10;  // a running helper notices a timeout within this time
 constexpr std::int64_t long_lag_s = 10, demotion_due_s = 20;
@@ -63,6 +64,13 @@ const Report* report_from(const DatabaseFacts& facts, const std::string& node) {
 bool is_replicating(const DatabaseFacts& facts, const std::string& node) {
   const Report* const report = report_from(facts, node);
   return report != nullptr && report->kind == Report::Kind::replica && report->streams;
+}
+
+/// Returns whether the server that is to be restarted still runs.
+bool awaits_stop(const AdminRequest& request, const DatabaseFacts& facts) {
+  const Report* const report = report_from(facts, request.node);
+  return request.stage == Stage::restarting && report != nullptr && report->kind == Report::Kind::replica &&
+         std::to_string(report->pid) == request.subject;
 }
 
 bool has_yielded(const AdminRequest& request, const Record& record) {
@@ -174,6 +182,7 @@ class RequestSteps {
 
   AdminRequest continue_restart() {
     if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
+    if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     if (const auto target = switch_target(database_, "", ""); !target) return wait(target.error().what);
     for (const auto& [node, report] : database_.reports)
       if (report.kind == Report::Kind::replica && needs_restart(node)) return restart(node);
@@ -183,6 +192,7 @@ class RequestSteps {
   /// Unlike a restart, this also helps replicas that cannot follow before their upgrade.
   AdminRequest continue_upgrade() {
     if (const auto serving = switch_target(database_, "", facts_.self); !serving) return wait(serving.error().what);
+    if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     for (const auto& [node, report] : database_.reports) {
       if (report.kind != Report::Kind::replica) continue;
       if (needs_restart(node)) {
@@ -314,11 +324,11 @@ class RequestSteps {
   /// The copy itself is a job of that node, and needs no request.
   AdminRequest await_answer() {
     const Report* const report = report_from(database_, request_.node);
-    const bool is_replaced =
-        report != nullptr && report->kind == Report::Kind::replica && report->identity != request_.subject;
+    const bool is_replaced = runs(request_.node) && !request_.subject.empty() && report->identity != request_.subject;
     if (is_replaced) return enter(Stage::done, request_.node);
     if (report == nullptr || report->tasks.answers != request_.by)
-      return wait(request_.node + " has not begun the copy");
+      return wait(request_.node + (runs(request_.node) ? " has not begun the copy"
+                                                       : " does not try to start its server: see 'systole why'"));
     return report->tasks.refusal.empty() ? enter(Stage::done, request_.node) : fail(report->tasks.refusal);
   }
 
@@ -437,8 +447,8 @@ Result<void> may_reseed(const DatabaseFacts& facts, const std::string& node) {
   if (donor == nullptr || donor->kind != Report::Kind::primary || !has(holders(facts), primary))
     return refusal(
         fmt::format("there is no primary now, so the database of {} may be needed: see 'systole mysql status'", node));
-  if (replica == nullptr || replica->kind != Report::Kind::replica)
-    return refusal(fmt::format("no replica runs on {}. If its server does not start, run this command there", node));
+  if (replica == nullptr || replica->kind == Report::Kind::primary)
+    return refusal(fmt::format("no replica reports from {}: see 'systole status'", node));
   if (const auto fault = needs_copy(facts, node) ? std::nullopt : fault_of_primary(facts))
     return refusal(fmt::format("the database of {} may be needed: {}", node, fault->why));
   if (std::string why = why_no_copy(releases_of(facts), node, primary); !why.empty()) return refusal(std::move(why));
@@ -609,14 +619,12 @@ void RequestPolicy::advance() {
   }
 
   const auto record = instance_.manager.record(deadline);
-  const auto reports = instance_.manager.reports(deadline);
   // A promotion compares the confirmation with the newer one of both copies.
   const auto own = request_->kind == AdminRequest::Kind::force ? instance_.state.read() : Record{};
-  if (!record || !reports || !own) return;
-  RequestFacts facts{.self = instance_.self(),
-                     .database = {newer(*record, *own), *reports},
-                     .now_s = instance_.manager.wall_seconds()};
-  drop_outdated(facts.database, facts.self, facts.now_s);
+  if (!record || !own) return;
+  const auto database = facts_with(instance_.manager, instance_.self(), newer(*record, *own), deadline);
+  if (!database) return;
+  RequestFacts facts{.self = instance_.self(), .database = *database, .now_s = instance_.manager.wall_seconds()};
   AdminRequest next = request_->stage == Stage::checking ? *request_ : next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
   if (next.stage == Stage::checking) {  // the check changes nothing, so it may begin before its stage is stored
@@ -630,13 +638,16 @@ void RequestPolicy::advance() {
     instance_.note("request: " + request_words(next));
     if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
   }
-  if (next.stage == Stage::restarting) restart(next, facts.database, is_new);
+  if (is_new || instance_.host.time() >= next_repetition_) call_manager(next, facts.database);
 }
 
 /// Does what must be complete before the stage is stored. It may be repeated.
 Result<void> RequestPolicy::prepare(const AdminRequest& next, const DatabaseFacts& facts, Time deadline) {
   Result<void> done;
   if (next.stage == Stage::switching) done = port_.clear_moves(deadline);
+  // The manager has not stopped the server, for example during maintenance, and must not do so later.
+  if (next.stage == Stage::failed && awaits_stop(*request_, facts))
+    done = instance_.manager.set_banned(request_->node, false, deadline);
   if (next.stage == Stage::done && next.kind == AdminRequest::Kind::force) {
     probe("force by request");
     done = port_.confirm(facts.record, identity_of(facts, next.node));
@@ -645,16 +656,18 @@ Result<void> RequestPolicy::prepare(const AdminRequest& next, const DatabaseFact
   return done;
 }
 
-/// Bans the node, and again now and then while its old server runs, because the last attempt may have failed.
-void RequestPolicy::restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new) {
+/// Has the manager stop the server that is to be restarted, or try to start the one that is to get a copy: only a
+/// failed start shows that it needs one. This is repeated now and then, because the last attempt may have failed.
+void RequestPolicy::call_manager(const AdminRequest& request, const DatabaseFacts& facts) {
+  next_repetition_ = instance_.within(repeat_after);
+  const Time deadline = instance_.within(tool_timeout);
+  if (awaits_stop(request, facts)) {
+    probe(request.node == instance_.self() ? "restart of the former primary" : "restart of a replica");
+    instance_.warn_unless(instance_.manager.set_banned(request.node, true, deadline), "the restart of " + request.node);
+  }
   const Report* const report = report_from(facts, request.node);
-  if (report == nullptr || report->kind != Report::Kind::replica || std::to_string(report->pid) != request.subject)
-    return;
-  if (!is_new && instance_.host.time() < next_ban_) return;
-  next_ban_ = instance_.within(ban_again);
-  probe(request.node == instance_.self() ? "restart of the former primary" : "restart of a replica");
-  instance_.warn_unless(instance_.manager.set_banned(request.node, true, instance_.within(tool_timeout)),
-                        "the restart of " + request.node);
+  if (request.stage == Stage::copying && report != nullptr && report->kind == Report::Kind::down)
+    instance_.warn_unless(instance_.manager.forget_failures(request.node, deadline), "the copy for " + request.node);
 }
 
 }  // namespace systole::mysql

@@ -80,7 +80,7 @@ class RequestPolicy {
   Result<void> store(const std::optional<AdminRequest>& request, Time deadline);
   void advance();
   Result<void> prepare(const AdminRequest& next, const DatabaseFacts& facts, Time deadline);
-  void restart(const AdminRequest& request, const DatabaseFacts& facts, bool is_new);
+  void call_manager(const AdminRequest& request, const DatabaseFacts& facts);
   void request_restart(const std::map<std::string, Report>& reports);
   void take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty);
   void take_upgrade_request(SeenServer& seen, const AdminRequest& request);
@@ -91,7 +91,7 @@ class RequestPolicy {
   bool is_known_ = false;                // request_ is what the manager has
   std::optional<AdminRequest> request_;  // a closed one stays for a while, so that its command can read the result
   std::optional<Time> read_at_, restart_awaited_since_;
-  Time next_ban_{}, next_upgrade_{};
+  Time next_repetition_{}, next_upgrade_{};
 };
 
 }  // namespace systole::mysql

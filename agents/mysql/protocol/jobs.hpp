@@ -32,6 +32,7 @@ enum class Job {
   start,        // continues a start that takes longer than its action (ADR 62)
   start_watch,  // has a failed start tried again when its cause may be gone
   repair,       // makes the server follow its primary, if necessary by a rollback or a new copy
+  replacement,  // fetches a new copy for a server that does not start
   comparison,   // compares a replica's data with the primary's
   removal,      // deletes databases that are no longer needed
   donor,        // sends a copy to another node
@@ -61,11 +62,12 @@ struct JobSpec {
 /// In the order of Job. The helper comes first, because it would start the others again after they were ended.
 inline constexpr std::array job_table = [] {
   using enum InstanceState;
-  return std::array<JobSpec, 9>{{
+  return std::array<JobSpec, 10>{{
       {Job::helper, "helper", {stopped, unresponsive, primary, replica, detached}},
       {Job::start, "start", {starting, reloading, stopped, unresponsive, primary, replica, detached}, {}, true},
       {Job::start_watch, "start-watch", {stopping, stopped}},
       {Job::repair, "repair", {unresponsive, replica, detached}, 48h},
+      {Job::replacement, "replacement", {starting, stopping, stopped}, 48h},
       {Job::comparison, "comparison", {unresponsive, replica, detached}},
       {Job::removal, "removal", {reloading, unresponsive, primary, replica, detached}, 24h},
       {Job::donor, "donor", {changing_role, reloading, unresponsive, primary, replica, detached}, 24h},
@@ -104,7 +106,7 @@ class Lock {
   std::shared_ptr<void> holder_;
 };
 
-/// What other processes ask of the job `repair`.
+/// What other processes ask of the job `repair`, or of `replacement` while no server runs.
 struct RepairRequest {
   bool is_due = false;           // the helper is to start the job; it clears this
   bool wants_reconnect = false;  // set replication up again although it works, as with a new password

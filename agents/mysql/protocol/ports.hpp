@@ -209,6 +209,8 @@ class Manager {
   virtual Result<void> set_banned(const std::string& node, bool banned, Time deadline) const = 0;
   /// Has the stopped instance on that node probed.
   virtual Result<void> have_probed(const std::string& node, Time deadline) const = 0;
+  /// Has the manager try again what has failed on that node.
+  virtual Result<void> forget_failures(const std::string& node, Time deadline) const = 0;
 
   /// Returns whether a node has a request to change the members' settings or key (ADR 65).
   virtual Result<bool> is_changing_settings(Time deadline) const = 0;

@@ -85,21 +85,13 @@ class Promotion {
       if (permission.granted()) return Grant{*facts, permission};
       if (!permission.passing || !instance_.host.pause(retry_pause, end)) {
         probe("promotion refused");
-        let_stopped_nodes_return();
+        // The next attempt may need their records or histories, and there is no primary that would lift their bans.
+        if (const auto reports = instance_.manager.reports(within(tool_timeout)))
+          let_stopped_nodes_return(instance_, *reports, within(tool_timeout));
         return Error{Errc::refused, permission.why};
       }
       if (std::exchange(awaited, permission.why) != permission.why) instance_.note("the promotion waits: " + awaited);
     }
-  }
-
-  /// The next attempt may need their records or histories, and there is no primary that would lift their bans.
-  void let_stopped_nodes_return() {
-    const Time deadline = within(tool_timeout);
-    const auto reports = instance_.manager.reports(deadline);
-    if (!reports) return instance_.warn(reports.error().what);
-    for (const auto& [node, report] : *reports)
-      if (report.kind == Report::Kind::down && node != instance_.self())
-        instance_.warn_unless(instance_.manager.set_banned(node, false, deadline), "the ban of " + node);
   }
 
   /// Where no record says which database is the true one, the one with the longest history is. A primary that resumes

@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "agents/mysql/protocol/lock.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
@@ -68,7 +69,25 @@ std::string identity_for_report(const Instance& instance) {
   return identity ? *identity : std::string{};
 }
 
+/// Without a server, there is no helper that would answer a request for a copy, or ask the donor for it.
+void add_replacement(const Instance& instance, Report& report) {
+  const auto repairs = instance.state.repairs();
+  if (!repairs) return;
+  report.tasks.answers = repairs->request.by;
+  report.tasks.refusal = words_for_report(repairs->request.refusal);
+  report.wants_copy = repairs->request.wants_copy && is_being_replaced(instance);
+  if (report.wants_copy && !repairs->progress.obstacle.empty())
+    report.fault = Fault{Fault::Kind::rejoin, words_for_fault(repairs->progress.obstacle)};
+}
+
 }  // namespace
+
+void let_stopped_nodes_return(const Instance& instance, const std::map<std::string, Report>& reports, Time deadline) {
+  for (const auto& [node, report] : reports)
+    if (report.kind == Report::Kind::down && node != instance.self())
+      instance.warn_unless(instance.manager.set_banned(node, false, deadline),
+                           node + " may run the database again only later");
+}
 
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker) {
   SeenCluster seen;
@@ -105,10 +124,12 @@ SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time d
   return seen;
 }
 
-Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline) {
+Result<DatabaseFacts> facts_with(const Manager& manager, const std::string& self, const Record& record, Time deadline) {
   const auto reports = manager.reports(deadline);
   if (!reports) return reports.error();
-  return DatabaseFacts{.record = record, .reports = *reports};
+  DatabaseFacts facts{.record = record, .reports = *reports};
+  drop_outdated(facts, self, manager.wall_seconds());
+  return facts;
 }
 
 Durability durability_of(const Instance& instance, Time deadline) {
@@ -215,6 +236,7 @@ void publish_down(const Instance& instance, Time deadline) {
     if (!unproven) return unproven.error();
     Report report = down_report(*own, identity);
     report.sync_unproven = *unproven;
+    add_replacement(instance, report);
     return instance.manager.publish(report, deadline);
   };
   if (const auto reported = knows ? publish() : instance.manager.withdraw_report(deadline); !reported)

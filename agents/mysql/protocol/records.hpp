@@ -14,8 +14,12 @@ enum class Asker { agent, command };
 /// Returns the state of the cluster. What could not be read is absent.
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker = Asker::agent);
 
-/// Returns the record with the reports of all nodes.
-Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline);
+/// Lifts the bans of the other nodes on which no server runs. One that has stepped aside for a promotion, or was
+/// stopped for a restart, may still have one, and nothing else ends that for certain.
+void let_stopped_nodes_return(const Instance& instance, const std::map<std::string, Report>& reports, Time deadline);
+
+/// Returns the record with the reports of all nodes, except those that are outdated.
+Result<DatabaseFacts> facts_with(const Manager& manager, const std::string& self, const Record& record, Time deadline);
 
 /// Asks the manager if necessary, see durability_in_force().
 Durability durability_of(const Instance& instance, Time deadline);

@@ -136,7 +136,7 @@ void step_aside(const Instance& instance, Time deadline) {
   const auto own = instance.state.read();
   if (!own || own->primary != instance.self() || own->in_sync.empty()) return;
   const Time soon = instance.within(tool_timeout, deadline);
-  const auto facts = facts_with(instance.manager, *own, soon);
+  const auto facts = facts_with(instance.manager, instance.self(), *own, soon);
   if (!facts || !can_take_over(*facts)) return;
   if (const auto banned = instance.manager.set_banned(instance.self(), true, soon); !banned)
     return instance.warn("restarting the server here: " + banned.error().what);

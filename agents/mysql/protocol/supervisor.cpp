@@ -46,7 +46,10 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{confirmation_});
   give_up_takeover(seen);
-  if (outcomes_.cluster && seen.answers && seen.writable) let_stopped_nodes_return(*outcomes_.cluster);
+  if (outcomes_.cluster && seen.answers && seen.writable && instance_.host.time() >= next_return_) {
+    next_return_ = instance_.within(return_again);
+    let_stopped_nodes_return(instance_, outcomes_.cluster->reports, quickly());
+  }
   return std::exchange(outcomes_, {});
 }
 
@@ -76,16 +79,6 @@ void Supervisor::give_up_takeover(const SeenServer& seen) {
   let_return_at_ = instance_.within(takeover_timeout);
   done(instance_.manager.set_banned(record.primary, false, soon()),
        record.primary + " may run the database again only later");
-}
-
-/// A node that has stepped aside for a promotion, or was stopped for a restart, may still be banned. Nothing else ends
-/// that for certain.
-void Supervisor::let_stopped_nodes_return(const SeenCluster& cluster) {
-  if (instance_.host.time() < next_return_) return;
-  next_return_ = instance_.within(return_again);
-  for (const auto& [node, report] : cluster.reports)
-    if (report.kind == Report::Kind::down && has(cluster.members, node))
-      done(instance_.manager.set_banned(node, false, quickly()), node + " may run the database again only later");
 }
 
 /// Processes one event, and all events that result from it.

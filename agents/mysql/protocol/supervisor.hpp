@@ -63,7 +63,6 @@ class Supervisor {
   Answer done(const Result<void>& result, const std::string& what);
   Age age_of_reports();
   void give_up_takeover(const SeenServer& seen);
-  void let_stopped_nodes_return(const SeenCluster& cluster);
   bool alone_acknowledges(const std::string& node);
   Time quickly() const { return instance_.within(instance_.rules.ack_timeout); }
   Time soon() const { return instance_.within(tool_timeout); }

@@ -8,11 +8,13 @@
 namespace systole::mysql {
 namespace {
 
+constexpr std::chrono::seconds clock_error_max = 5min;
+
 Obstacle explain(const Fault& fault, std::string_view resource, const std::string& node, const std::string& primary) {
   switch (fault.kind) {
     case Fault::Kind::applier:
       return {fmt::format("replication on {} stopped: {}", node, fault.text),
-              fmt::format("copy the database again: on {}, run 'systole mysql reseed {}'", node, resource)};
+              "copy the database again: run " + reseed_command(resource, node)};
     case Fault::Kind::awaits_join:
       return {fmt::format("{} has no copy of {}", node, resource),
               fmt::format("on {}, run 'systole mysql join {} --yes'", node, resource)};
@@ -36,14 +38,12 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
     case Fault::Kind::rejoin:
       return {fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
               fmt::format("'systole mysql status' on {} shows the details. The cluster tries again by itself, and at "
-                          "once after 'systole mysql reseed {}' there",
-                          node, resource)};
+                          "once after {}",
+                          node, reseed_command(resource, node))};
     case Fault::Kind::stalled:
-      return {
-          fmt::format("{} receives nothing from {}, which answers", node, primary),
-          fmt::format("on {0}, the journal and the database's log say why. If that cannot be repaired, run 'systole "
-                      "mysql reseed {1}' on {0}",
-                      node, resource)};
+      return {fmt::format("{} receives nothing from {}, which answers", node, primary),
+              fmt::format("on {}, the journal and the database's log say why. If that cannot be repaired, run {}", node,
+                          reseed_command(resource, node))};
     case Fault::Kind::manifest:
       return {fmt::format("the database on {} can neither be restarted nor promoted: {}", node, fault.text),
               fmt::format("unless a later version wrote it, remove that file on {}", node)};
@@ -112,6 +112,10 @@ std::string how_to_let_clients_in(const std::string& primary) {
 
 }  // namespace
 
+std::string reseed_command(std::string_view resource, const std::string& node) {
+  return fmt::format("'systole mysql reseed {}{}--node {}'", resource, resource.empty() ? "" : " ", node);
+}
+
 std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts) {
   const std::string& primary = facts.record.primary;
   for (const auto& [node, report] : facts.reports) {
@@ -167,10 +171,16 @@ void drop_outdated(DatabaseFacts& facts, const std::string& self, std::int64_t n
   std::vector<std::string> overdue;
   for (const auto& [node, report] : facts.reports)
     for (std::string& each : split(report.age.overdue, ',')) overdue.push_back(std::move(each));
+  const auto is_older_than = [&](const Report& report, std::chrono::seconds limit) {
+    return report.age.stamp_s != 0 && now_s - report.age.stamp_s > limit.count();
+  };
+  const auto own = facts.reports.find(self);
+  const bool is_watching = own != facts.reports.end() && own->second.kind != Report::Kind::down &&
+                           !is_older_than(own->second, report_age_max);
   for (const auto& [node, report] : facts.reports) {
-    const std::int64_t stamp_s = report.age.stamp_s;
-    const bool is_old = node == self ? stamp_s != 0 && now_s - stamp_s > report_age_max.count()
-                                     : has(overdue, fmt::format("{}@{}", node, stamp_s));
+    const bool is_old = node == self ? !is_watching
+                                     : has(overdue, fmt::format("{}@{}", node, report.age.stamp_s)) ||
+                                           (!is_watching && is_older_than(report, report_age_max + clock_error_max));
     if (is_old && report.kind != Report::Kind::down) facts.outdated.push_back(node);
   }
   for (const std::string& node : facts.outdated) facts.reports.erase(node);
@@ -239,18 +249,18 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
     return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
   if (auto objection = objection_of_primary(facts); objection && node != record.primary) return objection;
   const Fault* const own = find(facts, node);
-  if (runs && own != nullptr && own->kind == Fault::Kind::rejoin) return explain(*own, resource, node, record.primary);
+  if (own != nullptr && own->kind == Fault::Kind::rejoin) return explain(*own, resource, node, record.primary);
   if (report.wants_copy) return Obstacle{fmt::format("{} is receiving a new copy of the database", node), "", true};
   if (report.why_incomplete.find(either_may_be_right) != std::string::npos)
     return Obstacle{
         fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
         fmt::format("compare the table on both (recovery.md, 'The two databases differ'), load what {} lacks "
-                    "there, and only then run 'systole mysql reseed {}' on {}",
-                    record.primary, resource, node)};
+                    "there, and only then run {}",
+                    record.primary, reseed_command(resource, node))};
   if (!report.why_incomplete.empty())
     return Obstacle{
         fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
-        fmt::format("if it does not get a new copy by itself: on {}, run 'systole mysql reseed {}'", node, resource)};
+        "if it does not get a new copy by itself, run " + reseed_command(resource, node)};
   if (const std::string ahead = who_knows_more(facts); !ahead.empty() && record.in_sync == node)
     return Obstacle{fmt::format("{} has a newer primary record, by which {} may no longer be in sync", ahead, node), "",
                     true};

@@ -31,8 +31,8 @@ struct DatabaseFacts {
 /// A helper renews its report more often than this.
 inline constexpr std::chrono::seconds report_age_max{90};
 /// Moves the nodes whose running server has too old a report to `outdated`. That of `self` is judged by this node's
-/// clock; for the others, a helper must have seen that it does not change. Promotions do not use this, because
-/// sync_unproven stays true.
+/// clock. For the others, a helper must have seen that it does not change; if none runs here, this node's clock decides
+/// five minutes later. Promotions do not use this, because sync_unproven stays true.
 void drop_outdated(DatabaseFacts& facts, const std::string& self, std::int64_t now_s);
 /// Says that the node's report is too old, as a clause.
 std::string outdated_words(const std::string& node);
@@ -55,6 +55,8 @@ struct Obstacle {
   std::string advice;  // what a person can do; "": nothing
   bool heals = false;  // it ends soon by itself
 };
+/// Returns the command that gives the node a new copy, in quotes. It can be typed on any node.
+std::string reseed_command(std::string_view resource, const std::string& node);
 /// Marks a Report::why_incomplete if the replica may have rows that the primary has lost: only a person can decide. It
 /// is stored and sent, so do not reword it. It comes first, because long texts are cut.
 inline constexpr std::string_view either_may_be_right = "either one may be right";

@@ -430,10 +430,6 @@ const About& about_mysql() {
   return about;
 }
 
-std::string Settings::launch_parameters() const {
-  return std::to_string(std::hash<std::string>{}(log + " " + join(additional, " ")));  // they may contain secrets
-}
-
 sql::Tls Settings::tls_towards(const std::string& host) const {
   return tls.is_used() ? tls : peers.towards(host);
 }
@@ -462,6 +458,9 @@ Settings settings_from(const agents::Values& values) {
   // The server adds this extension to a name without one.
   if (settings.log.find('.', settings.log.rfind('/') + 1) == std::string::npos) settings.log += ".err";
   settings.additional = words(values.text("additional_parameters"));
+  std::vector<std::string> launch;
+  for (const char* const name : launch_parameter_names) launch.push_back(join(words(values.text(name)), " "));
+  settings.launch_parameters = std::to_string(std::hash<std::string>{}(join(launch, " ")));
   settings.replication_port = static_cast<unsigned>(values.number("replication_port"));
   settings.extra_port = static_cast<unsigned>(values.number("extra_port"));
   settings.max_slave_lag_s = static_cast<long>(values.number("max_slave_lag"));

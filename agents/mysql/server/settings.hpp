@@ -3,6 +3,7 @@
 // ocf:heartbeat:mariadb.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,6 +20,9 @@
 namespace systole::mysql {
 
 const agents::About& about_mysql();
+
+/// The reloadable parameters that take effect only when the server is launched.
+inline constexpr std::array launch_parameter_names{"log", "additional_parameters"};
 
 struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;
@@ -51,11 +55,10 @@ struct Settings {
   std::optional<Error> credentials_fault = {};  // why the file of the parameter credentials is ignored
   bool awaits_join = false;                     // that file is missing because 'systole mysql join' has not run here
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
+  std::string launch_parameters = {};           // a digest of their values, which may contain secrets
 
   const Traits& traits() const { return traits_of(product); }
   ServerPlace place() const { return {.binary = binary, .datadir = datadir, .pid_file = pid, .user = user}; }
-  /// Returns the reloadable parameters that take effect only when the server is launched, as a text that is not empty.
-  std::string launch_parameters() const;
   /// Returns the port at which servers connect to each other. The extra port has room when clients have taken all
   /// connections.
   unsigned peer_port() const { return extra_port != 0 ? extra_port : replication_port; }

@@ -150,6 +150,10 @@ Result<void> ClusterManager::have_probed(const std::string& node, Time deadline)
   return agents::probe_again(env_, resource_, node, deadline);
 }
 
+Result<void> ClusterManager::forget_failures(const std::string& node, Time deadline) const {
+  return agents::clean_up(env_, resource_, node, deadline);
+}
+
 Result<bool> ClusterManager::is_changing_settings(Time deadline) const {
   const auto nodes = attributes_.everywhere(settings_request_attribute, deadline);
   if (!nodes && nodes.error().code != Errc::not_found) return nodes.error();

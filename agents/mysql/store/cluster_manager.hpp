@@ -39,6 +39,7 @@ class ClusterManager : public Manager {
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
   Result<void> have_probed(const std::string& node, Time deadline) const override;
+  Result<void> forget_failures(const std::string& node, Time deadline) const override;
   Result<bool> is_changing_settings(Time deadline) const override;
   Result<std::optional<AdminRequest>> admin_request(const std::string& node, RequestSlot slot,
                                                     Time deadline) const override;

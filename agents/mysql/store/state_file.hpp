@@ -28,7 +28,7 @@ struct LastKnown {
   std::string primary = {}, primary_host = {};  // the node that this server was last told to follow, and its address
   std::string writable = {};                    // identity of the server process last seen as writable; "": none
   std::string events = {};      // whether events run, since the promotion: "on", "off", or "" if unknown
-  std::string parameters = {};  // Settings::launch_parameters() when the server was launched; "": unknown
+  std::string parameters = {};  // Settings::launch_parameters when the server was launched; "": unknown
   CopySeries copies = {};
 };
 

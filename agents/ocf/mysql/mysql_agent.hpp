@@ -23,7 +23,7 @@ class MysqlAgent : public agents::Agent {
   agents::Fallbacks fallbacks(agents::Call& call) override;
   OcfCode validate(agents::Call& call) override;
   OcfCode start(agents::Call& call) override;
-  /// Leaves a process that has the start tried again as soon as its cause may be gone.
+  /// Begins a requested copy, and leaves a process that has the start tried again as soon as its cause may be gone.
   void start_failed(agents::Call& call) override;
   OcfCode stop(agents::Call& call) override;
   OcfCode monitor(agents::Call& call) override;

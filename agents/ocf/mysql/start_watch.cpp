@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/helper/repair_job.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
@@ -75,9 +76,12 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
 
 void MysqlAgent::start_failed(agents::Call& call) {
   if (agents::manager_of(call.environment()).empty() || !check_kernel()) return;
-  const auto child =
-      JobRunner(call).start(Job::start_watch, settings_of(call),
-                            [hung = disk_hung_](agents::Call& own, Settings&) { return await_repair(own, hung); });
+  Settings settings = settings_of(call);
+  LocalInstance local(call, settings, program_);
+  if (LocalRepairPort port(local, settings); settings.promotable) replace_if_requested(local.ports(), port);
+  const auto child = local.jobs.start(Job::start_watch, settings, [hung = disk_hung_](agents::Call& own, Settings&) {
+    return await_repair(own, hung);
+  });
   if (!child) call.log().warning("a repair will not be noticed: {}", child.error().what);
 }
 

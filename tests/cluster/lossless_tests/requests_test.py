@@ -238,6 +238,45 @@ class Requests(Case):
         self.assert_nothing_lost_or_left()
         self.assertNotIn("fail-count-db", self.said("n1", "cibadmin", "--query"))
 
+    def damage_replica(self):
+        self.pair.at(self.replica, "dd", "if=/dev/urandom", "of=/var/lib/mysql/ibdata1", "bs=16k", "count=400",
+                     "conv=notrunc,fsync")
+        os.kill(self.pair.server(self.replica), 9)
+        self.wait(lambda: "fail-count-db#start" in self.said(self.primary, "cibadmin", "--query"), "a failed start")
+
+    def test_a_damaged_replica_is_reseeded_from_the_primary(self):
+        """The power fails when the copy has been accepted, so the request is typed again."""
+        command = (self.pair.tool, "mysql", "reseed", "--node", replica := self.replica)
+        self.damage_replica()
+        self.pair.at(self.primary, *command)
+        self.pair.rig.poweroff(replica)
+        self.pair.rig.poweron(replica)
+
+        def is_replaced():
+            if "fail-count-db#start" in self.said(self.primary, "cibadmin", "--query"):
+                self.said(self.primary, *command)
+            return self.pair.redundant()
+        self.wait(is_replaced, "the new copy", 5)
+        self.assert_nothing_lost_or_left()
+        kept = "find /var/lib -maxdepth 2 -name '*.systole-old*' -print -prune -exec rm -r {} +"
+        self.assertIn(".systole-old", self.said(replica, "sh", "-c", kept))
+
+    def test_a_write_to_a_replica_stays_during_maintenance(self):
+        def has_write():
+            return self.pair.sql(self.replica, "SHOW DATABASES LIKE 'by_hand'") == [["by_hand"]]
+        maintenance, server = ("crm_attribute", "--name", "maintenance-mode"), self.pair.server(self.replica)
+        self.pair.at(self.primary, *maintenance, "--update", "true")
+        self.addCleanup(self.said, self.primary, *maintenance, "--delete")
+        self.pair.at(self.primary, *(("crm_resource", "--wait") if "--pacemaker" in KIND else ("systole", "wait")),
+                     check=False)
+        self.pair.sql(self.replica, "SET GLOBAL read_only=0; CREATE DATABASE by_hand")
+        self.wait(lambda: "rejoins" in self.said(self.replica, self.pair.tool, "mysql", "status"), "the finding")
+        time.sleep(10)  # a copy and its restart would fit into this time
+        self.assertEqual((has_write(), self.pair.server(self.replica)), (True, server))
+        self.pair.at(self.primary, *maintenance, "--delete")
+        self.wait(lambda: self.pair.sql(self.replica, "SHOW DATABASES LIKE 'by_hand'") == [], "the repair")
+        self.assert_nothing_lost_or_left()
+
     def test_a_new_password_is_typed_once_and_restarts_nothing(self):
         before, command = self.servers(), self.offer_password()
         self.pair.at(self.replica, self.pair.tool, "mysql", *command)

@@ -136,11 +136,10 @@ class Living(PairTest, Scenarios):
         self.pair.at("n1", "sh", "-c", f"""dd if=/dev/urandom of=/{DATADIR}/ibdata1 bs=16k count=64 conv=notrunc
                                            kill -9 $(pidof mariadbd)""")
         self.wait_for_cluster(1, "InnoDB: ", 60)
-        code, said = self.systole("n1", "reseed")
+        code, said = self.systole("n2", "reseed", "--node", "n1")
         self.assertEqual(code, 0, said)
-        self.assertIn("has forgotten the failures", said)
-        self.pair.at("n2", "cibadmin", "--modify", "--xml-text", f'<nvpair id="{expiry}" value="60s"/>')
         self.wait_for_a_copy_on_n1()
+        self.pair.at("n2", "cibadmin", "--modify", "--xml-text", f'<nvpair id="{expiry}" value="60s"/>')
 
     def test_root_with_a_password_stops_no_server(self):
         before = self.servers()

@@ -54,9 +54,10 @@ Result<net::TlsChannel> connect_for_copy(const std::string& host, unsigned, cons
   const int joiner = world.index_of(host);
   Machine::Transfer& transfer = world.machine(joiner).transfer;
   const auto is_linked = [&] { return world.replicates(current->node(), joiner); };
-  while (!is_linked() || (world.node(joiner).repair && transfer.key.empty()))
+  const auto listens = [&] { return world.runs(joiner, "repair") || world.runs(joiner, "replacement"); };
+  while (!is_linked() || (listens() && transfer.key.empty()))
     if (!pause_for(50ms, deadline.at())) return Error{Errc::timeout, "no answer"};
-  if (!world.node(joiner).repair || transfer.key != key.identity) return Error{Errc::not_connected, "refused"};
+  if (!listens() || transfer.key != key.identity) return Error{Errc::not_connected, "refused"};
   transfer.donor = current->pid();
   net::Address address;
   address.port = static_cast<std::uint16_t>(joiner);

@@ -50,6 +50,11 @@ AgentProcess* AgentWorld::find(pid_t pid) const {
   return found == processes_.end() ? nullptr : found->second;
 }
 
+bool AgentWorld::runs(int n, std::string_view job) const {
+  return std::ranges::any_of(processes_,
+                             [&](const auto& each) { return each.second->node() == n && each.second->name() == job; });
+}
+
 /// The process is destroyed after it has left the map, because it kills its workers then.
 void AgentWorld::kill_process(int n, const Process* process) {
   if (!jobs_.extract(static_cast<const AgentProcess*>(process)->pid())) World::kill_process(n, process);

@@ -39,6 +39,7 @@ class AgentWorld final : public World {
   /// Starts a background process. A node must not have two of the same job.
   AgentProcess& start_job(int n, const std::string& name, std::function<void()> work);
   /// nullptr: it has ended.
+  bool runs(int n, std::string_view job) const;
   AgentProcess* find(pid_t pid) const;
   void kill_process(int n, const Process* process) override;
 

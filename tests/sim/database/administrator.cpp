@@ -200,6 +200,8 @@ void World::allow_copies() {
       else
         advice = possible.error().what;
     }
+    if (each.server.is_damaged && !each.repairs.request.wants_copy && may_reseed(facts, each.name))
+      submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
     // That section of upgrading.md has the primary upgraded with an outage.
     if (advice.find("The upgraded replica needs a new copy") != std::string::npos &&
         is_older(release_on(n), release_on(index_of(each.name)))) {

@@ -88,8 +88,12 @@ mysql::Reply PortProcess::act(const executor::RunAgent& run) {
   const Time deadline = time() + run.timeout - 500ms;
   if (run.action == "monitor") return monitor(deadline);
   const mysql::Request request = request_of(run, here().name, deadline);
-  if (run.action == "start") catch_up_with_password(ports_, *this, deadline);
-  if (run.action == "start") return operations::start(ports_, request);
+  if (run.action == "start") {
+    catch_up_with_password(ports_, *this, deadline);
+    const mysql::Reply reply = operations::start(ports_, request);
+    if (!reply.is_ok()) replace_if_requested(ports_, *this);
+    return reply;
+  }
   if (run.action == "stop") return operations::stop(ports_, request);
   if (!database().alive) {
     if (run.action == "demote") operations::withdraw_score(ports_, deadline);
@@ -182,7 +186,8 @@ void World::start_helper(int n) {
 
 void World::start_repair(int n, mysql::RepairCause cause) {
   Node& here = node(n);
-  auto& process = static_cast<PortProcess&>(*(here.repair = make_process(n, "repair")));
+  const bool has_server = cause != mysql::RepairCause::failed_start;
+  auto& process = static_cast<PortProcess&>(*(here.repair = make_process(n, has_server ? "repair" : "replacement")));
   here.repair_pid += 1;
   process.begin([&process, cause] { process.repair(cause); }, [&here] { here.repair.reset(); });
 }

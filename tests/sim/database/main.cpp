@@ -41,6 +41,7 @@ constexpr const char* rare_branches[] = {
     "errant tail: needs a new copy",
     "new copy",
     "request for a copy refused",
+    "copy for a server that does not start",
     "reconnect",
     "stop for a new copy",
     "request done",

@@ -37,6 +37,7 @@ bool World::replicates(int a, int b) {
 /// Returns false if the server refuses the role of a replica, because it cannot remove DDL.
 bool World::launch(int n, bool as_replica) {
   Server& server = node(n).server;
+  if (server.is_damaged) return false;
   const std::size_t waiting = server.log.size() - server.committed;
   const std::size_t cut = std::min(server.loose, server.committed - server.log_begin);
   const auto tail = std::span(server.log).subspan(server.committed - cut);

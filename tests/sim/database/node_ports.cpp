@@ -158,6 +158,10 @@ Result<void> PortProcess::have_probed(const std::string& node, Time deadline) co
   return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
 }
 
+Result<void> PortProcess::forget_failures(const std::string& node, Time deadline) const {
+  return tell("forget_failures", ipc::Cleanup{resource, node}, deadline);
+}
+
 Result<std::optional<mysql::AdminRequest>> PortProcess::admin_request(const std::string& node, mysql::RequestSlot slot,
                                                                       Time deadline) const {
   auto all = everywhere("admin_request", mysql::request_attribute(resource, slot), deadline);
@@ -281,7 +285,7 @@ Result<mysql::Lock> PortProcess::try_lock() {
 Result<mysql::JobStatus> PortProcess::job_status(mysql::Job job) {
   using enum mysql::JobStatus::Kind;
   if (job == mysql::Job::upgrade && here().upgrade_pid != 0) return mysql::JobStatus{runs, here().upgrade_pid};
-  if (job != mysql::Job::repair || !here().repair) return mysql::JobStatus{};
+  if (!here().repair || here().repair->name() != spec_of(job).name) return mysql::JobStatus{};
   return mysql::JobStatus{.kind = here().repair->is_frozen() ? frozen : runs, .pid = here().repair_pid};
 }
 
@@ -289,7 +293,8 @@ Result<void> PortProcess::kill_jobs(const std::vector<mysql::Job>& jobs) {
   return perform(Port::host, "kill_jobs", never, [&] {
     if (std::ranges::count(jobs, mysql::Job::helper) > 0) world_.kill_helper(n_);
     if (std::ranges::count(jobs, mysql::Job::upgrade) > 0) here().upgrade_pid = 0;
-    if (std::ranges::count(jobs, mysql::Job::repair) == 0 || !here().repair) return;
+    const auto is_repair = [&](mysql::Job job) { return here().repair && here().repair->name() == spec_of(job).name; };
+    if (std::ranges::none_of(jobs, is_repair)) return;
     world_.count("repair ended by " + name_);
     here().repair.reset();
   });

@@ -41,8 +41,9 @@ enum class Scenario {
   mistaken_force,
   rewind_during_copy,
   banned_with_newer_record,
+  damaged_replica,
 };
-inline constexpr std::array<std::string_view, 21> scenario_names{"none",
+inline constexpr std::array<std::string_view, 22> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -62,7 +63,8 @@ inline constexpr std::array<std::string_view, 21> scenario_names{"none",
                                                                  "split-pair",
                                                                  "mistaken-force",
                                                                  "rewind-during-copy",
-                                                                 "banned-with-newer-record"};
+                                                                 "banned-with-newer-record",
+                                                                 "damaged-replica"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -109,6 +109,7 @@ class PortProcess final : public Process,
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
   Result<void> have_probed(const std::string& node, Time deadline) const override;
+  Result<void> forget_failures(const std::string& node, Time deadline) const override;
   Result<bool> is_changing_settings(Time) const override { return false; }
   Result<std::optional<mysql::AdminRequest>> admin_request(const std::string& node, mysql::RequestSlot slot,
                                                            Time deadline) const override;

@@ -64,7 +64,7 @@ Result<std::string> PortProcess::roll_back(const Lock&, const std::string& prima
 Result<void> PortProcess::fetch_copy(const std::string& donor, const Progress& progress,
                                      const std::function<void()>& begins) {
   progress("waiting for " + donor);
-  return call(Port::server, "fetch_copy", ports_.within(30s), [&]() -> Result<void> {
+  return call(name_ == "repair" ? Port::server : Port::host, "fetch_copy", ports_.within(30s), [&]() -> Result<void> {
     const auto other = connect_to_primary(donor, ports_.within(3s));
     if (!other) return other.error();
     const sim_database::Server& from = world_.node(*other).server;
@@ -78,8 +78,10 @@ Result<void> PortProcess::fetch_copy(const std::string& donor, const Progress& p
 
 Result<void> PortProcess::adopt_copy(const Lock&, bool) {
   return perform(Port::host, "adopt_copy", never, [&] {
-    if (!database().read_only && !database().is_opened)
+    if (database().alive && !database().read_only && !database().is_opened)
       world_.fail(here().name + " replaces a primary's database", false);
+    if (database().alive && name_ == "replacement")
+      world_.fail(here().name + " replaces a running server's database without an archive", false);
     database().ready_copy = fetched_;
   });
 }

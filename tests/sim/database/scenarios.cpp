@@ -54,6 +54,8 @@ void World::play_scenario() {
       return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
     case Scenario::banned_with_newer_record:
       return play_banned_with_newer_record(n, replica);
+    case Scenario::damaged_replica:
+      return play_damaged_replica(n, replica);
     case Scenario::rewind_during_copy:
       return play_rewind_during_copy(n, replica);
     case Scenario::voter_loses_store:
@@ -248,6 +250,24 @@ void World::play_request_interrupted(int n, int replica) {
   else
     file_request(n, kind);
   interrupt_request(n, replica, 2 + dice_.below(kind == restart ? 7 : 3));
+}
+
+/// A copy is requested for a server that does not start. The request may be interrupted, or the damage may be repaired
+/// while the copy arrives.
+void World::play_damaged_replica(int n, int replica) {
+  Node& joiner = node(replica);
+  joiner.server.is_damaged = true;
+  kill_server(replica);
+  run_for(ms(0, 8000));
+  submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = joiner.name});
+  if (dice_.chance(1, 3)) return interrupt_request(n, replica, 2 + dice_.below(3));
+  if (!run_until(20s, [&] { return joiner.repairs.request.wants_copy; })) return;
+  if (dice_.chance(1, 2)) joiner.server.is_damaged = false;
+  if (dice_.chance(1, 2)) return;
+  const auto is_redundant = [&] {
+    return joiner.server.identity != "d" + std::to_string(replica + 1) && why_unsettled().empty();
+  };
+  if (!run_until(90s, is_redundant)) fail("after the copy for a damaged database, " + why_unsettled(), false);
 }
 
 /// One request upgrades all nodes, unless it is interrupted.

@@ -69,8 +69,7 @@ Result<void> PortProcess::launch(const Lock&, const mysql::Launch& launch, Time 
       const auto primary = connect_to(launch.primary, ports_.within(3s, deadline));
       if (primary && !world_.node(*primary).server.read_only) world_.cut_tail(n_, *primary);
     }
-    if (!world_.launch(n_, launch.cuts_tail && !world_.plan_.is_mysql))
-      return Error{Errc::io, "the server refuses to cut its tail"};
+    if (!world_.launch(n_, launch.cuts_tail && !world_.plan_.is_mysql)) return Error{Errc::io, "the server has exited"};
     database().slave_enabled = launch.acknowledges;
     database().flushes = launch.flushes;
     return {};

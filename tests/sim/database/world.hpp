@@ -59,6 +59,7 @@ struct Server {
   std::uint32_t rewound_id = 0;  // the server_id at the last RESET MASTER, which uses its GTIDs again
   bool is_unused = false;        // a copy whose first start is not complete
   bool has_crashed = false;
+  bool is_damaged = false;     // no server starts with it
   bool has_lost_rows = false;  // of MyISAM tables, by a crash; its log does not show that
   std::size_t committed = 0;   // transactions after these are prepared: their commits wait for an acknowledgement
   // So many of the newest committed ones are also truncated if the server starts as a replica after this crash.
@@ -146,8 +147,9 @@ struct Node {
   // Until the power fails:
   bool up = false;
   std::uint64_t power = 0;  // counts boots
-  std::shared_ptr<Process> helper, action, repair;
-  std::weak_ptr<void> lock;  // it ends with the stack of the process that has it
+  std::shared_ptr<Process> helper, action;
+  std::shared_ptr<Process> repair;  // or the job `replacement`
+  std::weak_ptr<void> lock;         // it ends with the stack of the process that has it
   mysql::Repairs repairs;
   int repair_pid = 0, upgrade_pid = 0;
   std::uint64_t call = 0;         // crmd's number for the action
@@ -309,6 +311,7 @@ class World {
   void play_return_after_move(int n);
   void play_forced_release(int n, int replica);
   void play_mistaken_force(int n, int replica);
+  void play_damaged_replica(int n, int replica);
   void play_upgrade(int n, int replica);
   void interrupt_request(int n, int replica, std::uint64_t steps);
   bool is_running(int n, std::string_view action) const;

@@ -98,6 +98,16 @@ TEST_F(EndingTest, two_overlapping_standbys_never_end_the_database) {
   EXPECT_FALSE(mysql::parse_admin_request(daemon.attributes[{"n1", "db-request"}])) << "it is withdrawn";
 }
 
+TEST_F(EndingTest, a_move_is_checked_again_after_its_request) {
+  record("n2");
+  daemon.on_attribute = [this] {
+    take_request();
+    daemon.status.nodes[NodeName{"n2"}].transient["standby"] = "on";
+  };
+  EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_EQ(daemon.document.find("cli-prefer"), std::string::npos);
+}
+
 TEST_F(EndingTest, a_move_of_the_address_is_a_request) {
   record("n2");
   notify("n2", "replica 3.7 streams behind=20");

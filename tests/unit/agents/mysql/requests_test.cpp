@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "agents/mysql/policy/filed_request.hpp"
+
 namespace systole::mysql {
 namespace {
 
@@ -171,6 +173,26 @@ TEST_F(AdminRequests, for_a_copy_end_with_the_replicas_answer) {
   EXPECT_EQ(next_step(request, facts).why, "no room");
 }
 
+TEST_F(AdminRequests, for_a_copy_reach_a_node_without_a_server) {
+  request.kind = AdminRequest::Kind::reseed;
+  request.node = "n2";
+  const char* const alone = "e=3 q=2 p=n1 s=-";
+  EXPECT_EQ(step(alone, "primary 3.2", "down 3.1"), Stage::waiting);
+  EXPECT_EQ(step(alone, "primary 3.2", "down 3.1"), Stage::copying);
+  EXPECT_EQ(step(alone, "primary 3.2", "replica 3.2 id=bb"), Stage::copying) << "its old identity is unknown";
+  EXPECT_EQ(step(alone, "primary 3.2", "down 3.1 copy answers=root@n2:7"), Stage::done);
+}
+
+TEST_F(AdminRequests, skip_no_server_whose_report_is_outdated) {
+  for (const auto kind : {AdminRequest::Kind::restart, AdminRequest::Kind::upgrade}) {
+    request = {.kind = kind, .epoch = 3, .since_s = facts.now_s, .restarted = {"n1", "n2"}};
+    ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+    EXPECT_EQ(next_step(request, facts).stage, Stage::done);
+    facts.database.outdated = {"n3"};
+    EXPECT_EQ(next_step(request, facts).stage, Stage::waiting);
+  }
+}
+
 TEST_F(AdminRequests, never_replace_the_primary_by_a_copy) {
   request.kind = AdminRequest::Kind::reseed;
   request.node = "n1";
@@ -254,9 +276,74 @@ TEST(ReportAge, is_judged_without_comparing_two_clocks) {
   };
   using Nodes = std::vector<std::string>;
   EXPECT_EQ(outdated("n1", 1010, ""), Nodes{});
-  EXPECT_EQ(outdated("n1", 1100, ""), Nodes{"n1"});
   EXPECT_EQ(outdated("n1", 1010, "n2@30"), Nodes{"n2"});
   EXPECT_EQ(outdated("n1", 1010, "n2@0"), Nodes{}) << "n2 has reported since";
+}
+
+TEST(ReportAge, ends_also_if_no_helper_watches_it) {
+  for (const auto own : {Report::Kind::down, Report::Kind::replica})
+    for (const std::int64_t now_s : {1200, 1400}) {
+      DatabaseFacts facts{
+          .reports = {{"n1", {.kind = Report::Kind::primary, .age = {1000}}}, {"n2", {.kind = own, .age = {1000}}}}};
+      drop_outdated(facts, "n2", now_s);
+      EXPECT_EQ(facts.reports.contains("n1"), now_s == 1200) << "the clocks may differ by minutes";
+      EXPECT_EQ(facts.reports.contains("n2"), own == Report::Kind::down);
+    }
+}
+
+class FiledRequests : public testing::Test {
+ protected:
+  struct Port final : CommandPort {
+    explicit Port(FiledRequests& owner) : test(owner) {}
+    Result<std::optional<AdminRequest>> read(const std::string&, RequestSlot slot) override {
+      if (test.failing_reads == 0) return test.slots[slot];
+      test.failing_reads -= 1;
+      return Error{Errc::timeout, "no answer"};
+    }
+    Result<void> write(const std::string&, RequestSlot slot, const std::optional<AdminRequest>& request) override {
+      test.slots[slot] = request;
+      return {};
+    }
+    std::string signature() override { return "root@n2:7"; }
+    Time time() override { return now; }
+    std::int64_t wall_seconds() override { return 1000; }
+    bool pause(Duration duration) override {
+      now += duration;
+      return !test.is_interrupted;
+    }
+    FiledRequests& test;
+    Time now{};
+  };
+
+  /// Files a standby, which the helper takes up to the stage at which the command must act.
+  FiledRequest yielding() {
+    auto filed =
+        FiledRequest::file(std::make_unique<Port>(*this), {.record = parse_record("e=3 q=1 p=n1 s=n2").value()},
+                           {.kind = AdminRequest::Kind::standby});
+    current = std::exchange(slots[RequestSlot::inbox], std::nullopt);
+    current.value().stage = AdminRequest::Stage::yielding;
+    EXPECT_TRUE(filed->await(AdminRequest::Stage::yielding));
+    return std::move(*filed);
+  }
+
+  std::map<RequestSlot, std::optional<AdminRequest>> slots;
+  std::optional<AdminRequest>& current = slots[RequestSlot::current];
+  int failing_reads = 0;
+  bool is_interrupted = false;
+};
+
+TEST_F(FiledRequests, are_not_taken_for_unchanged_after_a_failed_read) {
+  FiledRequest filed = yielding();
+  current->stage = AdminRequest::Stage::failed;
+  failing_reads = 2;
+  EXPECT_FALSE(filed.await(AdminRequest::Stage::yielding));
+}
+
+TEST_F(FiledRequests, are_withdrawn_by_an_interruption) {
+  FiledRequest filed = yielding();
+  is_interrupted = true;
+  EXPECT_EQ(filed.await().error().code, errc::interrupted);
+  EXPECT_EQ(current, std::nullopt);
 }
 
 }  // namespace
