@@ -107,8 +107,7 @@ TEST(MysqlRejoin, by_copy_ends_the_server_for_the_next_start) {
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(part(rig, {"INSERT INTO d.t VALUES (100)", "ALTER TABLE d.t ADD COLUMN c INT"}));
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
-  ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && !rig.server("n1"); }))
-      << "the copy is there: a start has the word";
+  ASSERT_TRUE(is_ended_for_copy(rig, "n1", "n2")) << "the copy is there: a start has the word";
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 0; }));
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
@@ -127,7 +126,7 @@ TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   ASSERT_TRUE(
       StateFile(agents::paths_from(env), "db").change([](State& state) { state.repairs.request.wants_copy = true; }));
   rig.call("n2", "monitor");
-  ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 8 && !rig.server("n2"); }));
+  ASSERT_TRUE(is_ended_for_copy(rig, "n2", "n1"));
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
 }
@@ -273,7 +272,7 @@ TEST(MysqlLostTable, of_a_former_primary_comes_back_with_a_copy) {
   ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_NE(rig.log("n1").find("`d`.`made`"), std::string::npos) << rig.log("n1");
-  ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && !rig.server("n1"); }));
+  ASSERT_TRUE(is_ended_for_copy(rig, "n1", "n2"));
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.sql("n1", "SELECT COUNT(*) FROM d.made") == "2"; }));
 }

@@ -32,10 +32,7 @@ class Pair : public testing::Test {
   }
 
   void expect_a_copy(const std::string& replica, const std::string& primary) {
-    ASSERT_TRUE(eventually([&] {
-      rig.call(replica, "monitor");
-      return rig.call(primary, "monitor").code == 8 && !rig.server(replica);
-    }));
+    ASSERT_TRUE(is_ended_for_copy(rig, replica, primary));
     ASSERT_EQ(rig.call(replica, "start", joining(primary)).code, 0);
     EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
     EXPECT_TRUE(rig.has_in_sync(replica));

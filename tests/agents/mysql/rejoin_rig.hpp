@@ -89,6 +89,14 @@ inline void promote_by_force(Rig& rig, const std::string& node, const std::strin
   EXPECT_EQ(rig.call(node, "monitor").code, 8);
 }
 
+/// Monitors both instances, as a manager does, until the replica's server has been ended for its new copy.
+inline bool is_ended_for_copy(Rig& rig, const std::string& replica, const std::string& primary) {
+  return eventually([&] {
+    rig.call(replica, "monitor");
+    return rig.call(primary, "monitor").code == 8 && !rig.server(replica);
+  });
+}
+
 inline Extra joining(const std::string& primary) {
   return {{"CRM_meta_notify_promoted_uname", primary}, {"CRM_meta_notify_active_uname", primary}};
 }
