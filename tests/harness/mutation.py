@@ -313,6 +313,8 @@ def main(mutants, simulator, ways_for, memory):
         if arguments.only not in name:
             continue
         first = [way_of(remembered[name])] if name in remembered else []
+        if first and isinstance(first[0], Seeds):  # a change of the sources shifts the seeds, but not the scenario
+            first.append(Seeds(first[0].options, 1, 30))
         results.append(caught := hunt.catch(file, changes, [*first, *ways_for(file)]))
         print(f"caught by {caught[0]}: {name}\n    {caught[1]}" if caught else f"SURVIVED: {name}", flush=True)
         if caught and os.environ.get("SYSTOLE_RENEW_GOLDEN"):

@@ -184,7 +184,7 @@ TEST(MysqlRejoin, of_a_replica_that_was_written_to_while_it_replicates) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"INSERT INTO d.t VALUES (900)", "DELETE FROM d.t WHERE k = 2"}));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.t VALUES (900)", "UPDATE d.t SET k = 22 WHERE k = 2"}));
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Last_SQL_Errno") == "1950"; }));
-  EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
+  EXPECT_TRUE(is_repaired(rig, "n2"));
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
   EXPECT_EQ(archives(rig, "n2").size(), 1U);
 }
@@ -219,9 +219,7 @@ TEST(MysqlRejoin, of_a_replica_with_local_writes_needs_no_restart) {
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
   rig.release("n2");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (901)"), "");
-  rig.call("n2", "monitor");
-  EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
-  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
+  EXPECT_TRUE(is_repaired(rig, "n2"));
   EXPECT_EQ(rig.server("n2")->pid(), before);
 }
 
@@ -233,8 +231,7 @@ TEST(MysqlRejoin, of_a_replica_made_writable_needs_no_restart) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"INSERT INTO d.t VALUES (900)", "SET GLOBAL read_only=0"}));
   EXPECT_NE(rig.call("n2", "monitor").code, 8) << "it was never promoted";
   EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "1");
-  EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }))
-      << "the primary never had this row";
+  EXPECT_TRUE(is_repaired(rig, "n2")) << "the primary never had this row";
   EXPECT_EQ(archives(rig, "n2").size(), 1U);
   EXPECT_TRUE(
       eventually([&] { return rig.call("n2", "monitor").code == 0 && rig.attribute("n2", "master-db") == "100"; }));

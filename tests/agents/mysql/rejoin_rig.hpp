@@ -89,6 +89,14 @@ inline void promote_by_force(Rig& rig, const std::string& node, const std::strin
   EXPECT_EQ(rig.call(node, "monitor").code, 8);
 }
 
+/// Monitors the replica, which allows its repair, until it follows and has the primary's data.
+inline bool is_repaired(Rig& rig, const std::string& replica) {
+  return eventually([&] {
+    return rig.call(replica, "monitor").code == 0 && flows(rig, replica) &&
+           checksums(rig, "n1") == checksums(rig, "n2");
+  });
+}
+
 /// Monitors both instances, as a manager does, until the replica's server has been ended for its new copy.
 inline bool is_ended_for_copy(Rig& rig, const std::string& replica, const std::string& primary) {
   return eventually([&] {
