@@ -141,9 +141,13 @@ std::vector<std::string> cures_of(const Situation& now, const Failure& failure) 
                         failure.resource)};
   const auto database = now.databases.find(failure.resource);
   if (database != now.databases.end() && database->second.reports.contains(failure.node) &&
-      database->second.reports.at(failure.node).wants_copy)
-    return {
-        fmt::format("wait until {0} has its new copy: 'systole mysql status' on {0} shows the progress", failure.node)};
+      database->second.reports.at(failure.node).wants_copy) {
+    const auto& fault = database->second.reports.at(failure.node).fault;
+    return {fault
+                ? fmt::format("{} is to get a new copy, which fails and is tried again: {}", failure.node, fault->text)
+                : fmt::format("wait until {0} has its new copy: 'systole mysql status' on {0} shows the progress",
+                              failure.node)};
+  }
   if (database == now.databases.end() || failure.cause < Cause::refused_to_start ||
       !mysql::has_whole_copy_elsewhere(database->second, failure.node))
     return {

@@ -57,6 +57,12 @@ std::vector<RunningServer> servers_to_restart(const health::Situation& now, cons
   return all;
 }
 
+bool has_failed_start(const health::Situation& now, const std::string& resource, const std::string& node) {
+  const auto found = now.status.nodes.find(NodeName{node});
+  return found != now.status.nodes.end() &&
+         found->second.transient.contains(fmt::format("fail-count-{}#start_0", resource));
+}
+
 bool is_shared_word(const std::string& name) {
   return has(words(config::shared_words), name);
 }
@@ -424,6 +430,9 @@ class ConfigCommand {
     for (Time due = begin + request_due; !old.empty();) {
       const auto situation = control::gather_situation(daemon_);
       if (!situation) return situation.error();
+      for (const auto& [id, node, pid] : old)
+        if (has_failed_start(*situation, id, node))
+          return Error{Errc::refused, fmt::format("{} does not start on {}: 'systole status' says why", id, node)};
       std::erase_if(old, [&](const RunningServer& server) {
         const auto database = situation->databases.find(server.resource);
         if (database == situation->databases.end()) return true;  // it has been removed

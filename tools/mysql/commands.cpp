@@ -83,7 +83,7 @@ Result<std::string> resource_of(const MysqlOptions& options) {
 std::string report_words(const mysql::Report& report) {
   switch (report.kind) {
     case mysql::Report::Kind::down:
-      return report.wants_copy ? "no server yet, waiting for its first copy" : "no server";
+      return report.wants_copy ? "no server, waiting for a copy" : "no server";
     case mysql::Report::Kind::replica:
       if (!report.why_incomplete.empty())
         return fmt::format("replica, INCOMPLETE COPY of the primary: {}", report.why_incomplete);

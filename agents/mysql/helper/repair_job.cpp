@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/repair_job.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agents/mysql/instance/upgrade.hpp"
@@ -8,6 +10,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
@@ -55,6 +58,9 @@ CopyFacts LocalRepairPort::copy_facts() {
 }
 
 Result<void> LocalRepairPort::check_room() {
+  if (!is_folder(settings_.datadir))
+    return Error{Errc::not_found, fmt::format("'{}' does not exist: mount it, or create it for the user {}",
+                                              settings_.datadir, settings_.user)};
   if (auto possible = CopyPlaces(settings_).check_replaceable(); !possible) return possible;
   const auto bytes = size_of_database(settings_);
   return bytes ? mysql::check_room(*bytes, settings_.datadir) : bytes.error();

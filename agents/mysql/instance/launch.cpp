@@ -201,9 +201,7 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     }
   const auto old = CopyPlaces(settings_).adopt(lock);
   if (!old) return failure(old.error().what);
-  if (!old->empty())
-    call_.log().notice("the copy replaces the database, which is kept in '{}' until the copy follows the primary",
-                       *old);
+  if (!old->empty()) call_.log().notice("the copy replaces the database, which is now in '{}'", *old);
   if (Reply prepared = prepare_machine(lock, settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())
     return prepared;
   if (settings_.promotable) {
@@ -262,8 +260,10 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   });
 }
 
-Reply SqlServer::make_ready(const Lock&, Time until) {
+Reply SqlServer::make_ready(const Lock& lock, Time until) {
   const Deadline deadline(until);
+  if (const auto gone = CopyPlaces(settings_).abandon_incoming(lock); !gone)
+    call_.log().warning("{}", gone.error().what);
   if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
   const auto connected = connection(until);
   if (!connected) return failure(connected.error().what);

@@ -13,6 +13,7 @@
 #include <filesystem>
 
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "common/base/handles.hpp"
@@ -108,6 +109,7 @@ Result<void> keep_persisted(const Settings& settings, const std::string& databas
   if (!rights) return rights.error();
   const auto text = read_file(settings.datadir + "/mysqld-auto.cnf");
   if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
+  if (std::string copy = *text; !remove_persisted(copy, {})) return {};
   return write_file(database + "/mysqld-auto.cnf", *text, true, 0640);
 }
 
@@ -274,6 +276,11 @@ std::vector<CopyPlaces::Replaced> CopyPlaces::replaced() const {
     if (may_exist(path)) all.push_back({.path = path, .kept = mark_of_kept(settings_, path).is_set()});
   }
   return all;
+}
+
+Result<void> CopyPlaces::abandon_incoming(const Lock&) const {
+  return is_folder(incoming()) && !may_exist(named("leaving")) ? rename_to(incoming(), named("leaving"))
+                                                               : Result<void>();
 }
 
 bool CopyPlaces::can_remove_replaced() const {

@@ -36,7 +36,8 @@ inline std::string database_in(const std::string& workspace) {
 }
 /// Creates a workspace with an empty datadir for the server's user, and deletes what an earlier attempt has left.
 Result<void> create_workspace(const Settings& settings, const std::string& workspace);
-/// Copies this node's settings, which MySQL's SET PERSIST has written to the datadir, to another database.
+/// Copies this node's settings, which MySQL's SET PERSIST has written to the datadir, to another database. A
+/// damaged file is left out, because no server would start with it.
 Result<void> keep_persisted(const Settings& settings, const std::string& database);
 
 class CopyPlaces {
@@ -83,6 +84,8 @@ class CopyPlaces {
   std::vector<Replaced> replaced() const;
   /// Deletes an incomplete copy, if there is one.
   Result<void> remove_incoming() const { return remove_tree(incoming()); }
+  /// Has remove_replaced() delete it instead. No job may be writing there.
+  Result<void> abandon_incoming(const Lock& lock) const;
   /// Whether there is a replaced database whose errant transactions are archived, or one that is partly deleted.
   bool can_remove_replaced() const;
   /// Deletes these databases. Call this only when the server follows its primary. It may take long and can be

@@ -99,7 +99,7 @@ Result<net::PresharedKey> Joiner::agree_with_donor(const KeyHalf& half, Deadline
       busy = busy || !trim(answer).empty();
     }
     if (!busy) continue;
-    from_.notify(fmt::format("waiting until {} has sent a copy to another node", from_.donor));
+    from_.notify(fmt::format("waiting until {} has ended an earlier copy", from_.donor));
     limit = deadline.within(from_.timeout);
   } while (pause_for(check_for_answer_every, limit.at()));
   if (!answers) return Error{Errc::io, "its answer cannot be read: " + answers.error().what};

@@ -260,8 +260,7 @@ class RepairJob {
     }
   }
 
-  /// The manager keeps trying to start the server meanwhile. If that succeeds, the helper ends this job, and the job
-  /// `repair` fulfils the request.
+  /// The manager keeps trying to start the server meanwhile. A start that succeeds ends this job.
   void replace_without_server() {
     const Time end = instance_.within(spec_of(Job::replacement).timeout);
     for (Duration pause = first_pause; wants_copy() && instance_.host.time() < end; rest(pause)) {
@@ -317,6 +316,8 @@ class RepairJob {
     if (before) change([&](Repairs& all) { all.rewinds_before_copy = before->rewinds; });
     if (cause_ != RepairCause::failed_start) return restart();
     conclude(Step::none, "");
+    change([](Repairs& all) { all.request.wants_copy = false; });
+    publish_down(instance_, instance_.within(tool_timeout));
     instance_.warn_unless(instance_.manager.forget_failures(instance_.self(), instance_.within(tool_timeout)),
                           "the server is started with its copy only later");
     return {};
@@ -387,7 +388,7 @@ std::optional<AdminRequest> copy_request_of(const Instance& instance, const std:
   if (!asked || !*asked || (*asked)->stage != AdminRequest::Stage::copying || (*asked)->node != instance.self())
     return std::nullopt;
   const auto identity = instance.manifest.identity();
-  return (*asked)->subject == (identity ? *identity : "") ? *asked : std::nullopt;
+  return (*asked)->subject == (identity && *identity != no_database ? *identity : "") ? *asked : std::nullopt;
 }
 
 }  // namespace
@@ -406,7 +407,7 @@ void replace_if_requested(const Instance& instance, RepairPort& port) {
     const auto accepted = has_copy ? Error{Errc::exists, "its start fails before it can use the copy that is ready"}
                                    : may_give_database_up(instance, port, primary);
     request = {.wants_copy = accepted.has_value(),
-               .reason = "a new copy was requested on " + instance.self(),
+               .reason = "a new copy was requested on " + instance.self(),  // in case that the job `repair` finds it
                .refusal = accepted ? "" : accepted.error().what,
                .by = asked->by};
     if (const auto stored = instance.state.change_repairs([&](Repairs& all) { all.request = request; }); !stored)

@@ -98,12 +98,14 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
 std::string why_no_copy(const Releases& releases, const std::string& joiner, const std::string& donor) {
   // The upgrade cannot continue by itself then: the primary has no replica to hand over to.
   const std::string joiner_is_ahead = "see upgrading.md, 'The upgraded replica needs a new copy'";
+  const bool is_stopped = !joiner.empty() && !(releases.contains(joiner) && releases.at(joiner).running);
   for (const std::string& node : {joiner, donor}) {
     const auto found = releases.find(node);
     if (found == releases.end() || !found->second.running) continue;
     if (found->second.next()->series() != found->second.running->series())
-      return fmt::format("{}: {}", replaced_in_words(node, found->second),
-                         is_older(releases, donor, joiner) ? joiner_is_ahead : "run 'systole mysql upgrade' first");
+      return fmt::format(
+          "{}: {}", replaced_in_words(node, found->second),
+          is_stopped || is_older(releases, donor, joiner) ? joiner_is_ahead : "run 'systole mysql upgrade' first");
   }
   if (!releases.contains(joiner) || !releases.contains(donor)) return {};
   const auto ours = releases.at(joiner).next(), theirs = releases.at(donor).next();

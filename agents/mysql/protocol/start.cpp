@@ -196,6 +196,14 @@ Result<void> check_log_is_whole(const Instance& instance, const Record& record, 
   return marked ? Error{errc::diverged, std::string(history_rewound)} : marked.error();
 }
 
+/// The database was to be replaced only because no server started with it.
+Result<void> withdraw_replacement(const Instance& instance) {
+  const auto status = instance.host.job_status(Job::replacement);
+  if (!status || status->kind == JobStatus::Kind::none) return status ? Result<void>() : status.error();
+  if (const auto ended = end_jobs(instance, {Job::replacement}); !ended) return ended;
+  return instance.state.change_repairs([](Repairs& all) { all = {.rewinds_before_copy = all.rewinds_before_copy}; });
+}
+
 Reply start_server(const Instance& instance, const Request& request) {
   const Time deadline = request.deadline;
   const auto lock = seize_lock(instance, InstanceState::starting, instance.within(instance.sql_timeout, deadline));
@@ -208,6 +216,7 @@ Reply start_server(const Instance& instance, const Request& request) {
   if (!*was_running)
     if (Reply launched = launch(instance, *lock, *plan, request); !launched.is_ok() || launched.continues)
       return launched;
+  instance.warn_unless(withdraw_replacement(instance), "the request for a new copy");
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.
   const auto record = keep_record(instance, plan->record, deadline);

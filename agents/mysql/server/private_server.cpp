@@ -150,7 +150,8 @@ StartFailure classify_start_failure(std::string_view logged) {
   std::string_view prefix = ended_while_starting;
   if (mentions({"error 28 ", "errno: 28", "No space left", "is full"}) || logged.ends_with("error 28"))
     prefix = server_disk_full;
-  else if (!mentions({"[System]"}) && mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"}))
+  else if (!mentions({"[System]"}) &&
+           mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged", "Data Dictionary", "tc log"}))
     prefix = ended_by_damage;
   return {.exit_reason = fmt::format("{}: {}", prefix, logged), .concerns_tls = mentions({"SSL"})};
 }

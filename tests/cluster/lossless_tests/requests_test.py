@@ -8,6 +8,7 @@ import contextlib
 import itertools
 import os
 import re
+import signal
 import sys
 import threading
 import time
@@ -95,7 +96,8 @@ class Case(unittest.TestCase):
 
     def set_parameter(self, name, value):
         self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text",
-                     f'<instance_attributes id="db-params"><nvpair id="db-{name}" name="{name}" value="{value}"/>'
+                     f'<instance_attributes id="db-params"><nvpair id="db-set-{name}" name="{name}" '
+                     f'value="{value}"/>'
                      "</instance_attributes>")
 
     def offer_password(self):
@@ -238,10 +240,16 @@ class Requests(Case):
         self.assert_nothing_lost_or_left()
         self.assertNotIn("fail-count-db", self.said("n1", "cibadmin", "--query"))
 
-    def damage_replica(self):
-        self.pair.at(self.replica, "dd", "if=/dev/urandom", "of=/var/lib/mysql/ibdata1", "bs=16k", "count=400",
-                     "conv=notrunc,fsync")
-        os.kill(self.pair.server(self.replica), 9)
+    def remove_old_databases(self, node):
+        """Returns their names."""
+        return self.said(node, "sh", "-c",
+                         "find /var/lib -maxdepth 2 -name '*.systole-old*' -print -prune -exec rm -r {} +")
+
+    def damage_replica(self, how="dd if=/dev/urandom of=/var/lib/mysql/ibdata1 bs=16k count=400 conv=notrunc,fsync"):
+        os.kill(server := self.pair.server(self.replica), signal.SIGSTOP)
+        self.pair.at(self.replica, "sh", "-c", how)
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(server, signal.SIGKILL)
         self.wait(lambda: "fail-count-db#start" in self.said(self.primary, "cibadmin", "--query"), "a failed start")
 
     def test_a_damaged_replica_is_reseeded_from_the_primary(self):
@@ -258,8 +266,25 @@ class Requests(Case):
             return self.pair.redundant()
         self.wait(is_replaced, "the new copy", 5)
         self.assert_nothing_lost_or_left()
-        kept = "find /var/lib -maxdepth 2 -name '*.systole-old*' -print -prune -exec rm -r {} +"
-        self.assertIn(".systole-old", self.said(replica, "sh", "-c", kept))
+        self.assertIn(".systole-old", self.remove_old_databases(replica))
+
+    def test_an_emptied_data_directory_gets_a_copy(self):
+        self.set_parameter("enable_creation", "false")
+        self.addCleanup(lambda: self.set_parameter("enable_creation", "true"))
+        self.restore()
+        self.damage_replica("find /var/lib/mysql -mindepth 1 -delete; echo { >/var/lib/mysql/mysqld-auto.cnf")
+        self.pair.at(self.primary, self.pair.tool, "mysql", "reseed", "--node", replica := self.replica)
+        self.assert_nothing_lost_or_left()
+        self.remove_old_databases(replica)
+
+    @only_with_crmd
+    def test_config_set_reports_an_option_that_prevents_the_start(self):
+        said = self.said(self.primary, "systole", "config", "set", "db.additional_parameters=--no-such-option", "--yes")
+        self.assertIn(f"does not start on {self.replica}", said)
+        self.assertIn("systole config undo", said)
+        self.pair.at(self.primary, "systole", "config", "undo", "--yes", check=False)
+        self.pair.forget_failures(self.replica)
+        self.assert_nothing_lost_or_left()
 
     def test_a_write_to_a_replica_stays_during_maintenance(self):
         def has_write():

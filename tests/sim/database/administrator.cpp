@@ -192,7 +192,8 @@ void World::allow_copies() {
   for (const Node& each : nodes_) {
     const auto obstacle = obstacle_to_takeover(facts, resource, each.name);
     std::string advice = obstacle ? obstacle->why : "";
-    if (each.repairs.progress.kind == mysql::RepairProgress::Kind::awaits_decision) {
+    if (each.repairs.progress.kind == mysql::RepairProgress::Kind::awaits_decision ||
+        (each.server.is_damaged && !each.repairs.request.wants_copy)) {
       if (each.server.why_incomplete.starts_with(mysql::either_may_be_right) && !is_rewind_missed_)
         fail(fmt::format("{} has other data: {}", each.name, each.server.why_incomplete), true);
       if (const auto possible = may_reseed(facts, each.name))
@@ -200,11 +201,9 @@ void World::allow_copies() {
       else
         advice = possible.error().what;
     }
-    if (each.server.is_damaged && !each.repairs.request.wants_copy && may_reseed(facts, each.name))
-      submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = each.name});
     // That section of upgrading.md has the primary upgraded with an outage.
     if (advice.find("The upgraded replica needs a new copy") != std::string::npos &&
-        is_older(release_on(n), release_on(index_of(each.name)))) {
+        (each.server.is_damaged || is_older(release_on(n), release_on(index_of(each.name))))) {
       set_standby(n, true);
       run_until(30s, [&] { return !node(n).server.alive; });
       return set_standby(n, false);

@@ -262,12 +262,16 @@ void World::play_damaged_replica(int n, int replica) {
   submit(n, {.kind = mysql::AdminRequest::Kind::reseed, .node = joiner.name});
   if (dice_.chance(1, 3)) return interrupt_request(n, replica, 2 + dice_.below(3));
   if (!run_until(20s, [&] { return joiner.repairs.request.wants_copy; })) return;
-  if (dice_.chance(1, 2)) joiner.server.is_damaged = false;
+  const bool is_repaired = dice_.chance(1, 2);
+  if (is_repaired) {
+    run_for(ms(0, 3000));
+    joiner.server.is_damaged = false;
+    cluster_.ask(n, wire::ipc::Cleanup{resource, joiner.name});
+  }
   if (dice_.chance(1, 2)) return;
-  const auto is_redundant = [&] {
-    return joiner.server.identity != "d" + std::to_string(replica + 1) && why_unsettled().empty();
-  };
-  if (!run_until(90s, is_redundant)) fail("after the copy for a damaged database, " + why_unsettled(), false);
+  if (!run_until(90s, [&] { return joiner.server.alive && why_unsettled().empty(); }))
+    fail("a damaged replica has not returned", false);
+  if (joiner.repairs.request.wants_copy) fail("a server that starts is still to be replaced", false);
 }
 
 /// One request upgrades all nodes, unless it is interrupted.

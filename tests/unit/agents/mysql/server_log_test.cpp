@@ -26,6 +26,8 @@ TEST(ServerLog, classifies_a_failed_start) {
   };
   EXPECT_TRUE(begins_with("InnoDB: preallocating failed with error 28", server_disk_full));
   EXPECT_TRUE(begins_with("InnoDB: Inconsistent tablespace ID in ./ibdata1", ended_by_damage));
+  EXPECT_TRUE(begins_with("Data Dictionary initialization failed.", ended_by_damage));
+  EXPECT_TRUE(begins_with("Can't init tc log", ended_by_damage));
   EXPECT_TRUE(begins_with("unknown variable 'x=1'", ended_while_starting));
   EXPECT_TRUE(classify_start_failure("Failed to setup SSL").concerns_tls);
 }

@@ -230,6 +230,7 @@ TEST(MysqlVersions, are_in_the_status_with_what_is_unfinished) {
 TEST(MysqlVersions, a_refused_copy_advises_no_upgrade_that_needs_it) {
   const mysql::Release replaced{.running = v10, .replaced = true, .installed = v11}, upgraded{.running = v11};
   EXPECT_TRUE(has_facts(mysql::why_no_copy({{"n1", replaced}, {"n2", upgraded}}, "n2", "n1"), {"upgrading.md"}));
+  EXPECT_TRUE(has_facts(mysql::why_no_copy({{"n1", replaced}}, "n2", "n1"), {"upgrading.md"})) << "n2 does not start";
   EXPECT_TRUE(has_facts(mysql::why_no_copy({{"n1", upgraded}, {"n2", replaced}}, "n2", "n1"), {"mysql upgrade"}));
 }
 
