@@ -534,7 +534,7 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
   const Time begin = boot_time();
   EXPECT_FALSE(Reseed(here, source, archives_on(rig), log).fetch(Deadline::in(3s)));
   EXPECT_GE(boot_time() - begin, 3s);
-  EXPECT_NE(reported.find("to another node"), std::string::npos) << reported;
+  EXPECT_NE(reported.find("an earlier copy"), std::string::npos) << reported;
 }
 
 /// A server that starts deletes the temporary tables in its tmpdir, and the server that uses them crashes.
