@@ -380,6 +380,9 @@ const char* World::why_a_person_is_needed() const {
   if (!named.own.exists() && record.epoch > 1) return "a store was lost in a promotion";
   // Without its copy of the record, the histories decide, and nothing shows that the longer one is outdated.
   if (!named.own.exists() && is_rewind_missed_) return "a missed rewind and a lost store";
+  // Nor can the history of a server be compared that does not start.
+  if (!named.own.exists() && std::ranges::any_of(nodes_, [](const Node& each) { return each.server.is_damaged; }))
+    return "a damaged database and a lost store";
   // It does not know that it was the primary, so its damaged tables are not the true ones.
   if (named.own.primary != named.name && !named.server.why_incomplete.empty() && plan_.has_myisam)
     return "a crash in a promotion";
