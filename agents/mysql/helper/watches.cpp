@@ -91,11 +91,22 @@ bool ServerGuard::close_if_opened(const SeenServer& seen) {
 void ServerGuard::restore_server(const SeenServer& seen) {
   if (sampler_.changes().empty())
     were_settings_right_ = true;
-  else if (const auto lock = instance_.jobs.try_lock())  // a repair changes some of them on purpose
+  else if (const auto lock = lock_for("restore its settings"))  // a repair changes some of them on purpose
     restore_settings(*lock);
   // While commits wait, the helper would wait with them.
   if (seen.longest_wait >= 100ms || !logs_.is_due()) return;
-  if (const auto lock = instance_.jobs.try_lock()) forget_deleted_logs(*lock);
+  // A log must be missing twice, because the server may just have purged it.
+  const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
+  if (!deleted_logs_) is_deletion_reported_ = false;
+  if (!deleted_logs_ || deleted_logs_ != before) return;
+  if (const auto lock = lock_for("forget a deleted binary log")) forget_deleted_logs(*lock);
+}
+
+Result<Lock> ServerGuard::lock_for(std::string_view purpose) {
+  auto lock = instance_.jobs.try_lock();
+  if (!lock && lock.error().code != errc::locked && complaint_.is_due())
+    log_.say(Level::error, fmt::format("the server cannot be made to {}: {}", purpose, lock.error().what));
+  return lock;
 }
 
 /// Failures are logged only now and then, because every sample tries again. A setting that was never right was not
@@ -119,12 +130,8 @@ void ServerGuard::restore_settings(const Lock&) {
              "the server was started with settings that are not safe for the cluster; changed: " + join(adapted, ", "));
 }
 
-/// A replica that needs a deleted log then gets an error, and so a new copy. A log must be missing twice, because the
-/// server may just have purged it.
+/// A replica that needs a deleted log then gets an error, and so a new copy.
 void ServerGuard::forget_deleted_logs(const Lock&) {
-  const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
-  if (!deleted_logs_) is_deletion_reported_ = false;
-  if (!deleted_logs_ || deleted_logs_ != before) return;
   const auto forgotten = sampler_.forget(*deleted_logs_, instance_.settings.ack_timeout);
   if (std::exchange(is_deletion_reported_, true)) return;
   log_.report_undone(

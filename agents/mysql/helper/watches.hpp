@@ -87,6 +87,7 @@ class ServerGuard {
   const std::string& manifest_error() const { return manifest_error_; }
 
  private:
+  Result<Lock> lock_for(std::string_view purpose);
   void restore_settings(const Lock& lock);
   void forget_deleted_logs(const Lock& lock);
   Result<void> check_identity(const SeenServer& seen);
