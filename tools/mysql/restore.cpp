@@ -250,7 +250,8 @@ class RestoreRun {
     if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has an invalid primary record"};
     journal_.epoch = record->epoch;
     if (auto stopped = side->stop(); !stopped) return stopped;
-    if (auto kept = mysql::keep_persisted(server_.settings, rebuilt_); !kept) return kept;
+    const auto warn = [&](const std::string& text) { say(fmt::format("Warning: {}.\n", text)); };
+    if (auto kept = mysql::keep_persisted(server_.settings, rebuilt_, warn); !kept) return kept;
     if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
     // Before the identity says that the database is complete.
     if (auto flushed = mysql::flush_file_system(restored.datadir); !flushed) return flushed;

@@ -104,13 +104,16 @@ Result<void> create_workspace(const Settings& settings, const std::string& works
   return copy_label(settings.datadir, workspace);  // new files inherit it
 }
 
-Result<void> keep_persisted(const Settings& settings, const std::string& database) {
+Result<void> keep_persisted(const Settings& settings, const std::string& database,
+                            const std::function<void(const std::string&)>& warn) {
   const auto rights = Owner(settings).rights();
   if (!rights) return rights.error();
   const auto text = read_file(settings.datadir + "/mysqld-auto.cnf");
   if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
-  if (std::string copy = *text; !remove_persisted(copy, {})) return {};
-  return write_file(database + "/mysqld-auto.cnf", *text, true, 0640);
+  if (std::string copy = *text; remove_persisted(copy, {}))
+    return write_file(database + "/mysqld-auto.cnf", *text, true, 0640);
+  warn("mysqld-auto.cnf is damaged, so the new database does not have the settings that SET PERSIST has made here");
+  return {};
 }
 
 CopyPlaces::CopyPlaces(const Settings& settings) : settings_(settings), datadir_(settings.datadir) {

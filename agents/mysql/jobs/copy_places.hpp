@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -37,8 +38,9 @@ inline std::string database_in(const std::string& workspace) {
 /// Creates a workspace with an empty datadir for the server's user, and deletes what an earlier attempt has left.
 Result<void> create_workspace(const Settings& settings, const std::string& workspace);
 /// Copies this node's settings, which MySQL's SET PERSIST has written to the datadir, to another database. A
-/// damaged file is left out, because no server would start with it.
-Result<void> keep_persisted(const Settings& settings, const std::string& database);
+/// damaged file is left out, because no server would start with it, and `warn` is told so.
+Result<void> keep_persisted(const Settings& settings, const std::string& database,
+                            const std::function<void(const std::string&)>& warn);
 
 class CopyPlaces {
  public:

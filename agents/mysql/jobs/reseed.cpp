@@ -126,7 +126,8 @@ Result<void> Reseed::fetch(Deadline deadline) {
   if (auto good = check_program(deadline); !good) return good;
   if (auto possible = places_.check_replaceable(); !possible) return possible;
   if (auto copied = Joiner(settings_, from_, series_, log_).fetch(places_.incoming(), deadline); !copied) return copied;
-  return keep_persisted(settings_, database_in(places_.incoming()));
+  return keep_persisted(settings_, database_in(places_.incoming()),
+                        [&](const std::string& text) { log_.warning("{}", text); });
 }
 
 }  // namespace systole::mysql

@@ -74,6 +74,19 @@ class Replacement : public testing::Test {
   Settings settings_;
 };
 
+TEST_F(Replacement, keeps_persisted_settings_or_warns) {
+  int warnings = 0;
+  const auto keep = [&](const std::string& text) {
+    std::ofstream(settings_.datadir + "/mysqld-auto.cnf") << text;
+    EXPECT_TRUE(keep_persisted(settings_, new_, [&](const std::string&) { ++warnings; }));
+    return read_file(new_ + "/mysqld-auto.cnf").has_value();
+  };
+  EXPECT_FALSE(keep(R"({"Version":2,"mysql_dyn)"));
+  EXPECT_EQ(warnings, 1);
+  EXPECT_TRUE(keep(R"({"Version":2,"mysql_dynamic_variables":{"max_connections":{"Value":"7"}}})"));
+  EXPECT_EQ(warnings, 1);
+}
+
 TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
   int step = 0;
   for (bool died = true; died; ++step) {
