@@ -41,7 +41,7 @@ Permission found(const PromotionFacts& promotion_facts) {
   return {
       .by = Evidence::none,
       .why = fmt::format(
-          "no node has a primary record yet, and only {} of {} instances are running: start the others, set clone-max "
+          "this node has no primary record, and only {} of {} instances are running: start the others, set clone-max "
           "to the number of databases if there are fewer, or run 'systole mysql force' here if they are gone for good",
           promotion_facts.present, promotion_facts.wanted),
       .next = {}};
