@@ -33,21 +33,143 @@ Result<void> check_serves(const Instance& instance, const std::string& primary) 
                                                 peer ? "is read-only" : "does not answer: " + peer.error().what)};
 }
 
+bool allows_copies(const Instance& instance, RepairPort& port) {
+  return instance.rejoins && port.copy_facts().policy != CopyPolicy::never;
+}
+
 /// The primary must answer now, because its report can be older than its failure.
 Result<void> may_give_database_up(const Instance& instance, RepairPort& port, const std::string& primary) {
-  if (!instance.rejoins || port.copy_facts().policy == CopyPolicy::never)
-    return Error{Errc::refused, "the parameter reseed or rejoin is 'never'"};
+  if (!allows_copies(instance, port)) return Error{Errc::refused, "the parameter reseed or rejoin is 'never'"};
   const auto fits = port.check_room();
   return fits ? check_serves(instance, primary) : fits;
 }
 
-class RepairJob {
+/// What the jobs `repair` and `replacement` share: their progress, and the steps of a new copy.
+class CopyingJob {
  public:
-  RepairJob(const Instance& instance, RepairPort& port, RepairCause cause)
-      : instance_(instance), port_(port), cause_(cause) {}
+  CopyingJob(const Instance& instance, RepairPort& port) : instance_(instance), port_(port) {}
+
+ protected:
+  /// Fetches a copy, and has the next start use it if `may_adopt` agrees. Returns the lock, under which it has asked.
+  Result<Lock> copy(const std::function<void()>& begins, const std::function<Result<void>()>& may_adopt = {}) {
+    const bool disposable = is_disposable(copy_facts());
+    const auto before = instance_.state.read();
+    if (const auto found = find_primary(); !found) return found.error();
+    const auto fetched = port_.fetch_copy(
+        primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); }, begins);
+    if (!fetched) return fetched.error();
+    auto lock = await_lock(instance_, instance_.within(follow_timeout));
+    if (!lock) return lock;
+    if (const auto allowed = may_adopt ? may_adopt() : Result<void>(); !allowed) return allowed.error();
+    publish(Step::copying, "the copy is complete; archiving what only this database has");
+    if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted.error();
+    if (before) change([&](Repairs& all) { all.rewinds_before_copy = before->rewinds; });
+    return lock;
+  }
+
+  /// The primary may have changed since the last attempt.
+  Result<void> find_primary() {
+    primary_ = operations::primary_to_follow(instance_, instance_.within(tool_timeout));
+    return primary_.empty() ? Error{Errc::not_connected, "no primary is known"} : Result<void>();
+  }
+
+  CopyFacts copy_facts() {
+    CopyFacts facts = port_.copy_facts();
+    const auto own = instance_.state.read();
+    facts.epoch = own ? own->epoch : 0;  // without an epoch, no database is disposable
+    facts.asked = wants_copy();
+    return facts;
+  }
+
+  bool wants_copy() {
+    const auto repairs = instance_.state.repairs();
+    return repairs && repairs->request.wants_copy;
+  }
+
+  /// Waits before the next attempt, but not longer than until an administrator asks for a copy. Doubles the pause.
+  void rest(Duration& pause) {
+    const Time end = instance_.within(pause);
+    const bool asked = wants_copy();
+    while (asked == wants_copy() && instance_.host.pause(poll_interval, end)) continue;
+    pause = std::min<Duration>(pause * 2, last_pause);
+  }
+
+  void publish(Step kind, const std::string& text) {
+    progress_.kind = kind;
+    progress_.text = text;
+    change([&](Repairs& all) { all.progress = progress_; });
+  }
+
+  void conclude(Step kind, const std::string& text) {
+    if (progress_.kind == kind && progress_.text == text) return;
+    if (kind == Step::blocked || kind == Step::failed) instance_.host.say(Say::Level::error, text);
+    progress_ = {};
+    publish(kind, text);
+  }
+
+  void change(const std::function<void(Repairs&)>& how) {
+    instance_.warn_unless(instance_.state.change_repairs(how), "the state of the repair");
+  }
+
+  const Instance& instance_;
+  RepairPort& port_;
+  std::string primary_;
+  RepairProgress progress_;
+};
+
+/// The manager keeps trying to start the server meanwhile. A start that succeeds ends this job.
+class ReplacementJob : CopyingJob {
+ public:
+  using CopyingJob::CopyingJob;
 
   void run() {
-    if (cause_ == RepairCause::failed_start) return replace_without_server();
+    const Time end = instance_.within(spec_of(Job::replacement).timeout);
+    for (Duration pause = first_pause; wants_copy() && instance_.host.time() < end; rest(pause)) {
+      const auto lock = copy([&] { report_obstacle(""); }, [&] { return check_still_needed(); });
+      if (lock) return have_started();
+      instance_.warn("no copy yet: " + lock.error().what);
+      if (wants_copy()) report_obstacle(lock.error().what);
+    }
+  }
+
+ private:
+  /// Nothing ends this job for a restore, or when its node leaves.
+  Result<void> check_still_needed() {
+    if (const auto stopped = check_stopped(); !stopped) return stopped;
+    if (const auto serves = check_serves(instance_, primary_); !serves) return serves;
+    return wants_copy() ? Result<void>() : Error{Errc::refused, "it is no longer requested"};
+  }
+
+  /// The answer stays true while the caller holds the lock.
+  Result<void> check_stopped() {
+    const auto runs = instance_.server.is_running();
+    if (!runs) return runs.error();
+    return *runs ? Error{Errc::exists, "the server has been started"} : Result<void>();
+  }
+
+  /// Without a server, no helper publishes it.
+  void report_obstacle(const std::string& obstacle) {
+    if (std::exchange(progress_.obstacle, obstacle) == obstacle) return;
+    publish(Step::copying, obstacle.empty() ? "the copy has begun" : "no copy yet: " + obstacle);
+    const Time deadline = instance_.within(tool_timeout);
+    if (const auto lock = await_lock(instance_, deadline); lock && check_stopped()) publish_down(instance_, deadline);
+  }
+
+  void have_started() {
+    conclude(Step::none, "");
+    change([](Repairs& all) { all.request.wants_copy = false; });
+    publish_down(instance_, instance_.within(tool_timeout));
+    instance_.warn_unless(instance_.manager.forget_failures(instance_.self(), instance_.within(tool_timeout)),
+                          "the server is started with its copy only later");
+  }
+};
+
+class RepairJob : CopyingJob {
+ public:
+  RepairJob(const Instance& instance, RepairPort& port, RepairCause cause)
+      : CopyingJob(instance, port), cause_(cause) {}
+
+  void run() {
     const auto before = instance_.state.repairs();
     if (!before) return instance_.warn("the state of the repair: " + before.error().what);
     progress_ = before->progress;
@@ -175,7 +297,8 @@ class RepairJob {
     rejoin();
   }
 
-  /// Each monitor asks for a repair while one is under way. Without any, the database is in maintenance.
+  /// Each monitor asks for a repair while one is under way. Without any, the database is in maintenance, which only
+  /// its administrator ends. The helper replaces this job when it has run for as long as the job table allows.
   void await_monitor() {
     for (;; instance_.host.pause(monitor_poll, never))
       if (const auto repairs = instance_.state.repairs(); repairs && repairs->request.is_due) return;
@@ -239,12 +362,6 @@ class RepairJob {
     });
   }
 
-  /// The primary may have changed since the last attempt.
-  Result<void> find_primary() {
-    primary_ = operations::primary_to_follow(instance_, instance_.within(tool_timeout));
-    return primary_.empty() ? Error{Errc::not_connected, "no primary is known"} : Result<void>();
-  }
-
   void replace(const std::string& why) {
     instance_.host.say(Say::Level::error, "this node needs a new copy of the primary: " + why);
     if (const std::string obstacle = why_copy_needs_person(copy_facts()); !obstacle.empty())
@@ -252,39 +369,12 @@ class RepairJob {
     publish(Step::copying, why);
     for (Duration pause = first_pause;; rest(pause)) {
       await_turn(why);
-      const auto copied = copy();
+      const auto copied = copy_and_restart();
       if (copied) return;
       instance_.warn("no copy yet: " + copied.error().what);
       progress_.obstacle = copied.error().what;
       publish(Step::copying, fmt::format("{}; no copy yet: {}", why, progress_.obstacle));
     }
-  }
-
-  /// The manager keeps trying to start the server meanwhile. A start that succeeds ends this job.
-  void replace_without_server() {
-    const Time end = instance_.within(spec_of(Job::replacement).timeout);
-    for (Duration pause = first_pause; wants_copy() && instance_.host.time() < end; rest(pause)) {
-      const auto copied = copy();
-      if (copied) return;
-      instance_.warn("no copy yet: " + copied.error().what);
-      report_obstacle(copied.error().what);
-    }
-  }
-
-  /// Without a server, no helper publishes it.
-  void report_obstacle(const std::string& obstacle) {
-    const bool is_new = std::exchange(progress_.obstacle, obstacle) != obstacle;
-    if (cause_ != RepairCause::failed_start || !is_new) return;
-    publish(Step::copying, obstacle.empty() ? "the copy has begun" : "no copy yet: " + obstacle);
-    const Time deadline = instance_.within(tool_timeout);
-    if (const auto lock = await_lock(instance_, deadline); lock && check_stopped()) publish_down(instance_, deadline);
-  }
-
-  /// The answer stays true while the caller holds the lock.
-  Result<void> check_stopped() {
-    const auto runs = instance_.server.is_running();
-    if (!runs) return runs.error();
-    return *runs ? Error{Errc::exists, "the server has been started"} : Result<void>();
   }
 
   /// Waits for as long as the limits on automatic copies demand.
@@ -297,35 +387,11 @@ class RepairJob {
     }
   }
 
-  Result<void> copy() {
-    const bool disposable = is_disposable(copy_facts());
-    const auto before = instance_.state.read();
-    if (const auto found = find_primary(); !found) return found;
-    const auto fetched = port_.fetch_copy(
-        primary_, [&](const std::string& step) { publish(Step::awaits_donor, step); }, [&] { report_obstacle(""); });
-    if (!fetched) return fetched;
-    const auto lock = await_lock(instance_, instance_.within(follow_timeout));
-    if (!lock) return lock.error();
-    if (cause_ == RepairCause::failed_start) {  // nothing ends this job for a restore, or when its node leaves
-      if (const auto stopped = check_stopped(); !stopped) return stopped;
-      if (const auto serves = check_serves(instance_, primary_); !serves) return serves;
-      if (!wants_copy()) return {};
-    }
-    publish(Step::copying, "the copy is complete; archiving what only this database has");
-    if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted;
-    if (before) change([&](Repairs& all) { all.rewinds_before_copy = before->rewinds; });
-    if (cause_ != RepairCause::failed_start) return restart();
-    conclude(Step::none, "");
-    change([](Repairs& all) { all.request.wants_copy = false; });
-    publish_down(instance_, instance_.within(tool_timeout));
-    instance_.warn_unless(instance_.manager.forget_failures(instance_.self(), instance_.within(tool_timeout)),
-                          "the server is started with its copy only later");
-    return {};
-  }
-
   /// Only the operation start launches servers, so the manager must restart the instance. Its stop ends this job. If
   /// that does not come although monitors run, the server is killed, which the manager counts as a failure.
-  Result<void> restart() {
+  Result<void> copy_and_restart() {
+    const auto lock = copy([&] { progress_.obstacle.clear(); });
+    if (!lock) return lock.error();
     instance_.note("the copy is ready: the server will be restarted with it");
     publish(Step::awaits_stop, "the copy is ready; the server will be started with it");
     change([](Repairs& all) { all.request.is_due = false; });
@@ -336,50 +402,8 @@ class RepairJob {
     return instance_.server.kill();
   }
 
-  CopyFacts copy_facts() {
-    CopyFacts facts = port_.copy_facts();
-    const auto own = instance_.state.read();
-    facts.epoch = own ? own->epoch : 0;  // without an epoch, no database is disposable
-    facts.asked = wants_copy();
-    return facts;
-  }
-
-  bool wants_copy() {
-    const auto repairs = instance_.state.repairs();
-    return repairs && repairs->request.wants_copy;
-  }
-
-  /// Waits before the next attempt, but not longer than until an administrator asks for a copy. Doubles the pause.
-  void rest(Duration& pause) {
-    const Time end = instance_.within(pause);
-    const bool asked = wants_copy();
-    while (asked == wants_copy() && instance_.host.pause(poll_interval, end)) continue;
-    pause = std::min<Duration>(pause * 2, last_pause);
-  }
-
-  void publish(Step kind, const std::string& text) {
-    progress_.kind = kind;
-    progress_.text = text;
-    change([&](Repairs& all) { all.progress = progress_; });
-  }
-
-  void conclude(Step kind, const std::string& text) {
-    if (progress_.kind == kind && progress_.text == text) return;
-    if (kind == Step::blocked || kind == Step::failed) instance_.host.say(Say::Level::error, text);
-    progress_ = {};
-    publish(kind, text);
-  }
-
-  void change(const std::function<void(Repairs&)>& how) {
-    instance_.warn_unless(instance_.state.change_repairs(how), "the state of the repair");
-  }
-
-  const Instance& instance_;
-  RepairPort& port_;
   const RepairCause cause_;
-  std::string primary_;
   RepairRequest request_;  // when this job began, and only as far as it was accepted
-  RepairProgress progress_;
 };
 
 /// Returns the request of the primary that names this node's database.
@@ -394,6 +418,7 @@ std::optional<AdminRequest> copy_request_of(const Instance& instance, const std:
 }  // namespace
 
 void repair(const Instance& instance, RepairPort& port, RepairCause cause) {
+  if (cause == RepairCause::failed_start) return ReplacementJob(instance, port).run();
   RepairJob(instance, port, cause).run();
 }
 
@@ -413,7 +438,11 @@ void replace_if_requested(const Instance& instance, RepairPort& port) {
     if (const auto stored = instance.state.change_repairs([&](Repairs& all) { all.request = request; }); !stored)
       return instance.warn("the request for a new copy: " + stored.error().what);
   }
-  if (!request.wants_copy || has_copy || is_being_replaced(instance)) return;
+  // A server that has ended may have left a request that was not checked yet.
+  if (!request.wants_copy || has_copy || !allows_copies(instance, port)) return;
+  const auto runs = is_being_replaced(instance);
+  if (!runs) return instance.warn("the new copy: " + runs.error().what);
+  if (*runs) return;
   probe("copy for a server that does not start");
   instance.warn_unless(port.start_job(RepairCause::failed_start), "the new copy");
 }

@@ -16,14 +16,16 @@ static_assert(is_in_order(job_table));
 
 }  // namespace
 
-bool is_being_replaced(const Instance& instance) {
+Result<bool> is_being_replaced(const Instance& instance) {
   const auto status = instance.host.job_status(Job::replacement);
-  return status && status->kind == JobStatus::Kind::runs;
+  if (!status) return status.error();
+  return status->kind == JobStatus::Kind::runs;
 }
 
 Result<void> end_jobs(const Instance& instance, const std::vector<Job>& jobs) {
   if (const auto killed = instance.host.kill_jobs(jobs); !killed) return killed;
-  if (std::ranges::find(jobs, Job::repair) == jobs.end() || is_being_replaced(instance)) return {};
+  if (std::ranges::find(jobs, Job::repair) == jobs.end()) return {};
+  if (const auto runs = is_being_replaced(instance); !runs || *runs) return {};  // the progress may be that job's
   // Old progress only misleads the status, or starts a job that finds nothing to do.
   if (const auto repairs = instance.state.repairs(); !repairs || repairs->progress != RepairProgress{})
     instance.warn_unless(instance.state.change_repairs([](Repairs& all) { all.progress = {}; }),

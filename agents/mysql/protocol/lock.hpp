@@ -8,8 +8,8 @@
 
 namespace systole::mysql {
 
-/// Returns whether the job `replacement` is known to be working.
-bool is_being_replaced(const Instance& instance);
+/// Returns whether the job `replacement` is working.
+Result<bool> is_being_replaced(const Instance& instance);
 
 /// Ends the jobs, and forgets the progress of a repair among them.
 Result<void> end_jobs(const Instance& instance, const std::vector<Job>& jobs);

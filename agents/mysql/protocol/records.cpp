@@ -73,9 +73,11 @@ std::string identity_for_report(const Instance& instance) {
 void add_replacement(const Instance& instance, Report& report) {
   const auto repairs = instance.state.repairs();
   if (!repairs) return;
+  const auto runs = is_being_replaced(instance);
+  if (repairs->request.wants_copy && runs && !*runs) return;  // a failed start will answer it, or a helper
   report.tasks.answers = repairs->request.by;
   report.tasks.refusal = words_for_report(repairs->request.refusal);
-  report.wants_copy = repairs->request.wants_copy && is_being_replaced(instance);
+  report.wants_copy = repairs->request.wants_copy;
   if (report.wants_copy && !repairs->progress.obstacle.empty())
     report.fault = Fault{Fault::Kind::rejoin, words_for_fault(repairs->progress.obstacle)};
 }
