@@ -85,8 +85,10 @@ void add_replacement(const Instance& instance, Report& report) {
 }  // namespace
 
 void let_stopped_nodes_return(const Instance& instance, const std::map<std::string, Report>& reports, Time deadline) {
+  DatabaseFacts facts{.reports = reports};
+  drop_outdated(facts, instance.self(), instance.manager.wall_seconds());
   for (const auto& [node, report] : reports)
-    if (report.kind == Report::Kind::down && node != instance.self())
+    if ((report.kind == Report::Kind::down || has(facts.outdated, node)) && node != instance.self())
       instance.warn_unless(instance.manager.set_banned(node, false, deadline),
                            node + " may run the database again only later");
 }

@@ -14,8 +14,9 @@ enum class Asker { agent, command };
 /// Returns the state of the cluster. What could not be read is absent.
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker = Asker::agent);
 
-/// Lifts the bans of the other nodes on which no server runs. One that has stepped aside for a promotion, or was
-/// stopped for a restart, may still have one, and nothing else ends that for certain.
+/// Lifts the bans of the other nodes on which no server is known to run. One that has stepped aside for a promotion,
+/// or was stopped for a restart, may still have one, and nothing else ends that for certain. Its stop may also have
+/// failed to replace its report.
 void let_stopped_nodes_return(const Instance& instance, const std::map<std::string, Report>& reports, Time deadline);
 
 /// Returns the record with the reports of all nodes, except those that are outdated.

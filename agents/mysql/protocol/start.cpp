@@ -196,6 +196,14 @@ Result<void> check_log_is_whole(const Instance& instance, const Record& record, 
   return marked ? Error{errc::diverged, std::string(history_rewound)} : marked.error();
 }
 
+/// The permission to acknowledge takes effect when the receiver connects, which must not be later than `end`: see
+/// SyncRules::ack_permit_ttl. The helper gives it again if this is still the replica in sync.
+void end_permit(const Instance& instance, const Lock& lock, Time end, Time deadline) {
+  while (instance.host.pause(20ms, end))
+    if (const SeenServer seen = instance.server.sample(end); seen.acknowledges && seen.streams) break;
+  instance.warn_unless(instance.server.revoke_acknowledgement_on_reconnect(lock, deadline), "semi-sync");
+}
+
 /// The database was to be replaced only because no server started with it.
 Result<void> withdraw_replacement(const Instance& instance) {
   const auto status = instance.host.job_status(Job::replacement);
@@ -261,11 +269,19 @@ Result<History> follow(const Instance& instance, const Lock& lock, const std::st
   // MySQL to turn it off while a replica is connected.
   if (const auto set = instance.server.set_semi_sync(lock, false, deadline); !set) return set.error();
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
+  std::optional<Time> permit_ends;
   const auto may_acknowledge = [&] {
     const auto now = instance.state.read();
-    return now && is_known_in_sync(instance, *now);
+    if (!now || !is_known_in_sync(instance, *now)) return false;
+    if (instance.rules.instances <= 2) return true;
+    // Another replica may have taken this one's place, and no helper renews the own copy during a start.
+    permit_ends = instance.within(instance.rules.ack_permit_ttl, deadline);
+    const auto shared = instance.manager.record(*permit_ends);
+    return shared && is_known_in_sync(instance, newer(*shared, *now));
   };
-  return instance.server.follow(lock, node, may_acknowledge, deadline);
+  auto position = instance.server.follow(lock, node, may_acknowledge, deadline);
+  if (permit_ends) end_permit(instance, lock, *permit_ends, deadline);
+  return position;
 }
 
 void catch_up(const Instance& instance, const History& position, Time deadline) {

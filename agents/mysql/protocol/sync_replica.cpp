@@ -47,7 +47,8 @@ void ReplicaSync::decide(Time now, SyncEffects& out) {
   const Record& now_true = view_.record();
   // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
   // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.
-  if (view_.server.answers && view_.server.will_acknowledge && (view_.server.acknowledges || !view_.cluster.shared))
+  const bool may_be_replaced = !view_.cluster.shared || (view_.rules.instances > 2 && !view_.is_in_sync_replica());
+  if (view_.server.answers && view_.server.will_acknowledge && (view_.server.acknowledges || may_be_replaced))
     out.push_back(RevokeAckOnReconnect{});
   if (!now_true.exists() || now_true.primary == view_.rules.self || !view_.cluster.shared || !view_.read_at) return;
   const bool in_sync = is_in_sync(now_true, view_.rules.self, view_.rules.identity);

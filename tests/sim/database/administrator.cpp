@@ -14,8 +14,8 @@ namespace {
 class SimulatedCommand final : public mysql::CommandPort {
  public:
   /// `overlooked`: a request on this node may begin just after the command has looked.
-  SimulatedCommand(Cluster& cluster, int n, std::string name, std::string overlooked)
-      : cluster_(cluster), n_(n), name_(std::move(name)), overlooked_(std::move(overlooked)) {}
+  SimulatedCommand(Cluster& cluster, int n, std::string signature, std::string overlooked)
+      : cluster_(cluster), n_(n), signature_(std::move(signature)), overlooked_(std::move(overlooked)) {}
 
   Result<std::optional<mysql::AdminRequest>> read(const std::string& node, mysql::RequestSlot slot) override {
     if (is_filed_ && cluster_.dice_.chance(1, 20)) return Error{Errc::timeout, "no answer"};
@@ -29,7 +29,7 @@ class SimulatedCommand final : public mysql::CommandPort {
                          request_attribute(resource, slot), node, request ? to_string(*request) : "", {}, true});
     return {};
   }
-  std::string signature() override { return fmt::format("root@{}:{}", name_, to_ms(time().time_since_epoch())); }
+  std::string signature() override { return signature_; }
   Time time() override { return cluster_.now_; }
   std::int64_t wall_seconds() override { return to_ms(time().time_since_epoch()) / 1000; }
   bool pause(Duration) override { return false; }  // so await() is interrupted at once
@@ -37,7 +37,7 @@ class SimulatedCommand final : public mysql::CommandPort {
  private:
   Cluster& cluster_;
   const int n_;
-  const std::string name_, overlooked_;
+  const std::string signature_, overlooked_;
   bool is_filed_ = false;
 };
 
@@ -256,7 +256,8 @@ void World::file_request(int n, mysql::AdminRequest::Kind kind) {
 void World::submit(int n, const mysql::AdminRequest& request, const std::function<void()>& change) {
   const Record record = cluster_.record(n);
   if (!node(n).up || !record.exists()) return;
-  auto port = std::make_unique<SimulatedCommand>(cluster_, n, node(n).name, dice_.chance(1, 2) ? record.primary : "");
+  auto port = std::make_unique<SimulatedCommand>(cluster_, n, fmt::format("root@{}:{}", node(n).name, ++commands_),
+                                                 dice_.chance(1, 2) ? record.primary : "");
   auto filed = mysql::FiledRequest::file(std::move(port), {record, overview_on(n).reports}, request);
   if (!filed) return;
   note_statement(n, words(to_string(request)).front());

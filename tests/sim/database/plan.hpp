@@ -42,8 +42,10 @@ enum class Scenario {
   rewind_during_copy,
   banned_with_newer_record,
   damaged_replica,
+  banned_with_old_report,
+  late_acknowledger,
 };
-inline constexpr std::array<std::string_view, 22> scenario_names{"none",
+inline constexpr std::array<std::string_view, 24> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -64,7 +66,9 @@ inline constexpr std::array<std::string_view, 22> scenario_names{"none",
                                                                  "mistaken-force",
                                                                  "rewind-during-copy",
                                                                  "banned-with-newer-record",
-                                                                 "damaged-replica"};
+                                                                 "damaged-replica",
+                                                                 "banned-with-old-report",
+                                                                 "late-acknowledger"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -15,6 +15,7 @@ void adjust_to_scenario(Plan& plan) {
                        (scenario == mistaken_force && plan.mode == Mode::pair);
   plan.mode = fences ? Mode::fencing : is_pair ? Mode::pair : Mode::majority;
   if (plan.mode != Mode::majority) plan.nodes = 2;
+  if (scenario == late_acknowledger) plan.nodes = 3;
   if (plan.mode == Mode::pair) plan.loses_stores = false;
   plan.durability = scenario == split_pair ? mysql::Durability::crash_safe : mysql::Durability::lossless;
   plan.cuts = true;
@@ -54,6 +55,10 @@ void World::play_scenario() {
       return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
     case Scenario::banned_with_newer_record:
       return play_banned_with_newer_record(n, replica);
+    case Scenario::banned_with_old_report:
+      return play_banned_with_old_report(n, replica);
+    case Scenario::late_acknowledger:
+      return dice_.chance(1, 2) ? play_replaced_during_start(n, replica) : play_late_connection(replica);
     case Scenario::damaged_replica:
       return play_damaged_replica(n, replica);
     case Scenario::rewind_during_copy:
@@ -358,6 +363,47 @@ void World::play_banned_with_newer_record(int n, int replica) {
   cluster_.ask(n, wire::ipc::SetAttribute{"fail-count-db#takeover_0", node(replica).name, "INFINITY", {}});
   for (const int each : {n, replica}) set_standby(each, false);
   if (!run_until(90s, [&] { return primary() >= 0; })) fail("the promotion waits for a node that is banned", false);
+}
+
+/// The stop of a replica has not replaced its report, so a restart bans a server that has already ended.
+void World::play_banned_with_old_report(int n, int replica) {
+  const std::string attribute = mysql::report_attribute(resource);
+  const std::string report = cluster_.attribute(n, attribute)[node(replica).name];
+  set_standby(replica, true);
+  if (!run_until(20s, [&] { return node(replica).is_stopped; })) return;
+  cluster_.ask(replica, wire::ipc::SetAttribute{attribute, "", report, {}, true});
+  cluster_.ask(n, wire::ipc::SetAttribute{"fail-count-db#takeover_0", node(replica).name, "INFINITY", {}});
+  set_standby(replica, false);
+  if (!run_until(mysql::report_age_max + 30s, [&] { return node(replica).server.alive; }))
+    fail("a stopped replica stays banned", false);
+}
+
+/// Another replica has got in sync since the start read the record, so the node's own copy still names it.
+void World::play_replaced_during_start(int n, int replica) {
+  Node& former = node(replica);
+  const Record old = cluster_.record(n);
+  set_standby(replica, true);
+  const auto is_replaced = [&] {
+    return !former.server.alive && node(3 - n - replica).own.in_sync == node(3 - n - replica).name;
+  };
+  if (!run_until(20s, is_replaced)) return;
+  set_standby(replica, false);
+  run_until(20s, [&] {
+    if (former.server.alive) former.own = old;
+    return former.server.receiver.conn != 0;
+  });
+  if (former.server.receiver.acks) fail("a replica acknowledges beside the one in sync", false);
+}
+
+/// The replica in sync restarts, and cannot connect. By the time that it can, another one may be in sync.
+void World::play_late_connection(int replica) {
+  const Server& server = node(replica).server;
+  cluster_.power_off(replica, 100ms);
+  if (!run_until(20s, [&] { return server.alive && server.receiver.running; }) || server.receiver.conn != 0) return;
+  cut_for(6s, ways_of(replica), true);
+  run_for(1s);
+  if (is_running(replica, "start") && server.slave_enabled) fail("a permission to acknowledge does not expire", false);
+  run_for(10s);
 }
 
 /// Without a safeguard, commits wait for a lost replica until an administrator confirms that it is off.

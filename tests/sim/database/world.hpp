@@ -302,6 +302,9 @@ class World {
   void play_rewind_forgotten(int n, int replica);
   void play_rewind_at_founding(int n, int replica);
   void play_banned_with_newer_record(int n, int replica);
+  void play_banned_with_old_report(int n, int replica);
+  void play_replaced_during_start(int n, int replica);
+  void play_late_connection(int replica);
   void play_rewind_during_copy(int n, int replica);
   void play_voter_loses_store(int n, int replica);
   void play_slow_promotion(int n, int replica);
@@ -369,7 +372,7 @@ class World {
   std::map<std::uint64_t, Record> rows_;       // by the transactions that have stored a record in the database
   std::map<std::uint64_t, Account> accounts_;  // by the transactions that have changed it
   int parameters_ = 0;                         // counts the changes of those that need a restart
-  int upgrades_ = 0;                           // counts the jobs
+  int upgrades_ = 0, commands_ = 0;            // counts the jobs
   std::map<std::string, std::map<std::string, int>> pids_;  // by request and node: of the servers to restart
   std::uint64_t newest_acking_epoch_ = 0;
   int newest_acker_ = 0;  // the primary of that epoch

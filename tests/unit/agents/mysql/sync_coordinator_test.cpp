@@ -196,6 +196,15 @@ TEST_F(Story, only_the_invited_replica_acknowledges) {
   EXPECT_TRUE(find<Acknowledge>(on)->on);
 }
 
+TEST_F(Story, a_replaced_replica_loses_its_unused_permission) {
+  for (const bool is_replaced : {false, true}) {
+    begin(is_replaced ? "e=1 q=3 p=n2 s=n3" : "e=1 q=1 p=n2 s=n1", Durability::lossless, true, 3);
+    server_ = {.alive = true, .answers = true, .will_acknowledge = true};
+    look();
+    EXPECT_EQ(find<RevokeAckOnReconnect>(look()) != nullptr, is_replaced);
+  }
+}
+
 TEST_F(Story, the_right_to_acknowledge_is_bound_to_one_connection) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
