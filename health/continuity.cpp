@@ -10,6 +10,7 @@
 #include "common/base/text.hpp"
 #include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
+#include "health/simulated_cluster.hpp"
 
 namespace systole::health {
 namespace {
@@ -496,6 +497,31 @@ std::vector<Ending> endings_in_standby(const Situation& now, const std::string& 
   Situation after = now;
   after.status.nodes[NodeName{node}].transient["standby"] = "on";
   return Judge(now, std::move(after), node).endings();
+}
+
+FailoverDelay delay_by_others(const Situation& now, const std::string& database, const std::string& primary) {
+  Situation after = now;
+  after.status.nodes[NodeName{primary}].transient["standby"] = "on";
+  const scheduler::Transition plan = scheduler::schedule(view_of(after));
+  std::vector<const scheduler::Action*> actions;
+  for (const scheduler::Action& action : plan.actions) actions.push_back(&action);
+  std::map<int, FailoverDelay> until_end_of;  // by action
+  FailoverDelay worst;
+  for (const scheduler::Action* const action : in_execution_order(actions)) {
+    FailoverDelay& delay = until_end_of[action->id];
+    for (const std::vector<int>* const predecessors : {&action->after, &action->after_any})
+      for (const int before : *predecessors)
+        if (until_end_of[before].longest > delay.longest) delay = until_end_of[before];
+    if (action->kind != scheduler::ActionKind::operation || has({"monitor", "notify"}, action->operation)) continue;
+    const std::string id = plain(action->resource);
+    if (id != database && !cib::is_address(action->type)) {
+      delay.longest += action->timeout;
+      delay.operations.push_back(fmt::format("the {} of {}", action->operation, id));
+    } else if (id == database ? action->operation == "promote" : depends(now.configuration, id, database)) {
+      if (delay.longest > worst.longest) worst = delay;
+    }
+  }
+  return worst;
 }
 
 std::vector<Ending> endings_with(const Situation& now, const cib::Location& location) {

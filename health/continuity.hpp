@@ -76,6 +76,14 @@ std::vector<Ending> endings_in_standby(const Situation& now, const std::string& 
 /// Predicts the effect of one more location constraint.
 std::vector<Ending> endings_with(const Situation& now, const cib::Location& location);
 
+/// The longest chain of other resources' operations for which the clients of a database must wait in a failover.
+struct FailoverDelay {
+  Duration longest = {};                     // the sum of their timeouts
+  std::vector<std::string> operations = {};  // such as "the stop of worker"
+};
+/// `primary` is the node on which the database is promoted.
+FailoverDelay delay_by_others(const Situation& now, const std::string& database, const std::string& primary);
+
 /// Returns why the resource would not run (or be promoted) on the constraint's node soon; "" if it would, or runs
 /// nowhere now.
 std::string why_not_there(const Situation& now, const cib::Location& location);

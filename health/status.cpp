@@ -237,7 +237,14 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
                                             : in_sync + " takes over with every acknowledged write");
     if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
     if (has_second && !stops) database.failover_s = facts.reports.at(in_sync).failover_s;
-    if (database.failover_s > 0) database.risk += fmt::format(", in about {} s", database.failover_s);
+    if (database.failover_s > 0) {
+      const FailoverDelay delay = delay_by_others(situation, id, primary);
+      database.risk += fmt::format(", in about {} s", database.failover_s);
+      database.failover_s += static_cast<unsigned>(delay.longest / 1s);
+      if (!delay.operations.empty())
+        database.risk += fmt::format(", or in up to {} s if it must wait for {}", database.failover_s,
+                                     join(delay.operations, " and "));
+    }
     database.versions = mysql::versions_in_words(mysql::releases_of(facts));
     const auto durability = mysql::durability_of(facts);
     if (durability) database.durability = to_string(*durability);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cib/model/configuration.hpp"
@@ -12,6 +13,11 @@ namespace systole::cib {
 
 /// The meta attribute by which an administrator overrides the list of known agents, in either direction.
 inline constexpr const char* guardian_can_stop = "guardian-can-stop";
+
+/// Returns whether an agent with this name only adds an IP address to an interface.
+inline bool is_address(std::string_view type) {
+  return type == "IPaddr" || type == "IPaddr2" || type == "IPv6addr";
+}
 
 /// A resource that only its agent or a reset can stop.
 struct Lasting {

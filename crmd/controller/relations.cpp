@@ -2,6 +2,19 @@
 #include "crmd/controller/relations.hpp"
 
 namespace systole::controller {
+namespace {
+
+bool is_one_way(const cib::Order& order) {
+  const auto goes_down = [](const std::string& action) { return action == "stop" || action == "demote"; };
+  return order.sets.empty() && !order.symmetrical && order.kind != cib::OrderKind::serialize &&
+         !goes_down(order.first_action) && !goes_down(order.then_action);
+}
+
+bool is_one_way(const cib::Colocation& colocation) {
+  return colocation.sets.empty() && colocation.score.points > 0 && colocation.influence == false;
+}
+
+}  // namespace
 
 Relations::Relations(const cib::Configuration& configuration) {
   for (const cib::Resource& resource : configuration.resources) {
@@ -11,8 +24,18 @@ Relations::Relations(const cib::Configuration& configuration) {
       if (const auto* group = std::get_if<cib::Group>(&clone->child)) relate_members(*group);
     }
   }
-  for (const cib::Order& order : configuration.orders) relate_all({order.first, order.then}, order.sets);
-  for (const cib::Colocation& each : configuration.colocations) relate_all({each.resource, each.with}, each.sets);
+  for (const cib::Order& order : configuration.orders) {
+    if (is_one_way(order))
+      direct_.emplace(order.first, order.then);
+    else
+      relate_all({order.first, order.then}, order.sets);
+  }
+  for (const cib::Colocation& each : configuration.colocations) {
+    if (is_one_way(each))
+      direct_.emplace(each.with, each.resource);
+    else
+      relate_all({each.resource, each.with}, each.sets);
+  }
 }
 
 void Relations::relate(const ResourceId& one, const ResourceId& other) {

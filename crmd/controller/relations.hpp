@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Which resources are related: they are in the same group or clone, an ordering or a colocation names both, or a chain
 // of these leads from one to the other. The scheduler orders actions only among related resources, so the actions of
-// unrelated ones can belong to different transitions (ADR 61).
+// unrelated ones can belong to different transitions (ADR 61). A constraint that only makes one resource follow
+// another one leads in that direction alone: an ordering with symmetrical=false, a colocation with influence=false.
 #pragma once
 
 #include <map>
@@ -33,7 +34,7 @@ class Relations {
  public:
   explicit Relations(const cib::Configuration& configuration);
 
-  /// Returns these resources and all that are related to one of them.
+  /// Returns these resources and all to which a relation leads from one of them.
   Resources with_related(Resources resources) const;
 
  private:
@@ -41,7 +42,7 @@ class Relations {
   void relate_members(const cib::Group& group);
   void relate_all(std::vector<ResourceId> named, const std::vector<cib::ResourceSet>& sets);
 
-  std::multimap<ResourceId, ResourceId> direct_;  // in both directions
+  std::multimap<ResourceId, ResourceId> direct_;  // from a resource to those that must wait for its actions
 };
 
 }  // namespace systole::controller

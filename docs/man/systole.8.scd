@@ -283,6 +283,7 @@ each node, and disable it there, so that only the cluster starts it. After a fai
 
 *--with* _RESOURCE_
 	Run the service on the node where this resource runs, and start it after that resource. For a database, this is the primary's node.
+	A database and its address do not wait for the service to stop, so the service should connect through that address.
 
 *--everywhere*
 	Run the service on every node instead of one.

@@ -23,22 +23,38 @@ constexpr std::string_view add_tool = "systole";
 struct Leader {
   std::string id;
   bool promotable = false;
+  bool serves_database = false;  // it is a database, or the address of one
 };
+
+/// Returns the ocf:systole:mysql of a clone; nullptr if it is something else.
+const cib::Primitive* database_in(const cib::Resource* top) {
+  const auto* const clone = std::get_if<cib::Clone>(top);
+  const auto* const primitive = clone == nullptr ? nullptr : std::get_if<cib::Primitive>(&clone->child);
+  return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
+}
 
 Result<Leader> find_leader(const cib::Configuration& configuration, const std::string& name) {
   const cib::Resource* const top = cib::find_top(configuration, ResourceId{name});
   if (top == nullptr) return Error{Errc::not_found, fmt::format("there is no resource '{}'", name)};
   const auto* const clone = std::get_if<cib::Clone>(top);
-  return Leader{cib::id_of(*top).value, clone != nullptr && cib::is_promotable(*clone)};
+  const auto* const primitive = std::get_if<cib::Primitive>(top);
+  const auto binds_to_database = [&](const cib::Colocation& each) {
+    return each.resource == primitive->id && database_in(cib::find_top(configuration, each.with)) != nullptr;
+  };
+  return Leader{cib::id_of(*top).value, clone != nullptr && cib::is_promotable(*clone),
+                database_in(top) != nullptr || (primitive != nullptr && cib::is_address(primitive->type) &&
+                                                std::ranges::any_of(configuration.colocations, binds_to_database))};
 }
 
 /// Makes the new resource run where the other one runs (or is promoted), and start after it. influence="false": an
-/// added service must not move the database.
-std::string following_xml(const std::string& id, const Leader& leader) {
+/// added service must not move the database. symmetrical="false": nor must the database wait for its stop. An address
+/// does stop first, which drains its clients. `type` is that of the new resource.
+std::string following_xml(const std::string& id, std::string_view type, const Leader& leader) {
   return fmt::format(
       R"(<rsc_colocation id="{0}-with-{1}" rsc="{0}" with-rsc="{1}"{2} score="INFINITY" influence="false"/>)"
-      R"(<rsc_order id="{1}-before-{0}" first="{1}" first-action="{3}" then="{0}" then-action="start"/>)",
-      id, leader.id, leader.promotable ? R"( with-rsc-role="Promoted")" : "", leader.promotable ? "promote" : "start");
+      R"(<rsc_order id="{1}-before-{0}" first="{1}" first-action="{3}" then="{0}" then-action="start"{4}/>)",
+      id, leader.id, leader.promotable ? R"( with-rsc-role="Promoted")" : "", leader.promotable ? "promote" : "start",
+      leader.serves_database && !cib::is_address(type) ? R"( symmetrical="false")" : "");
 }
 
 /// Places an address where the agent allows reading, and next to the primary only if no other node qualifies.
@@ -49,13 +65,6 @@ std::string readers_xml(const std::string& id, const Leader& database, std::stri
       R"(<expression id="{0}-zero" attribute="{1}" operation="eq" value="0" type="number"/></rule></rsc_location>)"
       R"(<rsc_colocation id="{0}-away-from-{2}" rsc="{0}" with-rsc="{2}" with-rsc-role="Promoted" score="-150"/>)",
       id, escape_xml(attribute), database.id);
-}
-
-/// Returns the ocf:systole:mysql of a clone; nullptr if it is something else.
-const cib::Primitive* database_in(const cib::Resource& top) {
-  const auto* const clone = std::get_if<cib::Clone>(&top);
-  const auto* const primitive = clone == nullptr ? nullptr : std::get_if<cib::Primitive>(&clone->child);
-  return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
 }
 
 int change_resources(ToolContext& here, cib::Change request) {
@@ -136,7 +145,7 @@ std::string objection(const cib::Resource& top, const std::string& name) {
   if (std::holds_alternative<cib::Group>(top) && cib::id_of(top).value != name)
     return fmt::format("{0} is a member of the group {1}: remove {1}, or change the group with cibadmin", name,
                        cib::id_of(top).value);
-  if (database_in(top) == nullptr) return "";
+  if (database_in(&top) == nullptr) return "";
   return fmt::format("{} is a database: run 'systole mysql leave' on each of its nodes instead", name);
 }
 
@@ -164,7 +173,7 @@ int add_primitive(ToolContext& here, const AddOptions& options, const std::strin
   if (!options.with.empty()) {
     const auto leader = find_leader(situation->configuration, options.with);
     if (!leader) return fail(here, add_tool, leader.error());
-    constraints = following_xml(top, *leader);
+    constraints = following_xml(top, type, *leader);
   }
   std::vector<WantedPair> meta{failures_expire};
   if (options.guardian_can_stop) meta.push_back({"guardian", cib::guardian_can_stop, "true"});
@@ -201,12 +210,12 @@ int add_address(ToolContext& here, const AddOptions& options, const control::Pau
   if (!other.empty()) {
     const auto leader = find_leader(configuration, other);
     if (!leader) return fail(here, add_tool, leader.error());
-    const cib::Primitive* const database = database_in(*cib::find_top(configuration, ResourceId{leader->id}));
+    const cib::Primitive* const database = database_in(cib::find_top(configuration, ResourceId{leader->id}));
     if (!options.readers.empty() && database == nullptr)
       return fail(here, add_tool, {Errc::invalid, fmt::format("{} is not a database of ocf:systole:mysql", other)});
     constraints =
         options.readers.empty()
-            ? following_xml(*id, *leader)
+            ? following_xml(*id, "IPaddr", *leader)
             : readers_xml(*id, *leader, cib::value_of(database->instance, "reader_attribute").value_or("readable"));
   }
   return start(here, *id, address_xml(*id, *address), constraints, options.timeout, pause);
