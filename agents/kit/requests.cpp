@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A request is one datagram with the environment, and an answer is one byte. Neither side can make the other one wait.
+// A request is one datagram, and so is its answer. Neither side can make the other one wait.
 #include "agents/kit/requests.hpp"
 
 #include <fmt/format.h>
@@ -23,8 +23,7 @@ constexpr Duration answer_timeout = 200ms;
 constexpr std::uint8_t no_answer = 255;
 
 /// nullopt: the path is too long for a socket.
-std::optional<sockaddr_un> address_of(std::string_view agent, const Environment& env) {
-  const std::string path = fmt::format("{}/systole-{}-{}.sock", paths_from(env).state, agent, Meta(env).resource());
+std::optional<sockaddr_un> address_of(const std::string& path) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return std::nullopt;
   path.copy(address.sun_path, path.size());
@@ -38,8 +37,8 @@ std::string own_program() {
 
 }  // namespace
 
-Result<MonitorRequests> MonitorRequests::open(std::string_view agent, const Environment& env) {
-  const auto address = address_of(agent, env);
+Result<RequestSocket> RequestSocket::open(const std::string& path) {
+  const auto address = address_of(path);
   if (!address) return Error{Errc::too_big, "the path of its socket is too long"};
   Fd socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   ::unlink(address->sun_path);
@@ -47,10 +46,10 @@ Result<MonitorRequests> MonitorRequests::open(std::string_view agent, const Envi
   if (!socket || ::fchmod(socket.get(), 0600) != 0 ||
       ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&*address), sizeof *address) != 0)
     return errno_error(fmt::format("creating '{}'", address->sun_path));
-  return MonitorRequests(std::move(socket));
+  return RequestSocket(std::move(socket));
 }
 
-void MonitorRequests::answer(const Answerer& answerer) const {
+void RequestSocket::answer(const std::function<std::string(const std::string& request)>& answerer) const {
   const ssize_t size = ::recv(fd(), nullptr, 0, MSG_PEEK | MSG_TRUNC);
   if (size < 0) return;
   std::string request(static_cast<std::size_t>(size), '\0');
@@ -58,35 +57,52 @@ void MonitorRequests::answer(const Answerer& answerer) const {
   socklen_t from_size = sizeof from;
   if (::recvfrom(fd(), request.data(), request.size(), 0, reinterpret_cast<sockaddr*>(&from), &from_size) != size)
     return;
-  const auto pairs = wire::decode<std::vector<std::pair<std::string, std::string>>>(request);
-  const auto code =
-      pairs && !own_program().ends_with(" (deleted)") ? answerer({pairs->begin(), pairs->end()}) : std::nullopt;
-  const std::uint8_t byte = code ? static_cast<std::uint8_t>(*code) : no_answer;
-  ::sendto(fd(), &byte, 1, MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&from), from_size);
+  const std::string text = answerer(request);
+  ::sendto(fd(), text.data(), text.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&from), from_size);
 }
 
-void MonitorRequests::close() && {
+void RequestSocket::close() && {
   ::shutdown(fd(), SHUT_RD);
-  while (::recv(fd(), nullptr, 0, MSG_PEEK | MSG_TRUNC) > 0) answer([](const Environment&) { return std::nullopt; });
+  while (::recv(fd(), nullptr, 0, MSG_PEEK | MSG_TRUNC) > 0) answer([](const std::string&) { return std::string(); });
   socket_.reset();
 }
 
-std::optional<OcfCode> request_monitor(std::string_view agent, const Environment& env, Time deadline) {
-  const auto address = address_of(agent, env);
+std::string ask_resident(const std::string& path, std::string_view request, Time deadline) {
+  const auto address = address_of(path);
   struct stat file {};
-  if (!address || ::lstat(address->sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return std::nullopt;
-  if (file.st_uid != ::geteuid()) return std::nullopt;  // the request contains passwords
+  if (!address || ::lstat(address->sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return {};
+  if (file.st_uid != ::geteuid()) return {};  // the request may contain passwords
   const Fd socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const sockaddr any_name{.sa_family = AF_UNIX, .sa_data = {}};
-  const std::string request = wire::encode(env);
   // It gets its name last, because from then on anyone could send to a socket that is not connected.
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&*address), sizeof *address) != 0 ||
       ::bind(socket.get(), &any_name, sizeof any_name.sa_family) != 0 ||
       ::send(socket.get(), request.data(), request.size(), MSG_NOSIGNAL) < 0)
-    return std::nullopt;
+    return {};
   pollfd answered{.fd = socket.get(), .events = POLLIN, .revents = 0};
-  std::uint8_t byte = no_answer;
-  if (::poll(&answered, 1, poll_ms(deadline)) != 1 || ::recv(socket.get(), &byte, 1, 0) != 1) return std::nullopt;
+  if (::poll(&answered, 1, poll_ms(deadline)) != 1) return {};
+  const ssize_t size = ::recv(socket.get(), nullptr, 0, MSG_PEEK | MSG_TRUNC);
+  if (size <= 0) return {};
+  std::string text(static_cast<std::size_t>(size), '\0');
+  return ::recv(socket.get(), text.data(), text.size(), 0) == size ? text : "";
+}
+
+std::string monitor_socket(std::string_view agent, const Environment& env) {
+  return fmt::format("{}/systole-{}-{}.sock", paths_from(env).state, agent, Meta(env).resource());
+}
+
+void answer_monitor(const RequestSocket& socket, const std::function<std::optional<OcfCode>(Environment env)>& check) {
+  socket.answer([&](const std::string& request) {
+    const auto pairs = wire::decode<std::vector<std::pair<std::string, std::string>>>(request);
+    const auto code =
+        pairs && !own_program().ends_with(" (deleted)") ? check({pairs->begin(), pairs->end()}) : std::nullopt;
+    return wire::encode(code ? static_cast<std::uint8_t>(*code) : no_answer);
+  });
+}
+
+std::optional<OcfCode> request_monitor(std::string_view agent, const Environment& env, Time deadline) {
+  const std::string answer = ask_resident(monitor_socket(agent, env), wire::encode(env), deadline);
+  const std::uint8_t byte = wire::decode<std::uint8_t>(answer).value_or(no_answer);
   return byte == no_answer ? std::nullopt : std::optional(static_cast<OcfCode>(byte));
 }
 

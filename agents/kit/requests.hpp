@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Lets a resident process answer monitors. An agent that needs shared libraries takes longer to start than to monitor.
-// So its name belongs to a program without any, which asks the resident process, and otherwise executes the agent.
+// Lets a resident process answer requests, such as monitors. An agent that needs shared libraries takes longer to start
+// than to monitor. So its name belongs to a program without any, which asks the resident process, and otherwise
+// executes the agent.
 #pragma once
 
 #include <functional>
@@ -15,25 +16,31 @@
 namespace systole::agents {
 
 /// The resident process's end. Only its own user can send requests.
-class MonitorRequests {
+class RequestSocket {
  public:
-  /// Takes the socket over from a predecessor. `env` is that of the resource.
-  static Result<MonitorRequests> open(std::string_view agent, const Environment& env);
+  /// Takes the socket over from a predecessor.
+  static Result<RequestSocket> open(const std::string& path);
 
   /// Becomes readable when a request waits.
   int fd() const { return socket_.get(); }
-  /// Gets the environment of a monitor. nullopt: the agent must run the action itself. It must change nothing, because
-  /// the agent also does so if the answer is late.
-  using Answerer = std::function<std::optional<OcfCode>(Environment env)>;
-  /// Answers one request, if one waits. After this program's file was replaced, the new one must do the work.
-  void answer(const Answerer& answerer) const;
+  /// Answers one request, if one waits. An empty answer declines it.
+  void answer(const std::function<std::string(const std::string& request)>& answerer) const;
   /// Refuses further requests, and declines those that wait.
   void close() &&;
 
  private:
-  explicit MonitorRequests(Fd socket) : socket_(std::move(socket)) {}
+  explicit RequestSocket(Fd socket) : socket_(std::move(socket)) {}
   Fd socket_;
 };
+
+/// Returns the answer; "" if the request was declined, or not answered by the deadline.
+std::string ask_resident(const std::string& path, std::string_view request, Time deadline);
+
+/// Returns the path of the socket for monitors. `env` is that of the resource.
+std::string monitor_socket(std::string_view agent, const Environment& env);
+/// Answers one monitor, if one waits. If `check` returns nullopt, the agent must run the action itself. It must change
+/// nothing, because the agent also does so if the answer is late, or if this program's file was replaced.
+void answer_monitor(const RequestSocket& socket, const std::function<std::optional<OcfCode>(Environment env)>& check);
 
 /// Returns the result of a monitor with this environment; nullopt if no resident process has given one by the deadline.
 std::optional<OcfCode> request_monitor(std::string_view agent, const Environment& env, Time deadline);

@@ -55,19 +55,23 @@ void FilterCommands::make_chain(std::string_view table, std::string_view chain, 
   });
 }
 
-void FilterCommands::make_drop_rule(std::string_view table, std::string_view chain,
-                                    const std::function<void()>& match) {
+void FilterCommands::make_rule(std::string_view table, std::string_view chain, const std::function<void()>& fill) {
   command(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, [&] {
     put(NFTA_RULE_TABLE, table);
     put(NFTA_RULE_CHAIN, chain);
-    nest(NFTA_RULE_EXPRESSIONS, [&] {
-      match();
-      nest(NFTA_LIST_ELEM, [&] { put(NFTA_EXPR_NAME, "counter"); });
-      expression("immediate", [&] {
-        put(NFTA_IMMEDIATE_DREG, std::uint32_t{NFT_REG_VERDICT});
-        nest(NFTA_IMMEDIATE_DATA,
-             [&] { nest(NFTA_DATA_VERDICT, [&] { put(NFTA_VERDICT_CODE, std::uint32_t{NF_DROP}); }); });
-      });
+    nest(NFTA_RULE_EXPRESSIONS, fill);
+  });
+}
+
+void FilterCommands::make_drop_rule(std::string_view table, std::string_view chain,
+                                    const std::function<void()>& match) {
+  make_rule(table, chain, [&] {
+    match();
+    nest(NFTA_LIST_ELEM, [&] { put(NFTA_EXPR_NAME, "counter"); });
+    expression("immediate", [&] {
+      put(NFTA_IMMEDIATE_DREG, std::uint32_t{NFT_REG_VERDICT});
+      nest(NFTA_IMMEDIATE_DATA,
+           [&] { nest(NFTA_DATA_VERDICT, [&] { put(NFTA_VERDICT_CODE, std::uint32_t{NF_DROP}); }); });
     });
   });
 }
@@ -79,9 +83,9 @@ void FilterCommands::expression(std::string_view name, const std::function<void(
   });
 }
 
-void FilterCommands::load(std::uint32_t base, std::uint32_t offset, std::uint32_t bytes) {
+void FilterCommands::load(std::uint32_t base, std::uint32_t offset, std::uint32_t bytes, std::uint32_t after) {
   expression("payload", [&] {
-    put(NFTA_PAYLOAD_DREG, std::uint32_t{NFT_REG_1});
+    put(NFTA_PAYLOAD_DREG, after == 0 ? std::uint32_t{NFT_REG_1} : NFT_REG32_00 + after / NFT_REG32_SIZE);
     put(NFTA_PAYLOAD_BASE, base);
     put(NFTA_PAYLOAD_OFFSET, offset);
     put(NFTA_PAYLOAD_LEN, bytes);

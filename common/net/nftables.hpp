@@ -38,11 +38,14 @@ class FilterCommands {
 
   /// Creates a chain at the hook, which accepts what its rules do not drop.
   void make_chain(std::string_view table, std::string_view chain, std::uint32_t hook);
-  /// Appends a rule that drops the packets which match the expressions that `match` adds with the functions below.
+  /// Appends a rule with the expressions that `fill` adds with the functions below.
+  void make_rule(std::string_view table, std::string_view chain, const std::function<void()>& fill);
+  /// The same, and the rule drops the packets that match.
   void make_drop_rule(std::string_view table, std::string_view chain, const std::function<void()>& match);
   void expression(std::string_view name, const std::function<void()>& fill);
-  /// Loads bytes of the packet into the first register. `base` is the header (NFT_PAYLOAD_…).
-  void load(std::uint32_t base, std::uint32_t offset, std::uint32_t bytes);
+  /// Loads bytes of the packet into the first register, or `after` so many bytes of a longer key. `base` is the header
+  /// (NFT_PAYLOAD_…).
+  void load(std::uint32_t base, std::uint32_t offset, std::uint32_t bytes, std::uint32_t after = 0);
 
   FilterBatch finish() &&;
 

@@ -182,7 +182,8 @@ std::vector<std::string> effects_on_database(const health::DatabaseView& databas
                fmt::format("I{}.", database.risk.substr(1))};
   } else if (after.primary != database.primary) {
     effects = {
-        fmt::format("Clients of {} are disconnected, and their open transactions are rolled back.", id),
+        fmt::format(
+            "Clients of {} are disconnected. Transactions that do not end within about a second are rolled back.", id),
         fmt::format("They can write again as soon as {} is the primary, usually within seconds.", after.primary)};
     if (has(database.copies, after.primary)) effects.emplace_back("No acknowledged write is lost.");
   } else if (!std::ranges::all_of(database.copies, remains)) {

@@ -9,6 +9,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/requests.hpp"
+#include "agents/mysql/helper/drain_service.hpp"
 #include "agents/mysql/helper/observer.hpp"
 #include "agents/mysql/helper/repair_job.hpp"
 #include "agents/mysql/helper/session_watch.hpp"
@@ -38,7 +39,8 @@ class MonitorService {
  public:
   explicit MonitorService(LocalInstance& instance)
       : check_(instance.server.program().routine_monitor),
-        requests_(agents::MonitorRequests::open(instance.call.agent_name(), instance.call.environment())) {
+        requests_(agents::RequestSocket::open(
+            agents::monitor_socket(instance.call.agent_name(), instance.call.environment()))) {
     if (!requests_) instance.call.log().info("the helper answers no monitors: {}", requests_.error().what);
   }
 
@@ -51,7 +53,8 @@ class MonitorService {
   bool serve_until(Deadline end, const ServerProcess& process) {
     while (!process.ended_by(end, requests_ ? requests_->fd() : -1)) {
       if (end.over() || !requests_) return true;
-      requests_->answer([&](Environment env) { return may_answer_ ? check_(std::move(env)) : std::nullopt; });
+      agents::answer_monitor(*requests_,
+                             [&](Environment env) { return may_answer_ ? check_(std::move(env)) : std::nullopt; });
     }
     // The failover begins with a monitor, which must not wait for an answer.
     if (requests_) std::move(*requests_).close();
@@ -61,7 +64,7 @@ class MonitorService {
 
  private:
   const decltype(Program::routine_monitor) check_;
-  Result<agents::MonitorRequests> requests_;
+  Result<agents::RequestSocket> requests_;
   bool may_answer_ = false;
 };
 
@@ -91,8 +94,10 @@ class Helper {
   int run() {
     while (state_ != InstanceState::stopped || boot_time() - since_ < dead_server_timeout) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
+      drains_.serve();
       SeenServer seen = take_sample();
       enter(state_of(seen));
+      drains_.offer(is_worth_draining());
       advance_requests(seen);  // takes no step while writers wait to be released
       keep_record_true(seen);
       jobs_.supervise(state_);
@@ -148,6 +153,12 @@ class Helper {
   void enter(InstanceState state) {
     is_new_state_ = std::exchange(state_, state) != state;
     if (is_new_state_) since_ = boot_time();
+  }
+
+  /// The address of a server that has failed, or that may have been replaced, must stop without delay.
+  bool is_worth_draining() const {
+    return state_ == InstanceState::replica ||
+           (state_ == InstanceState::primary && sync_.state() == SyncState::sync && observer_.gives_way() != true);
   }
 
   /// Returns whether a replica had been opened for writers. The sample is outdated then.
@@ -234,6 +245,7 @@ class Helper {
 
   HelperLog log_{call_};
   MonitorService monitors_{instance_};
+  DrainService drains_{instance_};
   ServerGuard guard_{instance_, sync_, log_};
   SessionWatch sessions_{settings_, instance_.server.sampler(), call_.log()};
   AddressWatch address_{instance_};

@@ -19,6 +19,19 @@ namespace {
 constexpr Duration copy_again = 10s;
 constexpr std::size_t ipv4_head = 20, ipv4_source = 12, ipv6_source = 8, tcp_head = 20, tcp_checksum = 16;
 
+constexpr Duration host_remembered = 1h;
+constexpr std::size_t hosts_max = 32;
+constexpr std::uint16_t first_unprivileged_port = 1024, first_ephemeral_port = 32768;  // of Linux; others begin higher
+
+bool is_nearby(const Ip& ip, const std::vector<net::LocalAddress>& local) {
+  // RFC 1918 and RFC 4193
+  for (const auto& [network, prefix] :
+       {std::pair("10.0.0.0", 8), {"172.16.0.0", 12}, {"192.168.0.0", 16}, {"fc00::", 7}})
+    if (same_network(ip, *parse_ip(network), prefix)) return true;
+  return std::ranges::any_of(
+      local, [&](const net::LocalAddress& own) { return same_network(ip, own.address.ip, own.prefix); });
+}
+
 Packet ip_head(const Ip& from, const Ip& to) {
   constexpr unsigned hops = 64;
   Writer out;
@@ -67,18 +80,35 @@ std::vector<Client> parse_clients(std::string_view text, IpFamily family) {
   return clients;
 }
 
-Packet tickle(const Ip& address, const Client& client) {
-  constexpr unsigned words_and_ack = 0x5010, window = 0;
+Packet tickle(const Ip& address, const Client& client, TickleKind kind) {
+  const unsigned words_and_flags = 0x5000 | static_cast<unsigned>(kind), window = 0;
   ensure(address.family == client.ip.family);
   Packet packet = ip_head(address, client.ip);
   const std::size_t at = packet.size();
   const Packet tcp =
-      Writer().u16(client.service).u16(client.port).u32(0).u32(0).u16(words_and_ack).u16(window).u16(0).u16(0).done();
+      Writer().u16(client.service).u16(client.port).u32(0).u32(0).u16(words_and_flags).u16(window).u16(0).u16(0).done();
   packet.insert(packet.end(), tcp.begin(), tcp.end());
   // RFC 9293 §3.1: the checksum covers both addresses, the protocol, the length and the segment.
   const Bytes summed = std::as_bytes(std::span(packet)).subspan(address.is_v6() ? ipv6_source : ipv4_source);
   put_u16(packet, at + tcp_checksum, internet_checksum(summed, IPPROTO_TCP + tcp_head));
   return packet;
+}
+
+void ClientHosts::note(Time now, const std::vector<Client>& clients, const std::vector<net::LocalAddress>& local) {
+  std::erase_if(hosts_, [&](const auto& each) { return now - each.second.at >= host_remembered; });
+  for (const Client& client : clients) {
+    const std::pair key(client.service, client.ip);
+    if (!hosts_.contains(key) && (hosts_.size() >= hosts_max || !is_nearby(client.ip, local))) continue;
+    Seen& seen = hosts_[key];
+    seen = {.at = now, .uses_low_ports = seen.uses_low_ports || client.port < first_ephemeral_port};
+  }
+}
+
+std::vector<Client> ClientHosts::all() const {
+  std::vector<Client> list;
+  for (const auto& [key, seen] : hosts_)
+    list.push_back({key.first, key.second, seen.uses_low_ports ? first_unprivileged_port : first_ephemeral_port});
+  return list;
 }
 
 bool CopyPlan::due(Time now, std::string_view list) const {

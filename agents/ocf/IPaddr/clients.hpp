@@ -8,14 +8,17 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "agents/ocf/IPaddr/frames.hpp"
 #include "common/base/ip.hpp"
 #include "common/base/time.hpp"
+#include "common/net/address.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -37,8 +40,32 @@ ClientList to_text(std::vector<Client> clients, std::size_t bytes_max);
 /// Skips everything that is invalid or of the other family.
 std::vector<Client> parse_clients(std::string_view text, IpFamily family);
 
+/// The TCP flags of a tickle. A client answers each kind, but the connection tracking of Linux tells them apart.
+enum class TickleKind : std::uint8_t {
+  ack = 0x10,
+  syn_ack = 0x12,  // passes in spite of its wrong numbers, but can disturb a connection that is being opened
+  fin_ack = 0x11,  // leaves no state if there is no such connection
+};
 /// Returns a complete IP packet from the address to a client.
-Packet tickle(const Ip& address, const Client& client);
+Packet tickle(const Ip& address, const Client& client, TickleKind kind = TickleKind::ack);
+
+/// The hosts that have been clients lately. No list of connections has those of the last moment, and none survives if
+/// all nodes lose power. This one rarely changes, so it can be kept on disk (ADR 73).
+class ClientHosts {
+ public:
+  /// Ignores strangers, who are neither in a private network nor in one of `local`, and new hosts if the list is full.
+  /// Hosts that have not been seen for an hour are dropped.
+  void note(Time now, const std::vector<Client>& clients, const std::vector<net::LocalAddress>& local);
+  /// Returns one entry for each host and service. Its port is the lowest one from which the host may connect.
+  std::vector<Client> all() const;
+
+ private:
+  struct Seen {
+    Time at{};
+    bool uses_low_ports = false;  // as behind NAT
+  };
+  std::map<std::pair<std::uint16_t, Ip>, Seen> hosts_;
+};
 
 /// Decides when to copy the list: after a change, and now and then, because a node that was away has lost its copy.
 class CopyPlan {

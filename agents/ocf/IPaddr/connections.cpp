@@ -1,174 +1,183 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See sock_diag(7). A dump lists the TCP sockets, and SOCK_DESTROY resets those that match.
 #include "agents/ocf/IPaddr/connections.hpp"
 
-#include <arpa/inet.h>
-#include <fmt/format.h>
-#include <linux/inet_diag.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netlink.h>
-#include <linux/sock_diag.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstring>
-#include <string>
+#include <map>
+#include <set>
 #include <utility>
-#include <vector>
 
+#include "agents/ocf/IPaddr/drain.hpp"
 #include "common/base/text.hpp"
-#include "common/net/netlink.hpp"
-#include "common/net/nftables.hpp"
+#include "common/net/sockets.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::agents::ipaddr {
-
 namespace {
 
-constexpr std::uint32_t all_states = 0xffff;
-// From linux/tcp_states.h, which is not exported.
-constexpr std::uint32_t tcp_established = 1, tcp_syn_recv = 3, tcp_time_wait = 6, tcp_close = 7, tcp_close_wait = 8,
-                        tcp_listen = 10;
-constexpr std::uint32_t with_a_peer = all_states & ~(1U << tcp_listen) & ~(1U << tcp_close) & ~(1U << tcp_time_wait);
-constexpr std::uint32_t with_a_client = 1U << tcp_established | 1U << tcp_close_wait;
+using net::TcpConnection;
+using net::TcpState;
+using net::TcpTable;
 
-/// Converts the address of one end from the kernel's format (network byte order). IPv4-mapped addresses become IPv4.
-template <std::size_t n>
-Ip ip_of(unsigned char family, const __be32 (&words)[n]) {
-  static_assert(n == 4);
-  const bool mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);  // ::ffff:a.b.c.d
-  Ip ip{.family = family == AF_INET6 && !mapped ? IpFamily::v6 : IpFamily::v4, .bytes = {}};
-  std::memcpy(ip.bytes.data(), family == AF_INET6 && mapped ? &words[3] : &words[0], ip.size());
-  return ip;
+constexpr Duration offer_timeout = 1s, drain_round = 5ms;
+
+Result<std::vector<TcpConnection>> connections_to(TcpTable& table, const Ip& ip,
+                                                  std::initializer_list<TcpState> states) {
+  auto all = table.list(states);
+  if (all) std::erase_if(*all, [&](const TcpConnection& each) { return each.local.ip != ip; });
+  return all;
 }
 
-inet_diag_req_v2 question(unsigned char family, std::uint32_t states) {
-  inet_diag_req_v2 ask{};
-  ask.sdiag_family = family;
-  ask.sdiag_protocol = IPPROTO_TCP;
-  ask.idiag_states = states;
-  return ask;
+Client client_of(const TcpConnection& connection) {
+  return {.service = connection.local.port, .ip = connection.remote.ip, .port = connection.remote.port};
 }
 
-Result<void> find(net::Netlink& diag, unsigned char family, std::uint32_t states, const Ip& ip,
-                  std::vector<inet_diag_msg>& found) {
-  net::Request request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
-  request.fixed(question(family, states));
-  std::vector<inet_diag_msg> these;
-  const auto listed = diag.dump(
-      request, "list the TCP connections", [&these] { these.clear(); },
-      [&](std::uint16_t, Bytes body) {
-        const auto socket = peek<inet_diag_msg>(body);
-        const bool fits = socket && socket->idiag_family == family && ip_of(family, socket->id.idiag_src) == ip;
-        if (fits) these.push_back(*socket);
-      });
-  found.insert(found.end(), these.begin(), these.end());
-  return listed;
-}
-
-/// Searches both families, because a server that listens on IPv6 serves IPv4 clients through IPv6 sockets.
-Result<std::vector<inet_diag_msg>> find_all(net::Netlink& diag, std::uint32_t states, const Ip& ip) {
-  std::vector<inet_diag_msg> sockets;
-  if (auto v4 = find(diag, AF_INET, states, ip, sockets); !v4) return v4.error();
-  // A machine without IPv6 has no such sockets; this is not an error.
-  if (auto v6 = find(diag, AF_INET6, states, ip, sockets); !v6 && v6.error().code == Errc::timeout) return v6.error();
-  return sockets;
-}
-
-/// Resets every TCP connection whose local address is `ip`, also IPv4-mapped IPv6 ones, and returns their number.
-/// Errc::invalid: this kernel was built without CONFIG_INET_DIAG_DESTROY.
+/// Returns their number. The errors are those of TcpTable::reset().
 Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
-  auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
-  if (!diag) return diag.error();
-  const auto sockets = find_all(*diag, with_a_peer, ip);
-  if (!sockets) return sockets.error();
+  using enum TcpState;
+  auto table = TcpTable::open(deadline);
+  if (!table) return table.error();
+  const auto all = connections_to(
+      *table, ip, {established, syn_sent, syn_received, fin_wait_1, fin_wait_2, close_wait, last_ack, closing});
+  if (!all) return all.error();
   std::size_t reset = 0;
-  for (const inet_diag_msg& socket : *sockets) {
-    inet_diag_req_v2 which = question(socket.idiag_family, with_a_peer);
-    which.id = socket.id;
-    net::Request request(SOCK_DESTROY, NLM_F_ACK);
-    request.fixed(which);
-    const auto done = diag->ask(request, "reset a TCP connection");
-    if (!done && done.error().code != Errc::not_found) return done.error();  // not found: it ended by itself
+  for (const TcpConnection& each : *all) {
+    const auto done = table->reset(each);
+    // A connection that has just reached TIME-WAIT cannot be reset either, which must not spare the others.
+    if (!done && each.state == established && done.error().code != Errc::not_found)
+      if (const auto now = table->refresh(each); now && now->state == established) return done.error();
     if (done) ++reset;
   }
   return reset;
 }
 
-/// `nft list ruleset` shows it as: ip daddr ADDRESS tcp flags & (syn | ack) == syn drop
-net::FilterBatch rule_against_connections(const Ip& ip) {
-  constexpr std::uint32_t owned_by_socket = 2;  // NFT_TABLE_F_OWNER, since Linux 5.12
-  constexpr std::uint32_t tcp_flags_offset = 13;
-  static constexpr std::uint8_t tcp = IPPROTO_TCP, syn = 0x02, syn_and_ack = 0x12, none = 0;
-  const std::string table = fmt::format("systole_stop_{}", ::getpid());
-  net::FilterCommands batch(ip.is_v6() ? NFPROTO_IPV6 : NFPROTO_IPV4);
-  const auto put_data = [&](int type, const void* data, std::size_t size) {
-    batch.nest(type, [&] { batch.put(NFTA_DATA_VALUE, data, size); });
-  };
-  const auto equals = [&](const void* data, std::size_t size) {
-    batch.expression("cmp", [&] {
-      batch.put(NFTA_CMP_SREG, std::uint32_t{NFT_REG_1});
-      batch.put(NFTA_CMP_OP, std::uint32_t{NFT_CMP_EQ});
-      put_data(NFTA_CMP_DATA, data, size);
-    });
-  };
-  batch.command(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL, [&] {
-    batch.put(NFTA_TABLE_NAME, table);
-    batch.put(NFTA_TABLE_FLAGS, owned_by_socket);
-  });
-  batch.make_chain(table, "input", NF_INET_LOCAL_IN);
-  batch.make_drop_rule(table, "input", [&] {
-    batch.load(NFT_PAYLOAD_NETWORK_HEADER, ip.is_v6() ? 24 : 16, static_cast<std::uint32_t>(ip.size()));
-    equals(ip.bytes.data(), ip.size());
-    batch.expression("meta", [&] {
-      batch.put(NFTA_META_DREG, std::uint32_t{NFT_REG_1});
-      batch.put(NFTA_META_KEY, std::uint32_t{NFT_META_L4PROTO});
-    });
-    equals(&tcp, 1);
-    batch.load(NFT_PAYLOAD_TRANSPORT_HEADER, tcp_flags_offset, 1);
-    batch.expression("bitwise", [&] {
-      batch.put(NFTA_BITWISE_SREG, std::uint32_t{NFT_REG_1});
-      batch.put(NFTA_BITWISE_DREG, std::uint32_t{NFT_REG_1});
-      batch.put(NFTA_BITWISE_LEN, std::uint32_t{1});
-      put_data(NFTA_BITWISE_MASK, &syn_and_ack, 1);
-      put_data(NFTA_BITWISE_XOR, &none, 1);
-    });
-    equals(&syn, 1);
-  });
-  return std::move(batch).finish();
-}
-
 /// The kernel sends no reset for a handshake that is incomplete here, although the client may have completed it.
-Result<void> await_handshakes(const Ip& ip, Time deadline) {
+Result<void> await_handshakes(TcpTable& table, const Ip& ip, Time deadline) {
   constexpr Duration longest_round_trip = 300ms;
-  auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
-  if (!diag) return diag.error();
   for (const Time end = std::min(deadline, boot_time() + longest_round_trip);;) {
-    const auto open = find_all(*diag, 1U << tcp_syn_recv, ip);
+    const auto open = connections_to(table, ip, {TcpState::syn_received});
     if (!open) return open.error();
     if (open->empty() || !pause_for(1ms, end)) return {};
   }
 }
 
-}  // namespace
-
-Fd hold_new_clients(Call& call, const Ip& ip) {
-  Fd filter;
-  auto held = net::send_filter(filter, rule_against_connections(ip));
-  if (held) held = await_handshakes(ip, call.deadline());
-  if (!held)
-    call.log().notice("{}: a client that connects to {} right now may have to wait for its own timeout",
-                      held.error().what, to_text(ip));
-  return filter;
+/// A helper answers its first question late, so this is done while clients are still served.
+std::vector<SessionSource> databases_to_drain(Call& call) {
+  auto all = session_sources(call.paths());
+  if (!all) {
+    call.log().warning("{}; proceeding without a drain", all.error().what);
+    return {};
+  }
+  const Time end = boot_time() + std::min(offer_timeout, call.left() / 4);
+  std::erase_if(*all, [&](const SessionSource& each) { return !ask_for_sessions(each, end); });
+  return *all;
 }
 
-void reset_clients(Call& call, const Ip& ip) {
+/// Carries out the DrainPlan.
+class Drain {
+ public:
+  Drain(Log& log, const Ip& ip, ClientFilter& filter, TcpTable& table, std::vector<SessionSource> databases)
+      : log_(log), ip_(ip), filter_(filter), table_(table), databases_(std::move(databases)) {
+    for (const SessionSource& each : databases_) ports_.insert(each.port);
+  }
+
+  Result<void> run(Duration timeout) {
+    for (const Time begin = boot_time();; pause_for(drain_round, never)) {
+      const DrainPlan plan(timeout, boot_time() - begin);
+      enter(plan.stage());
+      if (const auto sampled = sample(boot_time() + timeout / 10); !sampled) return sampled;
+      const bool is_complete = plan.is_complete(states_);
+      bool is_current = true;
+      for (std::size_t i = 0; i < connections_.size(); ++i) {
+        const DrainAction action = is_complete ? DrainAction::reset : plan.action_for(states_[i]);
+        is_current = (action == DrainAction::none || apply(action, connections_[i])) && is_current;
+      }
+      if (!is_complete || (!is_current && stage_ != DrainStage::over)) continue;
+      const auto cut = static_cast<std::size_t>(std::ranges::count_if(states_, is_in_use));
+      log_.info("drained the database's clients at {} in {} ms", to_text(ip_), to_ms(boot_time() - begin));
+      if (cut > 0) log_.notice("cut {} still in use at the end of drain_timeout", plural(cut, "connection"));
+      return {};
+    }
+  }
+
+ private:
+  void enter(DrainStage stage) {
+    const DrainStage before = std::exchange(stage_, stage);
+    const auto begins = [&](DrainStage which) { return before < which && stage >= which; };
+    for (const std::uint16_t port : ports_) {
+      if (begins(DrainStage::at_ping)) warn_unless(filter_.refuse_pings(port));
+      if (begins(DrainStage::at_boundary)) warn_unless(filter_.refuse_data_after_commit(port));
+      if (begins(DrainStage::at_statement)) warn_unless(filter_.refuse_data(port));
+    }
+  }
+
+  /// The connections are read before the sessions, so apply() notices every statement that the sessions do not show.
+  Result<void> sample(Time deadline) {
+    auto all = connections_to(table_, ip_, {TcpState::established});
+    if (!all) return all.error();
+    connections_ = std::move(*all);
+    std::erase_if(connections_, [&](const TcpConnection& each) { return !ports_.contains(each.local.port); });
+    states_.clear();
+    if (connections_.empty()) return {};
+    std::map<std::pair<std::uint16_t, std::uint16_t>, std::optional<SessionState>> sessions;  // by both ports
+    for (const SessionSource& database : databases_)
+      for (const auto& [port, state] : ask_for_sessions(database, deadline).value_or(SessionStates{})) {
+        auto& known = sessions[{database.port, port}];
+        known = std::max(known, std::optional(state));
+      }
+    for (const TcpConnection& each : connections_)
+      states_.push_back({sessions[{each.local.port, each.remote.port}], each.idle, each.has_queued_data});
+    return {};
+  }
+
+  /// Returns false, and does nothing, if the connection may have been used since the sample.
+  bool apply(DrainAction action, const TcpConnection& connection) {
+    const auto now = table_.refresh(connection);
+    if (!now) return now.error().code == Errc::not_found;
+    if (now->received != connection.received || (now->has_queued_data && !connection.has_queued_data)) return false;
+    if (action == DrainAction::reset && table_.reset(connection)) return true;
+    // This also serves a kernel that cannot reset connections.
+    if (refused_.insert(client_of(connection)).second)
+      warn_unless(filter_.refuse_data(connection.local.port, connection.remote));
+    return true;
+  }
+
+  void warn_unless(const Result<void>& done) {
+    if (!done && !std::exchange(has_warned_, true)) log_.warning("{}; more requests may fail", done.error().what);
+  }
+
+  Log& log_;
+  Ip ip_;
+  ClientFilter& filter_;
+  TcpTable& table_;
+  std::vector<SessionSource> databases_;
+  std::set<std::uint16_t> ports_;
+  DrainStage stage_ = DrainStage::waiting;
+  std::vector<TcpConnection> connections_;
+  std::vector<DrainedConnection> states_;  // with the same indices
+  std::set<Client> refused_;
+  bool has_warned_ = false;
+};
+
+}  // namespace
+
+std::optional<ClientFilter> drain_clients(Call& call, const Ip& ip, Duration timeout) {
+  const auto databases = timeout > 0s ? databases_to_drain(call) : std::vector<SessionSource>{};
+  auto filter = ClientFilter::hold_new_connections(ip);
+  auto table = filter ? TcpTable::open(call.deadline()) : filter.error();
+  auto done = table ? await_handshakes(*table, ip, call.deadline()) : table.error();
+  if (done && !databases.empty())
+    done = Drain(call.log(), ip, *filter, *table, databases).run(std::min(timeout, call.left() / 2));
+  if (!done)
+    call.log().notice(
+        "{}: clients are not drained, and one that connects to {} right now may have to wait for its own timeout",
+        done.error().what, to_text(ip));
+  return filter ? std::optional(std::move(*filter)) : std::nullopt;
+}
+
+bool reset_clients(Call& call, const Ip& ip) {
   const auto reset = reset_connections(ip, call.deadline());
   if (reset && *reset > 0) call.log().info("reset {} to {}", plural(*reset, "connection"), to_text(ip));
-  if (reset) return;
+  if (reset) return true;
   if (reset.error().code == Errc::invalid) {
     call.log().notice(
         "this kernel cannot reset connections (CONFIG_INET_DIAG_DESTROY is off): clients of {} must wait for their own "
@@ -177,21 +186,17 @@ void reset_clients(Call& call, const Ip& ip) {
   } else {
     call.log().warning("{}; proceeding without resetting connections", reset.error().what);
   }
+  return false;
 }
 
-Result<std::vector<Client>> list_clients(const Ip& ip, Time deadline) {
-  auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
-  if (!diag) return diag.error();
-  const auto sockets = find_all(*diag, with_a_client, ip);
-  if (!sockets) return sockets.error();
-  std::vector<Client> clients;
-  clients.reserve(sockets->size());
-  for (const inet_diag_msg& socket : *sockets) {
-    const inet_diag_sockid& ends = socket.id;
-    clients.push_back({.service = ntohs(ends.idiag_sport),
-                       .ip = ip_of(socket.idiag_family, ends.idiag_dst),
-                       .port = ntohs(ends.idiag_dport)});
-  }
+Result<SeenClients> list_clients(const Ip& ip, Time deadline) {
+  using enum TcpState;
+  auto table = TcpTable::open(deadline);
+  const auto all = table ? connections_to(*table, ip, {established, close_wait, time_wait}) : table.error();
+  if (!all) return all.error();
+  SeenClients clients;
+  for (const TcpConnection& each : *all)
+    (each.state == time_wait ? clients.closed : clients.open).push_back(client_of(each));
   return clients;
 }
 

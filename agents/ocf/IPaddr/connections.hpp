@@ -3,27 +3,32 @@
 // client waits for its own timeout, often for minutes, although the service is already running elsewhere.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "agents/kit/agent.hpp"
+#include "agents/ocf/IPaddr/client_filter.hpp"
 #include "agents/ocf/IPaddr/clients.hpp"
-#include "common/base/handles.hpp"
 #include "common/base/ip.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::agents::ipaddr {
 
-/// Makes the kernel ignore requests for new TCP connections to `ip` while the result is open, and lets handshakes
-/// complete that have begun. The clients repeat their request, which then reaches the next owner. Without this, a
-/// client that reconnects at once after its reset would get a connection that no reset can reach after the address is
-/// gone. The rule also ends if this process is killed. An error is logged and ignored.
-[[nodiscard]] Fd hold_new_clients(Call& call, const Ip& ip);
+/// Holds new TCP connections to `ip` while the result exists, and lets handshakes complete that have begun. Without
+/// this, a client that reconnects at once after its reset would get a connection that no reset can reach after the
+/// address is gone. Then it lets the clients of healthy databases finish, for up to `timeout` (drain.hpp). An error is
+/// logged and ignored.
+[[nodiscard]] std::optional<ClientFilter> drain_clients(Call& call, const Ip& ip, Duration timeout);
 
-/// Resets every TCP connection whose local address is `ip`. The result is logged, and an error is ignored.
-void reset_clients(Call& call, const Ip& ip);
+/// Resets every TCP connection whose local address is `ip`, logs the result, and returns whether it has succeeded.
+bool reset_clients(Call& call, const Ip& ip);
 
-/// Returns the remote ends of the open TCP connections to `ip`, and of those whose client waits for the last replies.
-Result<std::vector<Client>> list_clients(const Ip& ip, Time deadline);
+struct SeenClients {
+  std::vector<Client> open;    // also those that only wait for the last replies
+  std::vector<Client> closed;  // within the last minute, as far as the kernel remembers them
+};
+/// Returns the remote ends of the TCP connections to `ip`.
+Result<SeenClients> list_clients(const Ip& ip, Time deadline);
 
 }  // namespace systole::agents::ipaddr

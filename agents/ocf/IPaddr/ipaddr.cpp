@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The order matters. Start adds the address, announces it once, and starts the helper for later announcements. Stop
-// ends the helper first, because it must never announce an address that has left; resets the connections, while that is
-// still possible; removes the address; and resets connections that were opened in between.
+// ends the helper first, because it must never announce an address that has left; drains and resets the connections,
+// while that is still possible; removes the address; and resets connections that were opened in between.
 #include "agents/ocf/IPaddr/ipaddr.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -15,6 +15,7 @@
 #include "agents/ocf/IPaddr/connections.hpp"
 #include "agents/ocf/IPaddr/helper.hpp"
 #include "agents/ocf/IPaddr/rtnl.hpp"
+#include "agents/ocf/IPaddr/tickler.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -279,8 +280,9 @@ OcfCode stop_address(const Place& place) {
     call.log().info("{} is not on this node, nothing to stop", to_text(options.ip));
     return OcfCode::ok;
   }
-  const Fd held = options.lvs ? Fd() : hold_new_clients(call, options.ip);
-  if (!options.lvs) reset_clients(call, options.ip);
+  const bool has_link = facts->interface(there.front().index)->carrier;
+  const auto held = options.lvs ? std::nullopt : drain_clients(call, options.ip, has_link ? options.drain_timeout : 0s);
+  const bool are_notified = !options.lvs && reset_clients(call, options.ip) && held && has_link;
   for (const Address& entry : there) {
     if (const auto off = take_off(call, *route, entry, *facts); !off) {
       return failed(call, off.error());
@@ -294,6 +296,7 @@ OcfCode stop_address(const Place& place) {
     return call.fail(OcfCode::error, "{} is still on '{}' after it was deleted: remove it with 'ip address del'",
                      to_text(options.ip), after->interface(left.front().index)->name);
   if (!options.lvs) reset_clients(call, options.ip);  // this machine's programs may have connected from the address
+  if (are_notified) report_clients_notified(place);
   if (options.addrlabel) static_cast<void>(delete_address_label(*route, options.ip, *options.addrlabel));
   if (options.flush_routes) {
     for (const char* const family : {"ipv4", "ipv6"})
@@ -385,7 +388,10 @@ OcfCode IPaddr::monitor(Call& call) {
   const auto seen = observe(place.options, probe, call.deadline());
   if (!seen) return call.explain(OcfCode::error, seen.error().what);
   const Verdict& verdict = seen->verdict;
-  if (verdict.code == OcfCode::not_running && probe) return OcfCode::not_running;  // expected, so it is not reported
+  if (verdict.code == OcfCode::not_running && probe) {  // expected, so it is not reported
+    hand_over_client_hosts(place);
+    return OcfCode::not_running;
+  }
   if (verdict.code != OcfCode::ok) return call.explain(verdict.code, verdict.why);
   const Verdict known = ask_helper(place, seen->facts);
   if (known.code == OcfCode::error || known.code == OcfCode::degraded) return call.explain(known.code, known.why);

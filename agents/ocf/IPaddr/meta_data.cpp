@@ -107,6 +107,23 @@ const std::vector<Param> parameter_table{
      .about = "Every 2 seconds, the resident helper pings the other nodes in the address's network, from the address "
               "and from the machine's own one. If they answer only the second four times in a row, the next monitor "
               "returns 190 (degraded). The nodes are those with a numeric address in cluster.conf or corosync.conf."},
+    // Clients of a database
+    {.name = "drain_timeout",
+     .type = ParamType::time,
+     .fallback = "1500ms",
+     .brief = "How long a database's clients may finish their work at stop",
+     .about =
+         "If a healthy ocf:systole:mysql serves clients at this address, stop first holds new connections and lets "
+         "the open ones finish, for at most this time and half of its own timeout. Requests get half of it, and "
+         "transactions nine tenths. 0: all connections are reset at once."},
+    {.name = "tickle_all_ports",
+     .type = ParamType::boolean,
+     .fallback = "true",
+     .brief = "After a crash, notify every port of a database's client hosts",
+     .about = "The last connections of a node that has failed are unknown. If true, the next owner sends a packet to "
+              "each ephemeral port of the hosts in local and private networks that have used ocf:systole:mysql at this "
+              "address, so that no client keeps waiting. Set it to false if a security product takes that for a port "
+              "scan."},
     // Other owners of the address
     {.name = "conflict_check",
      .fallback = "after",

@@ -183,6 +183,8 @@ void read_announcements(Options& o, const Values& values) {
   o.arp_count_refresh = static_cast<int>(values.number("arp_count_refresh"));
   o.flush_routes = values.flag("flush_routes");
   o.report_faults = values.text("watch_report") != "none";
+  o.drain_timeout = values.time("drain_timeout");
+  o.tickle_all_ports = values.flag("tickle_all_ports");
   o.check_reachable = values.flag("check_reachable");
   const std::string& check = values.text("conflict_check");
   if (check == "off") o.conflict_check = ConflictCheck::off;

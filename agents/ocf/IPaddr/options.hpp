@@ -35,6 +35,8 @@ struct Options {
   bool check_link = true, check_reachable = true;
   ConflictCheck conflict_check = ConflictCheck::after;
   bool report_faults = true;
+  Duration drain_timeout{};
+  bool tickle_all_ports = false;
   int arp_count = 6;
   Duration arp_interval{};  // 0: the default schedule
   bool arp_bg = true;

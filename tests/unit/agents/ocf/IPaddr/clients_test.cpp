@@ -99,6 +99,41 @@ TEST(Tickle, over_IPv6_has_a_valid_header_and_checksum) {
   EXPECT_EQ(tcp_sum(packet, 8), 0);
 }
 
+TEST(Tickle, of_each_kind_has_its_flags_and_a_valid_checksum) {
+  for (const auto& [kind, flags] : {std::pair(TickleKind::syn_ack, 0x12), {TickleKind::fin_ack, 0x11}}) {
+    const Packet packet = tickle(address4, three[1], kind);
+    EXPECT_EQ(packet[33], flags);
+    EXPECT_EQ(tcp_sum(packet, 12), 0);
+  }
+}
+
+std::string text_of(const ClientHosts& hosts) {
+  return to_text(hosts.all(), 1000).text;
+}
+
+TEST(ClientHosts, do_not_change_with_new_connections) {
+  ClientHosts hosts;
+  hosts.note(Time{}, {client(3306, "10.0.0.7", 40112), client(3306, "10.0.0.8", 2000)}, {});
+  hosts.note(Time{} + 1s, {client(3306, "10.0.0.7", 50000), client(3306, "10.0.0.8", 50000)}, {});
+  EXPECT_EQ(text_of(hosts), "3306=10.0.0.7:32768,10.0.0.8:1024");
+}
+
+TEST(ClientHosts, include_no_strangers) {
+  ClientHosts hosts;
+  hosts.note(Time{}, {client(3306, "198.51.100.7", 40000), client(3306, "192.0.2.7", 40000)},
+             {{.address = {.ip = *parse_ip("192.0.2.1")}, .prefix = 24}});
+  EXPECT_EQ(text_of(hosts), "3306=192.0.2.7:32768");
+}
+
+TEST(ClientHosts, are_limited_and_expire) {
+  ClientHosts hosts;
+  for (int i = 1; i < 100; ++i) hosts.note(Time{}, {client(3306, ("10.0.0." + std::to_string(i)).c_str(), 40000)}, {});
+  EXPECT_EQ(hosts.all().size(), 32U);
+  hosts.note(Time{} + 59min, {client(3306, "10.0.0.1", 40000)}, {});
+  hosts.note(Time{} + 61min, {client(3306, "10.0.0.99", 40000)}, {});
+  EXPECT_EQ(text_of(hosts), "3306=10.0.0.1:32768,10.0.0.99:32768");
+}
+
 TEST(CopyPlan, copies_changes_immediately_and_unchanged_lists_periodically) {
   const Time begin = Time{} + 100s;
   CopyPlan plan;

@@ -1,0 +1,10 @@
+# What single connections see of a planned move and of a failure. Needs root.
+set(drain ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/drain_test.py ${product})
+add_test(NAME drain_in_short COMMAND ${drain} -k loses_no_request -k last_moment -k slow_service)
+set_tests_properties(drain_in_short PROPERTIES COST 60 LABELS cluster TIMEOUT 900)
+add_test(NAME drain COMMAND ${drain})
+set_tests_properties(drain PROPERTIES COST 150 LABELS full TIMEOUT 1800)
+add_test(NAME drain_pacemaker COMMAND ${drain} --pacemaker -k loses_no_request -k last_moment)
+set_tests_properties(drain_pacemaker PROPERTIES LABELS all TIMEOUT 1800)
+add_test(NAME drain_mysql COMMAND ${drain} --mysql -k test_a_drain)
+needs_mysql(drain_mysql 8.4.2)
