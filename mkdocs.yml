@@ -13,6 +13,7 @@ nav:
   - Tutorial:
       - Quick start: quick-start.md
   - How-to guides:
+      - Applications: applications.md
       - Everyday commands: everyday-commands.md
       - Recovery: recovery.md
       - Backups: backups.md
