@@ -1,0 +1,10 @@
+# Applications with real drivers, as in `./run bench clients`. Needs root.
+set(clients ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py ${product})
+add_test(NAME clients_in_short COMMAND ${clients} Short)
+set_tests_properties(clients_in_short PROPERTIES COST 50 LABELS cluster TIMEOUT 900)
+add_test(NAME clients_timeouts COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/timeouts_test.py ${product})
+set_tests_properties(clients_timeouts PROPERTIES COST 90 LABELS full TIMEOUT 900)
+add_test(NAME clients_on_mariadb COMMAND ${clients} Long)
+set_tests_properties(clients_on_mariadb PROPERTIES COST 300 LABELS all TIMEOUT 3600)
+add_test(NAME clients_on_mysql COMMAND ${clients} LongOnMysql)
+needs_mysql(clients_on_mysql 8.4.2)
