@@ -4,7 +4,8 @@
 Each driver runs twice: with its defaults, and with the settings of docs/examples/applications. A request has a unique
 number, its tag. Its steps are connect, read, insert, update, commit and confirm, which is a read after the commit. The
 answer names the last step in the header X-Step, and the driver's error in its body. WordPress stores a comment for an
-even tag, and shows a page for an odd one."""
+even tag, and shows a page for an odd one. In the others, every fifth read takes 0.2 s: only a client that waits for an
+answer can hang."""
 import collections
 import concurrent.futures
 import ctypes

@@ -112,6 +112,14 @@ class ShellAgents(UnderPacemaker, ShellGrounds):
     def __init__(self, build, logs):
         super().__init__(build, PREFIX, logs, DEADTIME, "mariadb")
 
+    def move_is_over(self, node):
+        """Gives the new primary a promotion score. The agent does not, so the primary would move back."""
+        self.settle()
+        for each in self.names:
+            self.at(node, "timeout", TIMEOUT, "crm_attribute", "--node", each, "--name", "master-db", "--lifetime",
+                    "reboot", *(["--update", "100"] if each == node else ["--delete"]))
+        super().move_is_over(node)
+
 
 class Unmanaged(Shop, Cluster):
     """One server without a cluster manager."""

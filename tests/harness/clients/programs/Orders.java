@@ -32,7 +32,7 @@ public class Orders {
     String text = "";
     try (var db = pool.getConnection()) {
       step = "read";
-      execute(db, "SELECT sold FROM stock WHERE id = ? % 500");
+      execute(db, "SELECT sold, SLEEP(IF(id % 5, 0, 0.2)) FROM stock WHERE id = ? % 500");
       thinkBefore("insert");
       db.setAutoCommit(false);
       execute(db, "INSERT INTO orders (tag) VALUES (?)");

@@ -20,7 +20,7 @@ try {
         $db = new mysqli($address, 'app', 'app', 'shop');
     }
     header('X-Step: read');
-    $db->query("SELECT sold FROM stock WHERE id = $tag % 500");
+    $db->query("SELECT sold, SLEEP(IF(id % 5, 0, 0.2)) FROM stock WHERE id = $tag % 500");
     think_before('insert');
     $driver == 'pdo' ? $db->beginTransaction() : $db->begin_transaction();
     $db->prepare('INSERT INTO orders (tag) VALUES (?)')->execute([$tag]);

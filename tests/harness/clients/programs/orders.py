@@ -25,7 +25,7 @@ class Order(socketserver.StreamRequestHandler):
 
             with db.begin():
                 self.step = "read"
-                execute("SELECT sold FROM stock WHERE id = :tag % 500")
+                execute("SELECT sold, SLEEP(IF(id % 5, 0, 0.2)) FROM stock WHERE id = :tag % 500")
                 self.think_before("insert")
                 execute("INSERT INTO orders (tag) VALUES (:tag)")
                 self.think_before("update")
