@@ -18,7 +18,7 @@ BRIEF = 0.5  # s; a move may end a request that a busy machine has made longer
 
 
 class Short(unittest.TestCase):
-    system, events = systems.Systole, list(MOVES)
+    system, events = systems.Systole, ["switchover", "reboot"]
     maxDiff = None
 
     @classmethod

@@ -30,7 +30,7 @@ def median_pause(outcomes):
 
 
 def progress(outcome):
-    counts = ", ".join(f"{name} {value}" for name, value in count([outcome]).items() if value)
+    counts = ", ".join(f"{name} {value}" for name, value in count([outcome]).items() if value or name == "longest")
     return (f"{outcome.event} of {outcome.node} in {outcome.end - outcome.begin:.1f} s: pause {outcome.pause:.2f} s, "
             f"{counts} s" + (f"; NOT RECOVERED: {outcome.failure}" if outcome.failure else ""))
 
