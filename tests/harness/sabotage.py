@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Ways to lose data on purpose, to show that the demo detects it. They change the cluster from outside, as a careless
+"""Ways to lose data on purpose, to show that the tests detect it. They change the cluster from outside, as a careless
 person could. The product itself has no such functions."""
+from harness.mariadb import MARIADB
+from harness.waiting import wait_until
 
 # Replaces the agent on every node. Before the real agent promotes, the wrapper drops the writes that were received but
 # not yet applied. The agent's helper would notice that, and prevent the promotion.
@@ -15,6 +17,19 @@ if [ "$1" = promote ]; then
 fi
 exec "$0-real" "${0##*/}" "$@"  # the program works as the agent whose name is its first argument
 """
+
+# The monitor of a sabotaged primary freezes the helper, which would set the wait point back, and only reports its role.
+# The real monitor would replace that helper.
+AFTER_COMMIT = "after-commit"
+AFTER_COMMIT_WRAPPER = """#!/bin/sh
+if [ "$1" = monitor ] && [ -e /run/after-commit ]; then
+  read -r helper _ </run/resource-agents/systole-mysql-db.helper.pid
+  kill -STOP "$helper" && echo frozen >/run/after-commit
+  exit 8
+fi
+exec "$0-real" "${0##*/}" "$@"
+"""
+WRAPPERS = {"no-drain": NO_DRAIN_WRAPPER, AFTER_COMMIT: AFTER_COMMIT_WRAPPER}
 
 # The agent's helper is stopped, because it would hold the writes and take the replica out of sync.
 KEEP_ASYNC = """while :; do
@@ -37,7 +52,15 @@ ABOUT = {
 
 
 def wrappers(kind):
-    return {"mysql": NO_DRAIN_WRAPPER} if kind == "no-drain" else {}
+    return {"mysql": WRAPPERS[kind]} if kind in WRAPPERS else {}
+
+
+def commit_before_waiting(cluster, primary):
+    """Lets clients read a commit that still waits for the replica. No acknowledged write is lost by that."""
+    cluster.at(primary, "touch", "/run/after-commit")
+    wait_until(lambda: cluster.at(primary, "cat", "/run/after-commit").stdout, 120, "the helper to be frozen", 0.2)
+    cluster.at(primary, "timeout", "60", *MARIADB, "-e",
+               cluster.worded("SET GLOBAL rpl_semi_sync_master_wait_point=AFTER_COMMIT"))
 
 
 def drop_replication(cluster, replica, primary):

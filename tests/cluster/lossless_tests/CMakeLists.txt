@@ -1,4 +1,5 @@
 add_test(NAME lossless_promise COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/promise_test.py)
+add_test(NAME lossless_checker COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/checker_test.py)
 
 set(lossless ${CMAKE_CURRENT_SOURCE_DIR}/../lossless ${patient} --build)
 
@@ -18,6 +19,20 @@ add_test(NAME lossless_notices_shell_agent COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/.
 set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent PROPERTIES LABELS full TIMEOUT 900
   SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
 set_tests_properties(lossless_notices_shell_agent PROPERTIES LABELS all)
+
+# Wrong reads must be found, too. The verdict names them after the ledger's findings, so with AFTER_COMMIT the ledger has none.
+function(lossless_notices name prefix words)
+  add_test(NAME lossless_notices_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../must_notice "BROKEN: .*${words}" -- ${lossless} ${product}
+    --prefix test-l-${prefix} --logs ${CMAKE_BINARY_DIR}/lossless-${name} --page ${CMAKE_BINARY_DIR}/lossless-${name}.md ${ARGN})
+  set_tests_properties(lossless_notices_${name} PROPERTIES LABELS all TIMEOUT 900)
+endfunction()
+set(after_commit "waiting-commits: reads: vanished read" --sabotage after-commit --only waiting-commits --rate 100)
+lossless_notices(after_commit early ${after_commit})
+set_tests_properties(lossless_notices_after_commit PROPERTIES LABELS full)
+lossless_notices(after_commit_mysql early-y ${after_commit} --server mysql)
+needs_mysql(lossless_notices_after_commit_mysql 8.4.2)
+# Without a quorum, a former primary keeps the address and answers its reader.
+lossless_notices(stale_reads stale "reads: stale read" --mode none --durability lossless --set durability=crash-safe --only waiting-commits)
 
 # The other tests have a longer deadtime and disks in memory. This sample runs as the product is shipped, and therefore alone.
 # It runs first, when it need not wait for others to end.
@@ -66,7 +81,7 @@ endfunction()
 foreach(release ${mysql_releases})
   string(REPLACE . "" digits ${release})
   lossless_on_mysql(${release} ${release} ${digits}
-    --only kill-server power-primary drain kill-both cut-replication-then-kill cut-all switch-over empty-disk)
+    --only kill-server power-primary drain kill-both cut-replication-then-kill waiting-commits cut-all switch-over empty-disk)
 endforeach()
 lossless_on_mysql(pacemaker 8.4.2 pcmk --manager pacemaker --mode fencing --only power-primary cut-all)
 set_property(TEST lossless_mysql_pacemaker APPEND PROPERTY SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")

@@ -43,6 +43,13 @@ class Judge(unittest.TestCase):
     def test_writes_that_were_temporarily_missing_break_the_promise(self):
         self.breaks("while 7 acknowledged writes were missing", stale=7)
 
+    def test_wrong_reads_break_the_promise_wherever_writes_are_safe(self):
+        for promised in (promise.KEPT, promise.REFUSE):
+            self.breaks("stale read", reads=["stale read"], promised=promised)
+        counted = result(reads=["stale read"], promised=promise.COUNTED)
+        self.assertEqual(promise.broken(counted), [])
+        self.assertIn("stale read", page.line(counted))
+
     def test_a_refusal_is_allowed_only_where_it_is_expected(self):
         self.assertEqual(promise.broken(result(served=False, promised=promise.REFUSE)), [])
         self.assertEqual(promise.verdict(result(served=False, promised=promise.REFUSE)), "refused, kept")

@@ -38,7 +38,7 @@ class Verdict(unittest.TestCase):
     def test_each_fault_is_found(self):
         for fault in ({"audits": {"n1": SOUND | {"lost": 1}}}, {"audits": {"n1": None}}, {"writes": 0},
                       {"lost_changes": {"n1": {"change-1-1"}}}, {"lost_changes": {"n1": None}}, {"two_owners": 0.02},
-                      {"stuck": "no primary"}):
+                      {"stuck": "no primary"}, {"reads": ["stale read"]}):
             with self.subTest(fault):
                 self.assertEqual(len(self.broken(**fault)), 1)
 

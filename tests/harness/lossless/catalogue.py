@@ -2,7 +2,7 @@
 """All scenarios, and what each durability guarantees in them; promise.py explains the terms.
 
 lossless: no acknowledged write is lost in any scenario. crash-safe: none is lost by a crash or a power failure of one
-machine; losses after a cut of all links are only counted."""
+machine; losses after a cut of all links are only counted. Wherever no write may be lost, reads must have no anomaly."""
 import dataclasses
 import typing
 
@@ -45,6 +45,8 @@ ALL = (
              Promise(KEPT, KEPT, gap_limit_ms=40_000), databases=ANY),
     Scenario("cut-replication-then-kill", "only replication is cut for 3 s, then the primary's machine loses power",
              cuts.cut_replication_then_power_off, Promise(REFUSE, REFUSE)),
+    Scenario("waiting-commits", "clients read from a primary that is cut off from all nodes; then it loses power",
+             cuts.waiting_commits, Promise(REFUSE, COUNTED)),
     Scenario("cut-all", "all links of the primary are cut for 10 s", cuts.cut_everything, Promise(REFUSE, COUNTED)),
     Scenario("isolated-returns", "the primary is cut off from all nodes, but not from clients, three times for 10 s",
              cuts.isolated_returns, Promise(REFUSE, COUNTED)),

@@ -2,7 +2,10 @@
 """Scenarios in which links fail."""
 import time
 
+from harness import sabotage
 from harness.lossless import harm
+from harness.lossless.trial import REDUNDANCY_LIMIT, SERVES_LIMIT
+from harness.waiting import wait_until
 
 SHORT, LONG = 3.0, 10.0  # s
 RETURNS = 3
@@ -18,6 +21,31 @@ def cut_replication_then_power_off(trial):
     trial.hold(3)
     trial.power_on(trial.primary)
     trial.healed()
+
+
+def waiting_commits(trial):
+    """Clients still reach a primary whose commits wait, and which cannot take its replica out of sync. They must not
+    read these commits, nor anything from that node once the replica has taken over."""
+    trial.harm()
+    sabotaged = trial.cluster.sabotage == sabotage.AFTER_COMMIT
+    if sabotaged:
+        reveal_waiting_commit(trial)
+    harm.isolate(trial, trial.primary)
+    trial.someone_serves([trial.replica], REDUNDANCY_LIMIT if sabotaged else SERVES_LIMIT)
+    trial.hold(1)
+    trial.power_off(trial.primary)
+    harm.heal_replication(trial)
+    trial.cluster.rig.unblock()
+    trial.power_on(trial.primary)
+    trial.healed()
+
+
+def reveal_waiting_commit(trial):
+    """Cuts only replication at first, because on a busy machine the lease could expire before a client has read."""
+    sabotage.commit_before_waiting(trial.cluster, trial.primary)
+    harm.cut_replication(trial)
+    since = time.monotonic()
+    wait_until(lambda: trial.lists.has_read_append(since), REDUNDANCY_LIMIT, "a read of a commit that waits")
 
 
 def cut_everything(trial):

@@ -40,6 +40,7 @@ class Grounds:
     small_disk = False
     ledger_name = "ledger"
     tool = "systole"
+    sabotage = None
     settings = {}         # additional parameters of the database's agent
 
     @property

@@ -55,23 +55,28 @@ def challenge_of(greeting):
     return rest[4:12] + rest[31:43]
 
 
+def log_in(channel):
+    """Raises OSError if the server refuses the login."""
+    number, greeting = packet(channel)
+    if greeting[0] == 0xFF:
+        raise OSError("refused")
+    answer = (ABILITIES.to_bytes(4, "little") + (1 << 24).to_bytes(4, "little") + bytes([33]) + bytes(23) + USER +
+              b"\0" + login(greeting))
+    channel.sendall(len(answer).to_bytes(3, "little") + bytes([number + 1]) + answer)
+    said = packet(channel)[1]
+    if said == KNOWN_PASSWORD:
+        said = packet(channel)[1]
+    if said[0] == 0xFF:  # a full server may also refuse after the greeting
+        raise OSError(f"refused: {int.from_bytes(said[1:3], 'little')}")
+    if said[0] != 0:
+        raise OSError("not logged in")
+
+
 def session(address):
     """Returns a connection that is logged in. Raises OSError if the server refuses it."""
     channel = socket.create_connection((address, PORT), timeout=2)
     try:
-        number, greeting = packet(channel)
-        if greeting[0] == 0xFF:
-            raise OSError("refused")
-        answer = (ABILITIES.to_bytes(4, "little") + (1 << 24).to_bytes(4, "little") + bytes([33]) + bytes(23) + USER +
-                  b"\0" + login(greeting))
-        channel.sendall(len(answer).to_bytes(3, "little") + bytes([number + 1]) + answer)
-        said = packet(channel)[1]
-        if said == KNOWN_PASSWORD:
-            said = packet(channel)[1]
-        if said[0] == 0xFF:  # a full server may also refuse after the greeting
-            raise OSError(f"refused: {int.from_bytes(said[1:3], 'little')}")
-        if said[0] != 0:
-            raise OSError("not logged in")
+        log_in(channel)
         return channel
     except OSError:
         channel.close()

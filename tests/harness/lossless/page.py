@@ -22,6 +22,7 @@ def line(result):
     if "skipped" in result:
         return f"{name}skipped: {result['skipped']}"
     words = [f"BROKEN: {w}" for w in promise.broken(result)] + result["notes"]
+    words += promise.wrong_reads(result) if result["promised"] == promise.COUNTED else []
     below = "".join(f"\n  {'':<26}· {w}" for w in words)
     if not result["begun"]:
         return f"{name}not started{below}"

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Decides whether a result keeps the guarantee for acknowledged writes. Pure: no clock, no I/O.
+"""Decides whether a result keeps the guarantee for acknowledged writes and for reads. Pure: no clock, no I/O.
 
 A result is a flat dictionary with the observations of trial.py in one scenario: a line of the JSON file."""
 import dataclasses
 
 KEPT = "no loss"                # and a database accepts writes again during the fault
 REFUSE = "refuse or no loss"    # a database that may lack writes may refuse new ones until the fault ends
-COUNTED = "counted"             # nothing is guaranteed; losses are counted
+COUNTED = "counted"             # nothing is guaranteed; losses and wrong reads are counted
 DURABILITIES = ("lossless", "crash-safe", "none")
 WRONGS = ("lost", "duplicated", "extra", "altered")
 
@@ -39,6 +39,10 @@ def wrong_rows(result):
     return found
 
 
+def wrong_reads(result):
+    return [f"reads: {words}" for words in result.get("reads", [])]  # missing in results of earlier versions
+
+
 def broken(result):
     """Returns the broken promises in words."""
     if "skipped" in result or result["promised"] == COUNTED:
@@ -61,7 +65,7 @@ def broken(result):
     if result["says"] and result["alone"] and not result["said"]:
         wrong.append(f"{result['alone']} writes were acknowledged only by the primary, and not reported")
     wrong += result.get("wrong", [])  # missing in results of earlier versions
-    return wrong + [f"the scenario failed: {result['failed']}"] * bool(result["failed"])
+    return wrong + wrong_reads(result) + [f"the scenario failed: {result['failed']}"] * bool(result["failed"])
 
 
 def clean(result):

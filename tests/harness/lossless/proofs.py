@@ -198,7 +198,8 @@ def skipped_by_gtid(trial):
                    "the comparison", 1)
         trial.cluster.at(trial.replica, "systole", "mysql", "reseed", "--yes", check=False)  # it may have begun already
     trial.harm()
-    is_copied(trial, trial.replica, cause)
+    with trial.lists.only_reading():  # the next append would repair a list whose update was skipped
+        is_copied(trial, trial.replica, cause)
     trial.healed()
 
 

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs a scenario: start writers, break something, wait for redundancy, and compare all databases with the ledger."""
+"""Runs a scenario: start clients, break something, wait for redundancy, compare all databases with the ledger, and
+check what the clients have read."""
 import re
 import time
 
+from harness.lists.workload import Workload
 from harness.rig import RigError
 from harness.waiting import Failure, wait_until
 
@@ -21,7 +23,7 @@ class Trial:
 
     def __init__(self, cluster, scenario, rate, full):
         self.cluster, self.scenario, self.rate, self.full = cluster, scenario, rate, full
-        self.notes, self.primary = [], None
+        self.notes, self.primary, self.lists = [], None, None
         self.replica, self.third = None, None  # the replica in sync, and with three databases the other one
         self.began = self.healed_at = self.redundant_at = None
         self.served, self.stale, self.moved = None, 0, []
@@ -43,8 +45,10 @@ class Trial:
         self.cluster.empty_ledger(self.primary, REDUNDANCY_LIMIT)
         self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.cluster.start_writers(name=f"writers-{self.scenario.name}", writers=WRITERS, rate=self.rate)
+        self.lists = Workload(self.cluster, f"lists-{self.scenario.name}")
         wait_until(self.cluster.acknowledged, REDUNDANCY_LIMIT, "the first acknowledged write through the address")
         time.sleep(STEADY)
+        wait_until(self.lists.works, REDUNDANCY_LIMIT, "the first append and read")
         # On a busy machine, the first writes may have cost the replica its place.
         with self.cluster.paced():
             self.wait_for_redundancy(REDUNDANCY_LIMIT)
@@ -174,6 +178,7 @@ class Trial:
             wait_until(self.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
             self.redundant_at = time.monotonic()
             wait_until(lambda: self.cluster.first_write_after(self.redundant_at), REDUNDANCY_LIMIT, "a later write")
+            wait_until(lambda: self.lists.works(self.healed_at), REDUNDANCY_LIMIT, "a later append and read")
         except Failure as error:
             self.note(f"{error}: {self.cluster.summary()}")
         self.hear()
@@ -183,6 +188,8 @@ class Trial:
         return {node: audit.get(node) for node in self.cluster.names}, ended
 
     def end_writers(self):
+        if self.lists:
+            self.lists.stop()
         name = f"writers-{self.scenario.name}"
         if name in self.cluster.children:
             self.cluster.end_children(name)
@@ -223,10 +230,13 @@ def run(cluster, scenario, promised, rate, full):
         return result | {"begun": False, "failed": why_not, "notes": [why_not], "nodes": {}}
     failed = harmed(trial)
     nodes, ended = trial.end()
+    reads = trial.lists.check(REDUNDANCY_LIMIT, trial.healed_at) if trial.redundant_at else trial.lists.check(2)
+    trial.note(str(trial.lists))
     began = trial.began or ended
     return result | {
         "begun": True, "failed": failed, "before": trial.primary, "end": cluster.primary() or "nobody",
         "acknowledged": len(cluster.acknowledged()), "nodes": nodes, "stale": trial.stale, "served": trial.served,
         "gap_ms": round(cluster.gap(began, ended) * 1000), "moved": "; ".join(trial.moved), "alone": trial.alone,
         "said": trial.said, "wrong": trial.wrongs, "seconds": round(ended - began, 1), "notes": trial.notes,
+        "reads": reads,
         "redundant_s": round(trial.redundant_at - trial.healed_at, 1) if trial.redundant_at else None}

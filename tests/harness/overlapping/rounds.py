@@ -11,8 +11,9 @@ import xml.etree.ElementTree as xml
 from harness import fencing
 from harness.cluster import VIP, lines_of
 from harness.guarantees import account
+from harness.lists.workload import LISTS_SQL, Workload
 from harness.lossless.grounds import CrmdGrounds
-from harness.lossless.promise import wrong_rows
+from harness.lossless.promise import wrong_reads, wrong_rows
 from harness.mariadb import DATABASE_SQL
 from harness.overlapping.faults import KINDS, PRIMARY, REPLICA, VOTER, numbers
 from harness.programs import find_program
@@ -46,7 +47,7 @@ class SharedRig(Rig):
 class Pair(CrmdGrounds):
     """Two databases and an address, and in the modes with three votes a third node."""
     database_sql = DATABASE_SQL + ("CREATE USER owner@localhost IDENTIFIED BY 'owner';\n"
-                                   "GRANT ALL ON demo.* TO owner@localhost;\n")
+                                   "GRANT ALL ON demo.* TO owner@localhost;\n") + LISTS_SQL
     watch_ms = 25
 
     def __init__(self, build, prefix, logs, mode, deadtime):
@@ -99,6 +100,7 @@ class Outcome:
     changes: int = 0          # acknowledged in this round
     audits: dict = dataclasses.field(default_factory=dict)        # {node: counts of `ledger verify`, or None}
     lost_changes: dict = dataclasses.field(default_factory=dict)  # {node: names, or None if it did not answer}
+    reads: list = dataclasses.field(default_factory=list)         # the anomalies in words
     two_owners: float = 0.0   # s
     gap: float = 0.0          # s without an acknowledged write
     stuck: str = ""           # what the cluster did not achieve without help
@@ -114,7 +116,7 @@ class Outcome:
                 found.append(f"{len(names)} changes of the configuration lost on {node}, such as {min(names)}")
         found += [f"two owners for {self.two_owners * 1000:.0f} ms"] * (self.two_owners > 0)
         found += ["no write was acknowledged"] * (self.writes == 0)
-        return found + [self.stuck] * bool(self.stuck)
+        return found + wrong_reads({"reads": self.reads}) + [self.stuck] * bool(self.stuck)
 
 
 class Round:
@@ -123,6 +125,7 @@ class Round:
         self.nodes = {}       # {role: node}
         self.clients = []     # the names of the programs that faults have started
         self.afterwards = []  # commands that undo an administrator's orders
+        self.lists = None
         self.over = threading.Event()
         cluster.rounds += 1
 
@@ -202,6 +205,7 @@ class Round:
 
     def harm(self, steps, dare):
         self.wait_for_a_write("the first write")
+        self.wait(self.lists.works, "the first append and read")
         primary = self.wait_for_health()
         self.nodes = {PRIMARY: primary, REPLICA: self.cluster.other(primary), VOTER: self.cluster.voter}
         threads = [threading.Thread(target=self.inflict, args=(step,), daemon=True) for step in steps]
@@ -212,8 +216,10 @@ class Round:
         self.recover()
         if dare:
             self.dare()
+        recovered = time.monotonic()
         self.wait_for_health()
         self.wait_for_a_write("a write after the recovery")
+        self.wait(lambda: self.lists.works(recovered), "an append and a read after the recovery")
 
     def run(self, steps, dare):
         cluster, outcome = self.cluster, self.outcome
@@ -223,6 +229,7 @@ class Round:
         cluster.client("writers", find_program(cluster.build, "ledger"), "write", "--ledger", cluster.ledger, "--host",
                        VIP, "--writers", 4, "--rate", 20, "--probe-ms", 0, "--limit-ms", 2000, "--first-writer",
                        1000 * cluster.rounds)
+        self.lists = Workload(cluster, f"lists-{cluster.rounds}")
         changer = threading.Thread(target=self.change_configuration, daemon=True)
         changer.start()
         try:
@@ -236,6 +243,8 @@ class Round:
         changer.join()
         self.end_clients()
         cluster.end_children("writers")
+        outcome.reads = self.lists.check(5 if outcome.stuck else LIMIT)
+        self.note(str(self.lists))
         times = cluster.acknowledged()[before:]
         outcome.writes, outcome.gap = len(times), cluster.gap(min(times, default=began), ended)
         owners = account.stretches(account.changes(lines_of(cluster.logs / "owners.out")), began, ended)
