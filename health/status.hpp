@@ -48,6 +48,7 @@ struct DatabaseView {
   std::string durability = {};      // that is in force; "": unknown
   unsigned failover_s = 0;          // how long that takeover would take, without a fencing; 0: unknown
   std::string versions = {};        // "MariaDB 11.8.9"; "": unknown
+  mysql::KnownClients clients = {};
 };
 
 /// An address that follows the primary of a database.

@@ -79,6 +79,13 @@ std::vector<std::string> problems(const StatusView& view, bool of_links) {
   return texts;
 }
 
+bool has_stranded_clients(const StatusView& view) {
+  for (const DatabaseView& database : view.databases)
+    for (const auto& [node, client] : database.clients.all)
+      if (node != database.primary && client.use == mysql::Client::Use::bypasses) return true;
+  return false;
+}
+
 // ---- JSON
 
 Json node_json(const NodeView& node) {
@@ -94,10 +101,26 @@ Json instance_json(const InstanceView& instance) {
           {"pending", instance.pending}, {"failure", instance.failure}, {"fail_count", instance.fail_count}};
 }
 
+Json client_json(const mysql::ClientOnNode& each) {
+  const mysql::Client& client = each.client;
+  return {{"user", client.user},
+          {"host", client.host},
+          {"node", each.node},
+          {"address", client.address},
+          {"writes", client.use != mysql::Client::Use::connects},
+          {"wrong_address", client.use == mysql::Client::Use::bypasses}};
+}
+
 Json database_json(const DatabaseView& database) {
-  return {{"resource", database.resource},    {"primary", database.primary},       {"copies", database.copies},
-          {"since_s", database.since_s},      {"durability", database.durability}, {"risk", database.risk},
-          {"failover_s", database.failover_s}};
+  return {{"resource", database.resource},
+          {"primary", database.primary},
+          {"copies", database.copies},
+          {"since_s", database.since_s},
+          {"durability", database.durability},
+          {"risk", database.risk},
+          {"failover_s", database.failover_s},
+          {"clients", array(database.clients.all, client_json)},
+          {"client_notes", database.clients.notes}};
 }
 
 Json address_json(const AddressView& each) {
@@ -195,7 +218,8 @@ std::vector<Statement> statements_of(const StatusView& view) {
                    : lacks_only_links(findings) ? "A LINK IS DOWN"
                                                 : "REDUNDANCY IS GONE",
                    findings.texts(Health::no_redundancy)});
-    if (!heals && all.size() == 1) all.push_back({Health::well, "Clients are not affected now."});
+    if (!heals && all.size() == 1 && !has_stranded_clients(view))
+      all.push_back({Health::well, "Clients are not affected now."});
   }
   if (!all.empty() && needs_no_help && !settled && !view.is_cut_off())
     all.push_back({Health::well, "The cluster is still working on this."});
@@ -231,6 +255,8 @@ std::string status_text(const StatusView& view, bool colours) {
                         !each.node.empty()         ? ", now on " + each.node
                         : view.knows_only_itself() ? ""
                                                    : ", now on no node");
+  for (const DatabaseView& database : view.databases)
+    text += list("\nClients of " + database.resource, mysql::client_lines(database.clients));
   if (!view.databases.empty()) text += "\nData\n";
   for (const DatabaseView& database : view.databases) {
     text += fmt::format("  {}: {}{}\n    {}\n", database.resource, database.summary,

@@ -2,11 +2,14 @@
 #include "common/net/sockets.hpp"
 
 #include <arpa/inet.h>
+#include <linux/filter.h>
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 
 #include <algorithm>
 #include <bit>
+#include <cerrno>
+#include <cstddef>
 #include <cstring>
 
 namespace systole::net {
@@ -89,6 +92,41 @@ Result<TcpConnection> TcpTable::refresh(const TcpConnection& connection) {
 
 Result<void> TcpTable::reset(const TcpConnection& connection) {
   return link_.ask(request_about(connection, SOCK_DESTROY, NLM_F_ACK), "reset a TCP connection");
+}
+
+Result<ClosedConnections> ClosedConnections::watch(std::uint16_t port) {
+  constexpr int buffer_bytes = 2 << 20;
+  constexpr std::uint32_t port_offset = sizeof(nlmsghdr) + offsetof(inet_diag_msg, id.idiag_sport);
+  std::array<sock_filter, 4> only_port{{{BPF_LD | BPF_H | BPF_ABS, 0, 0, port_offset},
+                                        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, port},
+                                        {BPF_RET | BPF_K, 0, 0, ~0U},
+                                        {BPF_RET | BPF_K, 0, 0, 0}}};
+  const sock_fprog filter{only_port.size(), only_port.data()};
+  const sockaddr_nl groups{AF_NETLINK, 0, 0,
+                           1U << (SKNLGRP_INET_TCP_DESTROY - 1) | 1U << (SKNLGRP_INET6_TCP_DESTROY - 1)};
+  Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+  if (!socket || ::setsockopt(socket.get(), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) != 0 ||
+      ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&groups), sizeof groups) != 0)
+    return errno_error("watching the TCP connections");
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes);  // up to net.core.rmem_max
+  return ClosedConnections(std::move(socket));
+}
+
+Result<std::vector<TcpConnection>> ClosedConnections::take() {
+  constexpr int messages_max = 20'000;  // more than the buffer holds
+  std::vector<TcpConnection> all;
+  bool is_complete = true;
+  for (int left = messages_max; left > 0; --left) {
+    alignas(nlmsghdr) std::array<Bytes::value_type, 2048> message;
+    const ssize_t size = ::recv(socket_.get(), message.data(), message.size(), 0);
+    if (size < 0 && errno == EAGAIN && is_complete) return all;
+    if (size < 0 && errno != ENOBUFS) break;
+    if (size < static_cast<ssize_t>(sizeof(nlmsghdr)))
+      is_complete = false;
+    else if (auto one = connection_in(Bytes(message).first(static_cast<std::size_t>(size)).subspan(sizeof(nlmsghdr))))
+      all.push_back(std::move(*one));
+  }
+  return Error{Errc::too_big, "not all closed TCP connections could be read"};
 }
 
 }  // namespace systole::net

@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "common/base/handles.hpp"
 #include "common/net/address.hpp"
 #include "common/net/netlink.hpp"
 
@@ -51,6 +52,18 @@ class TcpTable {
  private:
   explicit TcpTable(Netlink link) : link_(std::move(link)) {}
   Netlink link_;
+};
+
+/// Collects the connections to one local port as they end, however short they were.
+class ClosedConnections {
+ public:
+  static Result<ClosedConnections> watch(std::uint16_t port);
+  /// Returns those since the last call, and does not wait. After an error, such as a full buffer, some are missed.
+  Result<std::vector<TcpConnection>> take();
+
+ private:
+  explicit ClosedConnections(Fd socket) : socket_(std::move(socket)) {}
+  Fd socket_;
 };
 
 }  // namespace systole::net

@@ -381,7 +381,8 @@ or what prevents it. The exit status is 107 if nothing prevents the command.
 ## systole mysql status [RESOURCE]
 
 Shows the durability that is in force and which databases have every acknowledged write, and ends with one sentence that says what is safe
-now.
+now. Like *systole status*, it lists the clients by user and host, with the address that they use. It warns of those that write through a
+node's own address or have written to a replica, and of accounts that could write to one.
 
 Exit status: 0 if every acknowledged write is on two nodes. 1 if it is on only one node, or if the replica cannot take over. 2 if no node
 accepts writes, or if that is unknown, as on a node that is cut off from the cluster.
@@ -402,6 +403,9 @@ Exit status: 0 if no finding is serious. 1 if one is. 2 if something could not b
 Performs a planned switchover: the replica that is in sync becomes the primary. If a check fails, for
 example because a transaction has been running for a long time, the command changes nothing. It returns when the new primary has a replica
 in sync. Ctrl-C withdraws the request; if the command is killed, the cluster finishes it.
+
+Without *--yes*, it refuses while a client writes through the primary's own address or socket, because that client would stay behind. The
+resource's parameter *direct_clients* names clients that find the primary by themselves.
 
 *--to* _NODE_
 	The node that shall become the primary. It must be in sync. Default: the node of the replica in sync.

@@ -28,20 +28,21 @@ class Session:
     """Logs in by the node's socket, or at a TCP port, and runs statements that return no rows. Raises OSError if the
     server refuses either."""
 
-    def __init__(self, cluster, node, user, *statements, port=None):
+    def __init__(self, cluster, node, user, *statements, port=None, address=None, machine="cl"):
         rig = cluster.rig
-        self.channel = socket_in(rig.netns("cl")) if port else socket.socket(socket.AF_UNIX)
+        self.channel = socket_in(rig.netns(machine)) if port else socket.socket(socket.AF_UNIX)
         try:
             self.channel.settimeout(60)
-            self.channel.connect((rig.address(node), port) if port else
+            self.channel.connect((address or rig.address(node), port) if port else
                                  f"/proc/{rig.pid(node)}/root/run/mysqld/mysqld.sock")
             greeting = self.answer()
             self.id = int.from_bytes(greeting[greeting.index(b"\0", 1) + 1:][:4], "little")
             proof = token(b"" if user == "root" else user.encode(), challenge_of(greeting))
             self.send(1, ABILITIES.to_bytes(4, "little") + (1 << 24).to_bytes(4, "little") + bytes([33]) + bytes(23) +
                       user.encode() + b"\0" + bytes([len(proof)]) + proof + b"mysql_native_password\0")
-            if self.answer()[0] == 0xFE:  # the server asks for another plugin, which is unix_socket
-                self.send(3, b"")
+            if (answer := self.answer())[0] == 0xFE:  # the server names a plugin: unix_socket, or ours once more
+                plugin, _, challenge = answer[1:].partition(b"\0")
+                self.send(3, token(user.encode(), challenge[:20]) if plugin == b"mysql_native_password" else b"")
                 self.answer()
             for statement in statements:
                 self.run(statement)

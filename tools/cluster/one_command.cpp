@@ -172,7 +172,8 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   SetupOptions setup;
   setup.ip = wanted ? more.database : "";
   setup.yes = setup.is_one_step = true;
-  if (const int code = creates ? mysql_create(setup) : exit_code::ok; code != exit_code::ok) return code;
+  std::string applications;
+  if (const int code = creates ? mysql_create(setup, &applications) : exit_code::ok; code != exit_code::ok) return code;
   const bool lacks_node = before->cib.databases.size() < 2,
              lacks_witness = own->conf.nodes.size() < 3 && !own->conf.has_witness();
   const bool invites = lacks_node || lacks_witness;
@@ -183,6 +184,7 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   if (!lacks_node) print_summary(console, before->cib.address);
   if (lacks_node) console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
   if (invites) print_commands(console, *tokens, lacks_node, lacks_witness);
+  console.out(applications);
   return outcome.end(is_new || *started || creates, *tokens);
 }
 

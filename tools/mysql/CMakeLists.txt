@@ -1,6 +1,6 @@
 # `systole mysql`.
 systole_library(mysql_commands KIND shell
-  SOURCES check.cpp client.cpp commands.cpp create.cpp datadir.cpp dropin.cpp join.cpp leave.cpp own_server.cpp
+  SOURCES check.cpp client.cpp commands.cpp applications.cpp create.cpp datadir.cpp dropin.cpp join.cpp leave.cpp own_server.cpp
           password.cpp request.cpp reseed.cpp restart.cpp setup.cpp setup_cib.cpp steps.cpp switch.cpp upgrade.cpp
           versions.cpp
           backup.cpp backup_logs.cpp backup_server.cpp backup_store.cpp restore.cpp

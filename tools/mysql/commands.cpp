@@ -295,6 +295,8 @@ std::string mysql_status_text(const MysqlView& view) {
                         report_words(report));
   for (const auto& [node, report] : view.reports)
     if (report.tasks.request) text += fmt::format("  {:<12} {}\n", "request", request_words(*report.tasks.request));
+  for (const std::string& line : mysql::client_lines(mysql::known_clients(facts_of(view))))
+    text += fmt::format("  {:<12} {}\n", "client", line);
   if (const std::string versions = mysql::versions_in_words(mysql::releases_of(facts_of(view))); !versions.empty())
     text += fmt::format("  {:<12} {}\n", "version", versions);
   if (const auto durability = mysql::durability_of(facts_of(view)))

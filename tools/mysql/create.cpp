@@ -15,6 +15,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
+#include "tools/mysql/applications.hpp"
 #include "tools/mysql/check.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
@@ -428,7 +429,7 @@ void say_next(const Creation& it) {
 
 }  // namespace
 
-int mysql_create(const SetupOptions& options) {
+int mysql_create(const SetupOptions& options, std::string* last_words) {
   if (!is_database_name(options.resource))
     return refuse("create",
                   {fmt::format("'{}' is not a valid database name: use a letter, then letters, digits, - _ and .",
@@ -443,12 +444,23 @@ int mysql_create(const SetupOptions& options) {
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                   it.server.settings.datadir, numbered(plan_of(it))));
   if (!options.yes) return end_dry_run("create");
+  const auto connected = it.server.pid ? connected_clients(it.server) : Rows{};
   const InterruptMark mark;
   const TerminalMayGo terminal;
   Undo undo(complain);
   const auto done = act(it, undo, log);
   if (!done) return take_back("create", done.error(), undo);
   say_next(it);
+  if (!it.address) return exit_code::ok;
+  std::vector<std::string> own_users = mysql::own_users(it.server.settings);
+  own_users.emplace_back(replication_user);
+  // The accounts include those of the sessions, if these could not be read.
+  const std::string applications =
+      applications_text(it.address->ip, login_accounts(it.server), connected ? *connected : Rows{}, own_users);
+  if (last_words != nullptr)
+    *last_words = applications;
+  else
+    say(applications);
   return exit_code::ok;
 }
 

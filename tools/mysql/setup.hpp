@@ -99,7 +99,8 @@ int take_back(std::string_view verb, const Error& why, Undo& undo);
 /// Returns the present time for file names: 20261129-074012.
 std::string time_for_names();
 
-int mysql_create(const SetupOptions& options);
+/// `last_words` gets the list of applications to change, for a caller that has more to print before it.
+int mysql_create(const SetupOptions& options, std::string* last_words = nullptr);
 int mysql_join(const SetupOptions& options);
 int mysql_leave(const SetupOptions& options);
 /// Called after a change of the servers' configuration or programs.

@@ -88,6 +88,8 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
                  fmt::format("clients could probably not connect to {0}: check the firewall on {0} (--yes "
                              "skips this check)",
                              target)};
+  if (const std::string why = skips_checks ? "" : mysql::why_clients_would_be_stranded(facts_of(view)); !why.empty())
+    return Error{Errc::refused, why + ", or run 'systole mysql switch --yes'"};
   if (!crmd_answers()) return {};
   SocketLink daemon;
   // The manager may learn only a moment later that the replica can be promoted.

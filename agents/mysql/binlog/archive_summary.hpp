@@ -40,7 +40,7 @@ struct ArchiveSummary {
   std::string resource, node, primary;
   std::string when;  // UTC
   Fate fate = Fate::undone;
-  bool acknowledged = false;  // the node was the primary alone, so clients rely on these transactions
+  bool acknowledged = false;  // clients rely on these transactions
   std::string why = {};       // why they could not be undone; for `replaced`
   GtidList base;              // the last position that the database shares with the primary
   std::vector<ErrantTransaction> transactions;

@@ -37,7 +37,7 @@ struct ErrantTransaction {
   std::set<TableName> tables{};    // whose rows it changes
   std::vector<std::string> sql{};  // the client's statements, as far as the log has them
   bool maintenance = false;        // see is_maintenance(); or it is a write of the canary
-  GtidSet mysql_gtid = {};         // instead of `gtid`
+  GtidSet mysql_gtid = {};         // instead of `gtid`, of which only `server` is set
   std::string name() const { return mysql_gtid.empty() ? to_string(gtid) : to_string(mysql_gtid); }
 };
 

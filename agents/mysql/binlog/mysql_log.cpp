@@ -152,7 +152,8 @@ class MysqlScan {
     is_errant_ = true;
     has_begun_ = false;
     if (!errant_.begin) errant_.begin = LogPlace{file.path, event.offset};
-    errant_.transactions.push_back({.gtid = {}, .time_s = event.time_s, .maintenance = true, .mysql_gtid = *gtid});
+    errant_.transactions.push_back(
+        {.gtid = {.server = event.server}, .time_s = event.time_s, .maintenance = true, .mysql_gtid = *gtid});
     errant_.gtids = errant_.gtids.with(*gtid);
     return true;
   }

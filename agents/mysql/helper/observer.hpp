@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agents/mysql/helper/client_view.hpp"
+#include "agents/mysql/helper/client_watch.hpp"
 #include "agents/mysql/helper/publisher.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/instance/upgrade.hpp"
@@ -49,6 +50,7 @@ class Observer {
   CheckWatch checks_{settings_, sampler_};
   ReleaseWatch releases_{settings_, sampler_};
   ClientView clients_{instance_};
+  ClientWatch census_{instance_, log_};
   ReplicationProbe probe_{instance_, supervisor_};
   FaultReporter faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
   Publisher publisher_{call_, sampler_};

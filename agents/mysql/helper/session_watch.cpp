@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -12,7 +11,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "common/base/text.hpp"
-#include "common/os/files.hpp"
+#include "common/net/sockets.hpp"
 
 namespace systole::mysql {
 
@@ -22,27 +21,19 @@ constexpr Duration sessions_every = 1s, sessions_timeout = 1s;
 /// How long a session may hold up a replica, or take the cluster's connections, while no replica is in sync.
 constexpr Duration one_copy_grace = 2s;
 
-/// Returns the ports of the clients that are connected to this port. The server does not tell which one they have used.
-std::set<unsigned long> client_ports_of(unsigned port) {
-  std::set<unsigned long> all;
-  const auto port_in = [](const std::string& address) {
-    return std::strtoul(address.c_str() + address.rfind(':') + 1, nullptr, 16);
-  };
-  for (const char* const file : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-    const auto text = read_file(file, 64 << 20);
-    for (const std::string& line : split(text ? *text : "", '\n'))  // number, local and remote address, state
-      if (const auto cells = words(line); cells.size() > 3 && cells[3] == "01" && port_in(cells[1]) == port)
-        all.insert(port_in(cells[2]));
-  }
-  return all;
-}
-
-void note_extra_port(SeenSessions& seen, unsigned port) {
-  if (port == 0) return;
-  const std::set<unsigned long> ports = client_ports_of(port);
+/// The server does not say which port a client has used.
+Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadline) {
+  if (port == 0) return {};
+  auto table = net::TcpTable::open(deadline.at());
+  const auto connections = table ? table->list({net::TcpState::established}) : table.error();
+  if (!connections) return connections.error();
+  std::set<unsigned> ports;
+  for (const net::TcpConnection& each : *connections)
+    if (each.local.port == port) ports.insert(each.remote.port);
   for (Session& session : seen.all)
-    if (const auto own = parse_int<unsigned long>(session.host.substr(session.host.rfind(':') + 1)))
+    if (const auto own = parse_int<unsigned>(session.host.substr(session.host.rfind(':') + 1)))
       session.on_extra_port = ports.contains(*own);
+  return {};
 }
 
 }  // namespace
@@ -105,7 +96,7 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bo
   if (!prepared) return prepared.error();
   constexpr const char* blocked = "a prepared XA transaction blocks its applier; give each table a primary key";
   const auto marked = prepared->rows.empty() ? Result<void>() : IncompleteMark(settings_).set_once(blocked);
-  if (may_be_full) note_extra_port(*seen, settings_.extra_port);
+  const auto noted = may_be_full ? note_extra_port(*seen, settings_.extra_port, deadline) : Result<void>();
   std::vector<Session> crowd = in_the_way_of_logins(*seen);
   std::erase_if(crowd, [&](const Session& session) { return !urgent && session.on_extra_port; });
   if (crowd.empty()) {
@@ -115,7 +106,7 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bo
   } else if (boot_time() - *crowded_since_ >= one_copy_grace) {
     logins_.end(server, crowd, deadline);
   }
-  return marked;
+  return marked ? noted : marked;
 }
 
 Result<void> SessionWatch::watch_event_states(LocalServer& server, Deadline deadline) {

@@ -16,6 +16,7 @@
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -291,16 +292,25 @@ Reply SqlServer::make_ready(const Lock& lock, Time until) {
     if (const auto closed = server.make_read_only(settings_, deadline, false); !closed)
       return failure("the server is running, but cannot be made read-only: " + closed.error().what);
   if (const auto checked = check_new_copy(*variables, settings_); !checked) return failure(checked.error().what);
-  if (const auto id = server.take_fresh_server_id(deadline); !id) return failure(id.error().what);
+  const auto id = server.take_fresh_server_id(deadline);
+  if (!id) return failure(id.error().what);
+  // Sessions that are open already keep the former id.
+  if (const auto noted = ReadOnlyIds(settings_).add({variables->server_id, *id}); !noted)
+    call_.log().info("the server's id was not noted: {}", noted.error().what);
   if (const auto reported = announce_tls(settings_, server, cluster_, deadline); !reported)
     call_.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
   return {};
 }
 
 Result<void> SqlServer::shut_down(bool kills, Time deadline) {
-  if (const auto runs = is_running(); !kills && settings_.promotable && runs && *runs)
+  if (const auto runs = is_running(); !kills && settings_.promotable && runs && *runs) {
+    const Deadline soon = Deadline(deadline).within(1s);
+    const auto server = sampler_.connect(soon);
+    if (const auto noted = server ? note_read_only_id(**server, settings_, soon) : server.error(); !noted)
+      call_.log().info("the server's id was not noted: {}", noted.error().what);
     if (const auto ready = flavor_.prepare_shutdown(settings_, Deadline(deadline).within(2s)); !ready)
       call_.log().info("the shutdown may take longer: {}", ready.error().what);
+  }
   sampler_.disconnect();
   // There can be more than one only if a second server was started by hand.
   for (auto process = find_server(settings_, program_); !is_absent(process);

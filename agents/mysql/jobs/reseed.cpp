@@ -66,6 +66,7 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
     return Error{Errc::not_found, fmt::format("no binary log has the transactions {}", to_string(missing))};
   std::string kept;
   if (errant->begin) {
+    if (const auto noted = note_read_only_id(*server, settings_, deadline); !noted) return noted.error();
     const auto folder = archive_errant_once(archives_,
                                             {.settings = settings_,
                                              .errant = *errant,

@@ -60,7 +60,7 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
   if (!server.held_up_by.empty())
     all.emplace_back(server.held_up_by + " keeps it from applying writes", "it applies writes again");
   if (server.archives == Archives::lost)
-    all.emplace_back("ACKNOWLEDGED WRITES ARE LOST: the new primary lacks them; see 'systole mysql archives'",
+    all.emplace_back("ACKNOWLEDGED WRITES ARE LOST: the primary lacks them; see 'systole mysql archives'",
                      "the lost writes were reviewed");
   if (server.archives == Archives::errant)
     all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql archives'",

@@ -163,8 +163,14 @@ class RequestSteps {
     const auto target = switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
+    if (const std::string why = objection_of_clients(); !why.empty()) return fail(why);
     if (const std::string why = request_.yields() ? objection_in_reports(*target) : ""; !why.empty()) return wait(why);
     return enter(request_.skips_checks ? switching() : Stage::checking, *target);
+  }
+
+  std::string objection_of_clients() const {
+    const std::string why = request_.skips_checks ? "" : why_clients_would_be_stranded(database_);
+    return why.empty() ? why : why + how_to_skip();
   }
 
   /// What the dry run can know without asking the servers.
@@ -182,6 +188,8 @@ class RequestSteps {
 
   AdminRequest continue_restart() {
     if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
+    if (const std::string why = needs_restart(facts_.self) ? objection_of_clients() : ""; !why.empty())
+      return fail(why);
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     if (const auto target = switch_target(database_, "", ""); !target) return wait(target.error().what);
     for (const auto& [node, report] : database_.reports)
@@ -282,8 +290,7 @@ class RequestSteps {
 
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
-    if (!facts_.objection->empty())
-      return fail(*facts_.objection + (is_upgrade() || request_.yields() ? "" : " (--yes skips this check)"));
+    if (!facts_.objection->empty()) return fail(*facts_.objection + how_to_skip());
     request_.skips_checks = true;
     const auto target = switch_target(database_, "", request_.node);
     return enter(target ? switching() : Stage::waiting, request_.node);
@@ -357,6 +364,7 @@ class RequestSteps {
     return lagging.empty() ? enter(Stage::done) : wait(lagging + " still uses the old password");
   }
 
+  const char* how_to_skip() const { return is_upgrade() || request_.yields() ? "" : " (--yes skips this check)"; }
   Stage switching() const { return request_.yields() ? Stage::yielding : Stage::switching; }
   bool is_upgrade() const { return request_.kind == AdminRequest::Kind::upgrade; }
   bool needs_restart(const std::string& node) const { return !has(request_.restarted, node); }

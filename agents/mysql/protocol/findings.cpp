@@ -93,7 +93,7 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
 }
 
 std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource) {
-  std::vector<std::string> all;
+  std::vector<std::string> all = client_findings(facts, resource);
   if (const std::string tables = uncovered_tables(facts); !tables.empty()) all.push_back(uncovered_words(tables));
   std::string keyless;  // all replicas have the same tables
   for (const auto& [node, report] : facts.reports) {

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "agents/mysql/protocol/clients.hpp"
+
 namespace systole::mysql {
 
 struct DatabaseFacts;
@@ -39,6 +41,7 @@ struct CheckReport {
   std::string keyless = {};    // replica: the large tables without a primary key
   std::string unchecked = {};  // replica: why its tables have not been checked for some time
   Capacity capacity = {};
+  ClientReport clients = {};
   bool operator==(const CheckReport&) const = default;
 };
 

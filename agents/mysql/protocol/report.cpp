@@ -50,6 +50,12 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("unchecked", report.checks.unchecked);
   field("cpu", report.checks.capacity.millicores);
   field("pool", report.checks.capacity.buffer_pool_mib);
+  field("clients", report.checks.clients.list);
+  field("more-clients", report.checks.clients.has_more);
+  field("clients-address", report.checks.clients.address);
+  field("clients-unknown", report.checks.clients.unknown);
+  field("privileged", report.checks.clients.privileged);
+  field("shut-out", report.checks.clients.shut_out);
   field("held", report.held_up_by);
   field("off", report.events_off);
   field("replaced", report.release.replaced);

@@ -16,8 +16,8 @@
 
 namespace systole::mysql {
 
-/// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged by a
-/// primary; `lost` ones were.
+/// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged to a
+/// client; `lost` ones were.
 enum class Archives { none, errant, lost };
 
 /// What the canary of a node has found out (canary.hpp).

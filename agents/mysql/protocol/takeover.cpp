@@ -331,7 +331,7 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
                     node, report.events_off));
   if (report.archives == Archives::lost)
     all.push_back(fmt::format(
-        "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
+        "ACKNOWLEDGED WRITES ARE LOST: {0} has confirmed writes to clients that the primary does not have. They "
         "are saved: run 'systole mysql archives' on {0} to see how to apply them again",
         node));
   if (report.archives == Archives::errant)

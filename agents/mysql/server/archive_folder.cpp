@@ -5,11 +5,13 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
 
 #include "agents/kit/attributes.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/own_copy.hpp"
@@ -105,10 +107,6 @@ Result<void> write_readable(const ArchivePlace& at, const std::string& folder, c
                          deadline);
 }
 
-bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
-  return what.fate == Fate::abandoned || (what.fate != Fate::dropped && at.was_primary_alone());
-}
-
 /// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
 std::string name_of_kept(const ArchivePlace& at, const ErrantToArchive& what) {
   const ErrantTransaction& last = what.errant.transactions.back();
@@ -144,6 +142,16 @@ Result<void> fill(const ArchivePlace& at, const std::string& folder, const Erran
 }
 
 }  // namespace
+
+bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
+  if (what.fate == Fate::abandoned || what.fate == Fate::dropped) return what.fate == Fate::abandoned;
+  const auto ids = ReadOnlyIds(what.settings).all();
+  const auto is_of_client = [&](const ErrantTransaction& each) {
+    return !each.maintenance && each.tables != std::set<TableName>{{"systole", "record"}} &&
+           (!ids || has(*ids, std::to_string(each.gtid.server)));
+  };
+  return at.was_primary_alone() || std::ranges::any_of(what.errant.transactions, is_of_client);
+}
 
 ArchivePlace archive_place(const agents::Call& call) {
   const auto node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_timeout); };

@@ -35,6 +35,10 @@ struct ErrantToArchive {
   Fate fate = Fate::undone;
 };
 
+/// Returns whether clients may rely on some of these transactions: the node was the primary alone, or they wrote to a
+/// read-only server.
+bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what);
+
 /// Saves the tail and returns the path of its folder. undo.sql is created only for Fate::undone, and only then is it an
 /// error if mariadb-binlog cannot be run.
 Result<std::string> archive_errant(const ArchivePlace& at, const std::string& name, const ErrantToArchive& what,

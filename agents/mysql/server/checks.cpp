@@ -93,30 +93,18 @@ Result<void> check_host_names(const CheckedServer& server, Findings& all) {
 }
 
 Result<void> check_privileged_accounts(const CheckedServer& server, Findings& all) {
-  if (server.dialect.is_mysql()) return {};  // super_read_only applies to every account
-  const bool with_super = super_is_free(server.dialect.version());
-  const auto rows = select_from_catalog(
-      server,
-      fmt::format("SELECT DISTINCT GRANTEE FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('READ_ONLY "
-                  "ADMIN', 'READ ONLY ADMIN'{})",
-                  with_super ? ", 'SUPER'" : ""),
-      1);
-  if (!rows) return rows.error();
-  Finding finding{Check::privileged_accounts, Severity::note, ""};
-  for (const auto& row : *rows) {
-    const std::string& account = row.front();  // 'user'@'host', with nothing escaped
-    const std::size_t at = account.rfind("'@'");
-    if (at == 0 || at == std::string::npos) return Error{Errc::invalid, fmt::format("{} is not an account", account)};
-    const std::string user = account.substr(1, at - 1), host = account.substr(at + 3, account.size() - at - 4);
-    if (has(server.own_users, user) || finding.subjects.size() == server.subjects_max) continue;
-    add_subject(finding, account,
-                {fmt::format("REVOKE READ_ONLY ADMIN{} ON *.* FROM {}@{}", with_super ? ", SUPER" : "",
-                             sql_identifier(user), sql_identifier(host))});
-  }
-  finding.text = fmt::format(
-      "read_only does not restrict these accounts, so they can write to a replica, and no other node gets these "
-      "writes: {}. Revoke READ_ONLY ADMIN{}, which ALL PRIVILEGES on *.* includes",
-      named(finding.subjects), with_super ? " and SUPER" : "");
+  const auto accounts = privileged_accounts(server);
+  if (!accounts) return accounts.error();
+  Finding finding{Check::privileged_accounts, Severity::serious, ""};
+  for (const PrivilegedAccount& each : *accounts)
+    if (finding.subjects.size() < server.subjects_max)
+      add_subject(
+          finding,
+          each.is_role() ? fmt::format("the role '{}'", each.user) : fmt::format("'{}'@'{}'", each.user, each.host),
+          {each.cure});
+  finding.text = fmt::format("{}. Revoke READ_ONLY ADMIN{}, which ALL PRIVILEGES on *.* includes",
+                             privileged_words(named(finding.subjects)),
+                             super_is_free(server.dialect.version()) ? " and SUPER" : "");
   if (!finding.subjects.empty()) all.push_back(std::move(finding));
   return {};
 }
@@ -272,8 +260,49 @@ std::vector<Finding> run_checks(const CheckedServer& server, Checks which) {
   return all;
 }
 
+Result<std::vector<PrivilegedAccount>> privileged_accounts(const CheckedServer& server) {
+  constexpr std::uint64_t super_bit = 1ULL << 15, read_only_admin_bit = 1ULL << 33;
+  std::vector<PrivilegedAccount> all;
+  if (server.dialect.is_mysql()) return all;  // super_read_only applies to every account
+  const bool with_super = super_is_free(server.dialect.version());
+  const std::string revoke = fmt::format("REVOKE READ_ONLY ADMIN{} ON *.* FROM ", with_super ? ", SUPER" : "");
+  const auto users = select_from_catalog(
+      server,
+      fmt::format("SELECT DISTINCT GRANTEE FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('READ_ONLY "
+                  "ADMIN', 'READ ONLY ADMIN'{}) AND REPLACE(GRANTEE, '''', '') <> CURRENT_USER()",
+                  with_super ? ", 'SUPER'" : ""),
+      1);
+  if (!users) return users.error();
+  for (const auto& row : *users) {
+    const std::string& account = row.front();  // 'user'@'host', with nothing escaped
+    const std::size_t at = account.rfind("'@'");
+    if (at == 0 || at == std::string::npos) return Error{Errc::invalid, fmt::format("{} is not an account", account)};
+    const std::string user = account.substr(1, at - 1), host = account.substr(at + 3, account.size() - at - 4);
+    const bool is_root_of_network = user == "root" && host.find_first_of("%/") != std::string::npos;
+    if (is_root_of_network || !has(server.own_users, user))
+      all.push_back({user, host, fmt::format("{}{}@{}", revoke, sql_identifier(user), sql_identifier(host))});
+  }
+  const auto roles = select_rows(
+      server,
+      fmt::format("SELECT User FROM mysql.global_priv WHERE Host = '' AND JSON_EXISTS(Priv, '$.is_role') AND "
+                  "CAST(JSON_VALUE(Priv, '$.access') AS UNSIGNED) & {} AND NOT (User <=> CURRENT_ROLE())",
+                  read_only_admin_bit | (with_super ? super_bit : 0)),
+      1);
+  if (!roles) return roles.error();
+  for (const auto& row : *roles)
+    all.push_back({row.front(), "", revoke + (row.front() == "PUBLIC" ? "PUBLIC" : sql_identifier(row.front()))});
+  return all;
+}
+
 std::vector<std::string> own_users(const Settings& settings) {
-  return {"root", "mysql.sys", "mariadb.sys", settings.user, settings.control.user, settings.replication.user};
+  return {"root",
+          "mysql.sys",
+          "mariadb.sys",
+          "mysql.session",
+          "debian-sys-maint",
+          settings.user,
+          settings.control.user,
+          settings.replication.user};
 }
 
 std::string host_names_question() {

@@ -34,10 +34,19 @@ struct CheckedServer {
 };
 std::vector<std::string> own_users(const Settings& settings);
 
+/// An account or a role that can write in spite of read_only.
+struct PrivilegedAccount {
+  std::string user, host;
+  std::string cure;  // the statement that takes this privilege away
+  bool is_role() const { return host.empty(); }
+};
+/// Leaves out the session's own, and CheckedServer::own_users, except for a root that can log in from a whole network.
+Result<std::vector<PrivilegedAccount>> privileged_accounts(const CheckedServer& server);
+
 enum class Checks {
   all,
   before_setup,  // without the settings that `systole mysql create` corrects
-  serious,       // those that the status shows
+  serious,       // of tables, which the status shows
 };
 /// Each check that fails or does not end in time has a finding with Severity::unknown.
 std::vector<Finding> run_checks(const CheckedServer& server, Checks which);

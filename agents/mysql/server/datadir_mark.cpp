@@ -149,6 +149,24 @@ Result<std::string> give_identity(const Settings& settings) {
   return identity_mark(settings).set(made + "\n") ? made : std::string(no_database);
 }
 
+Result<std::vector<std::string>> ReadOnlyIds::all() const {
+  const auto found = text();
+  if (!found && found.error().code != Errc::not_found) return found.error();
+  return words(found ? *found : "");
+}
+
+Result<void> ReadOnlyIds::add(std::initializer_list<std::uint32_t> ids) const {
+  constexpr std::size_t kept_max = 64;
+  auto known = all();
+  if (!known) return known.error();
+  const std::size_t before = known->size();
+  for (const std::uint32_t id : ids)
+    if (!has(*known, std::to_string(id))) known->insert(known->begin(), std::to_string(id));
+  if (known->size() == before) return {};
+  known->resize(std::min(known->size(), kept_max));
+  return set(join(*known, " "));
+}
+
 Result<std::string> RejoinMark::set_once(const std::string& archive) const {
   if (auto present = text(); present ? !present->empty() : present.error().code != Errc::not_found) return present;
   if (const auto written = set(archive + "\n"); !written) return written.error();

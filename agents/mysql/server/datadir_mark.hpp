@@ -71,6 +71,15 @@ inline DatadirMark upgrade_mark(const Settings& settings) {
   return {settings, "upgrade"};
 }
 
+/// The last values of server_id with which the server was read-only. No commit waits for a replica on such a server,
+/// and each promotion takes a new id. So every transaction with one of these ids was acknowledged to its client.
+class ReadOnlyIds : public DatadirMark {
+ public:
+  explicit ReadOnlyIds(const Settings& settings) : DatadirMark(settings, "read_only_ids") {}
+  Result<std::vector<std::string>> all() const;
+  Result<void> add(std::initializer_list<std::uint32_t> ids) const;
+};
+
 // Marks of databases that cannot follow a primary as they are.
 
 /// Errant transactions are being undone (rejoin.hpp), and the database is in an intermediate state.

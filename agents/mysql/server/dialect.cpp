@@ -103,6 +103,8 @@ constexpr std::array dialects{
     Line{Phrase::accounts, y, any, "mysql.user"},
     Line{Phrase::needs_no_password, a, any, R"(Priv LIKE '%unix_socket%' OR Priv LIKE '%"authentication_string":""%')"},
     Line{Phrase::needs_no_password, y, any, "plugin = 'auth_socket' OR authentication_string = ''"},
+    Line{Phrase::can_log_in, a, any, "is_role = 'N'"},
+    Line{Phrase::can_log_in, y, any, "account_locked = 'N'"},
     Line{Phrase::is_open_account, a, any,
          "Password = '' AND authentication_string = '' AND plugin IN ('', 'mysql_native_password') AND is_role = 'N'"},
     Line{Phrase::is_open_account, y, any,

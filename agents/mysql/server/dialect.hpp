@@ -102,6 +102,7 @@ enum class Phrase {
   has_tls,
   log_expiry,         // of binary logs, in seconds; 0: never
   needs_no_password,  // condition on `accounts`: the account logs in by the socket without one
+  can_log_in,         // a condition on mysql.user that excludes roles
   is_open_account,    // condition on mysql.user: anybody can log in
   replica_rights,     // that the replication account needs beside SELECT, PROCESS and REPLICATION SLAVE
   // Further statements; "": the server needs none.

@@ -47,15 +47,15 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   return argv;
 }
 
-/// Makes the server report who has which metadata lock, see blockers.hpp. With nothing else in it, the performance
-/// schema takes 11 MB instead of 90.
+/// Makes the server report who has which metadata lock, see blockers.hpp, and count by account, see
+/// client_tracker.hpp. The rest of the performance schema would take 80 MB.
 void report_locks(const ServerOptions& options, std::vector<std::string>& argv) {
   if (!options.replicates) return;
   constexpr std::string_view prefix = "--loose-performance-schema";
   if (!options.instrumented) {
     argv.push_back(fmt::format("{}=ON", prefix));
     argv.push_back(fmt::format("{}-instrument=%=OFF", prefix));
-    for (const char* const part : {"accounts", "hosts", "users", "digests"})
+    for (const char* const part : {"hosts", "users", "digests"})
       argv.push_back(fmt::format("{}-{}-size=0", prefix, part));
     for (const char* const part : {"waits", "stages", "statements", "transactions"})
       for (const char* const history : {"history", "history-long"})

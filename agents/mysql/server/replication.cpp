@@ -238,6 +238,12 @@ bool caught_up(LocalServer& server, const History& position, Deadline deadline) 
   return false;
 }
 
+Result<void> note_read_only_id(LocalServer& server, const Settings& settings, Deadline deadline) {
+  const auto variables = server.variables(deadline);
+  if (!variables) return variables.error();
+  return variables->read_only ? ReadOnlyIds(settings).add({variables->server_id}) : Result<void>();
+}
+
 Result<bool> close_opened_replica(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto replication = server.replication(deadline);
   if (!replication) return replication.error();

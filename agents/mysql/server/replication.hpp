@@ -87,4 +87,7 @@ bool caught_up(LocalServer& server, const History& position, Deadline deadline);
 /// whose statements would delay this are disconnected.
 Result<bool> close_opened_replica(LocalServer& server, const Settings& settings, Deadline deadline);
 
+/// Adds the server's id to ReadOnlyIds if it is read-only.
+Result<void> note_read_only_id(LocalServer& server, const Settings& settings, Deadline deadline);
+
 }  // namespace systole::mysql

@@ -164,6 +164,11 @@ void Sampler::check_seal(const Cells& text, const SeenServer& seen) {
   if (const auto before = std::exchange(own_writes_, written); before && written > before) was_written_to_ = true;
 }
 
+std::uint64_t Sampler::own_position() const {
+  const auto own = std::ranges::find(applier_.logged, applier_.server_id, &Gtid::server);
+  return own == applier_.logged.end() ? own_writes_.value_or(0) : own->sequence;
+}
+
 /// The server counts from the beginning of the statement, which may have run for long, or waited for a lock. MySQL
 /// counts in whole seconds. Commits are acknowledged in order, so none that waits now did so before the last one.
 Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,

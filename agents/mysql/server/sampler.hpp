@@ -84,6 +84,9 @@ class Sampler {
   bool has_just_heard() const { return has_just_heard_; }
   /// Returns whether this replica has logged a transaction of its own since the last call, although replication runs.
   bool take_was_written_to() { return std::exchange(was_written_to_, false); }
+  void note_written_to() { was_written_to_ = true; }
+  /// Returns a number that changes when a replica logs a transaction of its own.
+  std::uint64_t own_position() const;
   /// Returns nullopt if no log is missing, or if that is unknown.
   std::optional<DeletedLogs> deleted_logs() const;
   /// The base name of the binary log.

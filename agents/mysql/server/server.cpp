@@ -461,9 +461,9 @@ Sample gather(const Settings& settings, Deadline deadline, std::optional<LocalSe
   }
 }
 
-std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline) {
+CheckedServer checked_server(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto prepared = server.run(Phrase::prepare_checks, deadline);
-  const auto ask = [&](const std::string& query, Deadline until) -> Result<Rows> {
+  const auto ask = [&server, prepared](const std::string& query, Deadline until) -> Result<Rows> {
     if (!prepared) return prepared.error();
     const auto answer = server.ask(query, until);
     if (!answer) {  // the error quotes the query, which can be longer than a report
@@ -478,7 +478,11 @@ std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, C
     }
     return rows;
   };
-  return run_checks({ask, server.dialect(), deadline, own_users(settings)}, which);
+  return {ask, server.dialect(), deadline, own_users(settings)};
+}
+
+std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline) {
+  return run_checks(checked_server(server, settings, deadline), which);
 }
 
 void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline) {

@@ -119,6 +119,8 @@ Sample gather(const Settings& settings, Deadline deadline, std::optional<LocalSe
 /// Returns whether the server runs, but refuses all accounts or has no free connection.
 bool turns_away(const Sample& sample);
 
+/// Prepares the session for checks. `server` must outlive the result.
+CheckedServer checked_server(LocalServer& server, const Settings& settings, Deadline deadline);
 /// Runs checks over the connection, whose session is changed for them.
 std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline);
 /// Logs the findings of all checks, for `start` and `validate-all`: the agent cannot fix them, and the server can run

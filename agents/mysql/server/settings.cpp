@@ -194,6 +194,11 @@ std::vector<Param> durability_params() {
        .about = "Once a second, the replica's node logs in as replication_user through the clients' address and port, "
                 "and updates the row in systole.canary if it has the right to. The status and the times of outages "
                 "depend on the result; a failover does not. Turn it off if the nodes must not reach that port."},
+      {.name = "direct_clients",
+       .brief = "Clients that may write through the address of a node",
+       .about = "USER@HOST of clients that find the primary by themselves, such as a load balancer, separated by "
+                "blanks. * matches any text. If an address follows the primary, any other client that writes without "
+                "it is a finding, and a switchover is refused."},
       {.name = "watch_report",
        .fallback = "fail",
        .brief = "Report the server's exit to Pacemaker at once",
@@ -476,6 +481,7 @@ Settings settings_from(const agents::Values& values) {
   settings.copy_port = static_cast<unsigned>(values.number("copy_port"));
   settings.report_faults = values.text("watch_report") != "none";
   settings.canary = values.flag("canary");
+  settings.direct_clients = words(values.text("direct_clients"));
   settings.apply_lag_max = values.time("apply_lag_max");
   settings.failover_time_max = values.time("max_failover_time");
   settings.enable_creation = values.flag("enable_creation");

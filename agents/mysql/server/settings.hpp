@@ -41,9 +41,10 @@ struct Settings {
   std::optional<Durability> durability = {};  // nullopt: the best that this cluster supports
   std::optional<bool> sync_relay_log = {};    // nullopt: on if durability is lossless
   Duration ack_timeout = 1s;
-  bool report_faults = true;  // to Pacemaker (parameter watch_report)
-  bool canary = true;         // see canary.hpp
-  bool rejoin = true;         // undo transactions that the primary does not have
+  bool report_faults = true;                     // to Pacemaker (parameter watch_report)
+  bool canary = true;                            // see canary.hpp
+  std::vector<std::string> direct_clients = {};  // see ClientRules
+  bool rejoin = true;                            // undo transactions that the primary does not have
   CopyPolicy reseed = CopyPolicy::automatic;
   unsigned copy_port = 0;            // where this node waits for a copy; 0: any port
   Duration apply_lag_max = 10s;      // zero: no limit

@@ -88,6 +88,19 @@ Result<std::string> ClusterManager::clients_address(Time deadline) const {
   return value->substr(0, value->find('/'));
 }
 
+Result<std::vector<std::string>> ClusterManager::parameter_values(std::string_view condition, std::string_view name,
+                                                                  Time deadline) const {
+  const std::string path = fmt::format("//primitive[{}]/instance_attributes/nvpair[@name='{}']", condition, name);
+  const auto ran = run_program({"cibadmin", "--query", "--xpath", path}, env_, deadline);
+  if (!ran) return ran.error();
+  if (ran->code != 0 && ran->code != no_such)
+    return Error{Errc::io, fmt::format("cibadmin exited with {}: {}", ran->code, trim(ran->err))};
+  std::vector<std::string> all;
+  for (const std::string& element : split(ran->out, '<'))
+    if (auto value = between(element, " value=\"", "\"")) all.push_back(std::move(*value));
+  return all;
+}
+
 Result<void> ClusterManager::clear_moves(Time deadline) const {
   const std::string path =
       fmt::format("//rsc_location[@id=concat('cli-prefer-',//primitive[@id='{}']/ancestor::clone/@id)]", resource_);

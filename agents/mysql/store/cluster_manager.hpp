@@ -48,6 +48,9 @@ class ClusterManager : public Manager {
 
   /// Returns the address of an IPaddr or IPaddr2 resource that must run where the database is promoted; "": none.
   Result<std::string> clients_address(Time deadline) const;
+  /// Returns the values of a parameter in all resources that meet an XPath condition.
+  Result<std::vector<std::string>> parameter_values(std::string_view condition, std::string_view name,
+                                                    Time deadline) const;
   /// Removes the preference that `systole move` or `crm_resource --move` has left for the clone, if there is one.
   Result<void> clear_moves(Time deadline) const;
   /// Removes the record and the properties above, when the cluster no longer has the database.

@@ -55,8 +55,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(LastKnown, readable, published, 
                                                 events, parameters, copies)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Layout, source, options)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeState::SeenMember, member_s, fenced)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RememberedClients, bypassing, address, shut_out)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, repairs, last_known, layout, members, comparison,
-                                                failure, port_is_closed)
+                                                failure, port_is_closed, clients)
 
 std::string to_text(const State& state) {
   nlohmann::json all = state;

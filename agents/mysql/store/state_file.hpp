@@ -38,6 +38,13 @@ struct Layout {
   std::vector<std::string> options = {};
 };
 
+/// The findings of a ClientReport that must outlast a change of role.
+struct RememberedClients {
+  std::string bypassing = {}, address = {};
+  std::vector<std::string> shut_out = {};
+  bool operator==(const RememberedClients&) const = default;
+};
+
 struct State {
   HelperState helper = {};
   Repairs repairs = {};
@@ -47,6 +54,7 @@ struct State {
   std::string comparison = {};  // a copy of the manifest's, for commands that do not know the datadir
   std::string failure = {};     // of a start or a promotion that has continued in the background
   bool port_is_closed = false;  // to clients, as another node has last found it
+  RememberedClients clients = {};
 };
 std::string to_text(const State& state);
 /// Returns an empty state if the text is damaged or of another version.

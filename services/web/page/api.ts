@@ -33,6 +33,15 @@ export interface Instance {
   fail_count: string;  // "0", "3", "INFINITY"
 }
 
+export interface Client {
+  user: string;
+  host: string;
+  node: string;
+  address: string;  // "": unknown
+  writes: boolean;
+  wrong_address: boolean;
+}
+
 export interface Resource {
   id: string;
   agent: string;
@@ -61,7 +70,8 @@ export interface Status {
   quorate: boolean;
   nodes: ClusterNode[];
   resources: Resource[];
-  databases: {resource: string; copies: string[]; since_s: number; risk: string}[];
+  databases: {resource: string; copies: string[]; since_s: number; risk: string; clients: Client[];
+    client_notes: string[]}[];
   addresses: {address: string; resource: string; database: string; node: string}[];
   maintenance: boolean;
   cut_off: boolean;

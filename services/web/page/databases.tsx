@@ -136,6 +136,27 @@ function summary({resource}: Database, status: Status): string {
   return `${count} (${copies.join(", ")})${since}. ${risk[0].toUpperCase()}${risk.slice(1)}.`;
 }
 
+function Clients({resource, status}: {resource: string; status: Status}) {
+  const {clients = [], client_notes = []} = status.databases.find((each) => each.resource === resource) ?? {};
+  if (!knowsCluster(status) || clients.length + client_notes.length === 0) return null;
+  return (
+    <div class="connected">
+      <h3>Who is connected</h3>
+      <ul>
+        {clients.map(({user, host, node, address, writes, wrong_address}) => (
+          <li>
+            <span><strong>{user}</strong>@{host}</span>
+            <span class="quiet">on {node} through {address || "an unknown address"}</span>
+            {wrong_address ? <Badge tone="bad">wrong address for writes</Badge>
+              : writes && <Badge tone="plain">writes</Badge>}
+          </li>
+        ))}
+        {client_notes.map((note) => <li class="quiet">{note}</li>)}
+      </ul>
+    </div>
+  );
+}
+
 interface Props {
   state: State;
   onOpen: (prompt: Prompt) => void;
@@ -160,6 +181,7 @@ function DatabaseCard({database, state, onOpen}: Props & {database: Database}) {
           </div>
         )}
       </div>
+      <Clients resource={resource} status={state.status} />
     </section>
   );
 }

@@ -63,6 +63,9 @@ function clientsOf({resource}: Database, status: Status): Label {
   const isBroken = status.findings.some((each) => each.severity === "out of service" && needed.includes(each.resource));
   const isStopped = status.resources.some((each) => needed.includes(each.id) && each.instances_running === 0);
   if (isBroken || isStopped || !primaryOf(resource, status)) return {text: "cannot write", tone: "bad"};
+  const clients = status.databases.find((each) => each.resource === resource)?.clients ?? [];
+  if (clients.some(({node, wrong_address}) => wrong_address && node !== primaryOf(resource, status)))
+    return {text: "some cannot write", tone: "warn"};
   return {text: "can write", tone: "good"};
 }
 

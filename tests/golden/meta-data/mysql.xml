@@ -174,6 +174,11 @@
 <shortdesc lang="en">Check from the replica's node that clients can write</shortdesc>
 <content type="boolean" default="true"/>
 </parameter>
+<parameter name="direct_clients" unique="0" required="0" reloadable="1">
+<longdesc lang="en">USER@HOST of clients that find the primary by themselves, such as a load balancer, separated by blanks. * matches any text. If an address follows the primary, any other client that writes without it is a finding, and a switchover is refused.</longdesc>
+<shortdesc lang="en">Clients that may write through the address of a node</shortdesc>
+<content type="string"/>
+</parameter>
 <parameter name="watch_report" unique="0" required="0" reloadable="1">
 <longdesc lang="en">fail: if the server exits by itself, the resident helper runs crm_resource --fail once, unless the resource is unmanaged or in maintenance, so that recovery starts at once instead of at the next monitor. none: it does not. Systole's own cluster manager does not need this.</longdesc>
 <shortdesc lang="en">Report the server's exit to Pacemaker at once</shortdesc>

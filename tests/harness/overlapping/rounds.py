@@ -48,6 +48,7 @@ class Pair(CrmdGrounds):
     """Two databases and an address, and in the modes with three votes a third node."""
     database_sql = DATABASE_SQL + ("CREATE USER owner@localhost IDENTIFIED BY 'owner';\n"
                                    "GRANT ALL ON demo.* TO owner@localhost;\n") + LISTS_SQL
+    settings = {"direct_clients": "owner@localhost"}  # its statements must not keep a switchover from overlapping them
     watch_ms = 25
 
     def __init__(self, build, prefix, logs, mode, deadtime):

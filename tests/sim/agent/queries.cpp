@@ -67,6 +67,7 @@ std::map<std::string, std::string, std::less<>> variables_of(const std::vector<s
                                                       {"log_bin_basename", datadir + "/mysql-bin"},
                                                       {"log_bin_index", "mysql-bin.index"},
                                                       {"max_connections", "151"},
+                                                      {"port", "3306"},
                                                       {"relay_log_index", "mysql-relay-bin.index"},
                                                       {"skip_name_resolve", "1"}};
   // Without relay_log_basename, the replica connects without a proxy.
@@ -269,6 +270,7 @@ std::optional<sql::Table> Session::read_sessions(Text query) {
     if (server_.is_locked) add_row(table, {{"", number(locking_client)}, {"", "BACKUP"}, {"", "BACKUP_FTWRL2"}});
     return table;
   }
+  if (query.starts_with("SELECT USER, HOST")) return one_row({{"USER", "root"}, {"HOST", "localhost"}, {"n", "0"}});
   if (query.starts_with("SELECT COUNT(*) AS threads"))
     return one_row({{"threads", number(threads().size())}, {"most", "151"}, {"waits", number(server_.is_locked)}});
   if (mentions(query, "trx_started")) return one_row({{"n", number(world_.has_bad_luck(8))}, {"age", "9"}});

@@ -231,14 +231,14 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   const auto obstacle = obstacle_in_schema(server, *errant, deadline);
   if (!obstacle) return obstacle.error();
   if (!obstacle->empty()) return RejoinOutcome{*obstacle};
+  if (const auto noted = note_read_only_id(server, settings_, deadline); !noted) return noted.error();
+  const ErrantToArchive tail{.settings = settings_, .errant = *errant, .files = logs->files, .primary = primary.host};
   const auto name = RejoinMark(settings_).set_once(
-      archive_name(utc(std::time(nullptr)), at_.place.resource, at_.place.was_primary_alone()));
+      archive_name(utc(std::time(nullptr)), at_.place.resource, was_acknowledged(at_.place, tail)));
   if (!name) return name.error();
   at_.notify(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
                          primary.host));
-  const auto folder = archive_errant(
-      at_.place, *name, {.settings = settings_, .errant = *errant, .files = logs->files, .primary = primary.host},
-      deadline);
+  const auto folder = archive_errant(at_.place, *name, tail, deadline);
   if (!folder) return folder.error();
   at_.notify(
       fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
