@@ -157,8 +157,9 @@ class Helper {
 
   /// The address of a server that has failed, or that may have been replaced, must stop without delay.
   bool is_worth_draining() const {
-    return state_ == InstanceState::replica ||
-           (state_ == InstanceState::primary && sync_.state() == SyncState::sync && observer_.gives_way() != true);
+    if (state_ != InstanceState::primary) return state_ == InstanceState::replica;
+    const bool has_replica = sync_.state() == SyncState::sync || sync_.state() == SyncState::joining;
+    return has_replica && observer_.gives_way() != true;
   }
 
   /// Returns whether a replica had been opened for writers. The sample is outdated then.

@@ -18,7 +18,7 @@ using net::TcpConnection;
 using net::TcpState;
 using net::TcpTable;
 
-constexpr Duration offer_timeout = 1s, drain_round = 5ms;
+constexpr Duration offer_timeout = 2s, drain_round = 5ms;
 
 Result<std::vector<TcpConnection>> connections_to(TcpTable& table, const Ip& ip,
                                                   std::initializer_list<TcpState> states) {
@@ -81,8 +81,9 @@ class Drain {
   }
 
   Result<void> run(Duration timeout) {
-    for (const Time begin = boot_time();; pause_for(drain_round, never)) {
-      const DrainPlan plan(timeout, boot_time() - begin);
+    const Time begin = boot_time();
+    for (DrainClock clock(begin, timeout);; pause_for(drain_round, never)) {
+      const DrainPlan plan(timeout, clock.elapsed(boot_time()));
       enter(plan.stage());
       if (const auto sampled = sample(boot_time() + timeout / 10); !sampled) return sampled;
       const bool is_complete = plan.is_complete(states_);
@@ -166,7 +167,7 @@ std::optional<ClientFilter> drain_clients(Call& call, const Ip& ip, Duration tim
   auto table = filter ? TcpTable::open(call.deadline()) : filter.error();
   auto done = table ? await_handshakes(*table, ip, call.deadline()) : table.error();
   if (done && !databases.empty())
-    done = Drain(call.log(), ip, *filter, *table, databases).run(std::min(timeout, call.left() / 2));
+    done = Drain(call.log(), ip, *filter, *table, databases).run(std::min(timeout, call.left() / 3));
   if (!done)
     call.log().notice(
         "{}: clients are not drained, and one that connects to {} right now may have to wait for its own timeout",

@@ -2,6 +2,7 @@
 #include "agents/ocf/IPaddr/drain.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace systole::agents::ipaddr {
 namespace {
@@ -18,6 +19,11 @@ DrainStage stage_at(Duration timeout, Duration elapsed) {
 bool is_in_use(const DrainedConnection& connection) {
   return connection.session != SessionState::dispensable &&
          (connection.session != SessionState::idle || connection.has_queued_data);
+}
+
+Duration DrainClock::elapsed(Time now) {
+  counted_ += std::min(now - std::exchange(last_, now), timeout_ / 10);
+  return std::max(counted_, now - begin_ - timeout_);
 }
 
 DrainPlan::DrainPlan(Duration timeout, Duration elapsed)

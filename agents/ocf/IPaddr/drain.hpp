@@ -27,6 +27,19 @@ struct DrainedConnection {
 
 enum class DrainAction { none, reset, refuse_next_statement };
 
+/// Leaves out most of the time for which the machine has stalled, so that no stage is skipped. That at most doubles the
+/// length of a drain.
+class DrainClock {
+ public:
+  DrainClock(Time begin, Duration timeout) : begin_(begin), last_(begin), timeout_(timeout) {}
+  /// Call this once in each round.
+  Duration elapsed(Time now);
+
+ private:
+  Time begin_, last_;
+  Duration timeout_, counted_{};
+};
+
 class DrainPlan {
  public:
   /// `elapsed` is the time since the drain began, and `timeout` is its longest duration.

@@ -114,7 +114,7 @@ const std::vector<Param> parameter_table{
      .brief = "How long a database's clients may finish their work at stop",
      .about =
          "If a healthy ocf:systole:mysql serves clients at this address, stop first holds new connections and lets "
-         "the open ones finish, for at most this time and half of its own timeout. Requests get half of it, and "
+         "the open ones finish, for this time or a third of its own timeout. Requests get half of it, and "
          "transactions nine tenths. 0: all connections are reset at once."},
     {.name = "tickle_all_ports",
      .type = ParamType::boolean,

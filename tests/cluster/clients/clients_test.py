@@ -38,9 +38,8 @@ class Short(unittest.TestCase):
     def test_no_acknowledged_write_is_lost(self):
         self.assertEqual(report.count(self.outcomes)["lost"], 0)
 
-    def test_no_connection_hangs_after_a_planned_move(self):
-        self.assertEqual([(outcome.event, outcome.hanging) for outcome in self.outcomes
-                          if outcome.hanging and outcome.event not in FAULTS], [])
+    def test_no_connection_hangs(self):
+        self.assertEqual([(outcome.event, outcome.hanging) for outcome in self.outcomes if outcome.hanging], [])
 
     def test_planned_moves_fail_no_request_without_a_pool(self):
         self.assertEqual([request for request in self.failed if request.driver not in POOLS], [])

@@ -82,7 +82,7 @@ def goals(outcomes):
         yield f"{about} commits with an unknown outcome", total["unknown"], "", 0
         yield f"{about} those that left a connection hanging", sum(bool(move.hanging) for move in moves), "", 0
         yield f"{about} longest request", total["longest"], "s", 2.5
-    for event in ("kill", "power-off"):
+    for event in FAULTS:
         if chosen := select(outcomes, event):
             yield (f"{len(chosen)} x {event}: those that left a connection hanging",
                    sum(bool(outcome.hanging) for outcome in chosen), "", 0)

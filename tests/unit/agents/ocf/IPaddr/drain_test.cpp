@@ -10,6 +10,13 @@ DrainPlan drain_at(Duration elapsed) {
   return {1500ms, elapsed};
 }
 
+TEST(DrainClock, a_stall_skips_no_stage_but_cannot_last_for_ever) {
+  DrainClock clock(Time{}, 1500ms);
+  EXPECT_EQ(clock.elapsed(Time{} + 100ms), 100ms);
+  EXPECT_EQ(clock.elapsed(Time{} + 1400ms), 250ms);
+  EXPECT_EQ(clock.elapsed(Time{} + 3s), 1500ms);
+}
+
 TEST(DrainPlan, unused_connections_cost_no_time) {
   EXPECT_TRUE(drain_at(0ms).is_complete({}));
   EXPECT_TRUE(drain_at(0ms).is_complete({{SessionState::idle, 2s}, {SessionState::dispensable, 0ms, true}}));
