@@ -31,12 +31,13 @@ ClientWatch::ClientWatch(LocalInstance& instance, HelperLog& log)
       shut_out_(stored_.shut_out),
       report_{.list = stored_.bypassing, .address = stored_.address} {}
 
-void ClientWatch::step(SeenServer& seen) {
+void ClientWatch::step(SeenServer& seen, const SyncCoordinator& sync) {
   if (const auto answer = worker_.answer()) collect(*answer);
   const Time now = boot_time();
   const std::uint64_t own_writes = instance_.server.sampler().own_position();
   const bool is_due = now >= next_census_ || (!seen.writable && own_writes != own_writes_);
   if (is_due && seen.answers && !seen.at_max_connections && !worker_.is_busy()) {
+    forget_changed(seen, sync);
     begun_ = now;
     own_writes_ = own_writes;
     // Only a new process uses this object, and keeps it for the later questions.
@@ -80,6 +81,22 @@ void ClientWatch::collect(const Result<std::string>& answer) {
     worker_.end();  // the next process gets the present accounts
   }
   remember();
+}
+
+/// A replica cannot see that a stranded client has been changed, so it goes by the primary's report. A new primary
+/// inherits no finding, because it sees the next write itself.
+void ClientWatch::forget_changed(const SeenServer& seen, const SyncCoordinator& sync) {
+  if (seen.writable && begun_ == Time{}) report_ = {};
+  if (seen.writable || only_bypassing(report_.list).empty()) return;
+  const std::string self = instance_.cluster.self();
+  DatabaseFacts facts{sync.record(), sync.reports()};
+  facts.reports[self].checks.clients = report_;
+  std::vector<Client> own;
+  for (const auto& [node, client] : known_clients(facts).all)
+    if (node == self) own.push_back(client);
+  if (only_bypassing(to_string(own)) == only_bypassing(report_.list)) return;
+  report_.list = to_string(own);
+  worker_.end();  // the next process begins with this list
 }
 
 void ClientWatch::remember() {

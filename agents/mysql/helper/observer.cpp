@@ -19,7 +19,7 @@ SeenServer Observer::sample(bool is_alive) {
   checks_.step(process_, seen);
   seen.release = releases_.sample(process_, seen);
   seen.archives = archives_;
-  census_.step(seen);
+  census_.step(seen, sync_);
   seen.compared = compared_;
   seen.omitted = omitted_;
   seen.disk_nearly_full = faults_.disk_is_scarce();

@@ -158,6 +158,9 @@ class Cases:
         self.wait_for_status(f"CANNOT WRITE.*{self.primary}.*blog@.*{VIP}")
         blog.address = VIP
         self.wait_for_status(r"All is well\.")
+        blog.close()
+        self.switch()
+        self.wait_for_status(r"All is well\.")  # the former finding does not return with the primary
 
     def assert_lost_rows_are_archived(self, node, acknowledged, table="t"):
         self.wait_for_status(f"ACKNOWLEDGED WRITES ARE LOST: {node}")
@@ -177,30 +180,34 @@ class Cases:
 class OnMariaDB(Cases, unittest.TestCase):
     product = "mariadb"
 
-    def keep_writing_to_the_former_primary(self, writer, grantee, table):
-        self.wait_for_status(f"read_only does not restrict.*{grantee}")
-        writer.pause = 0.01
-        self.systole("mysql", "switch", "--yes")  # it may not see a replica in sync
+    def assert_shut_out_and_cure(self, replica, writer, grantee, table):
+        primary = self.cluster.other(replica)
         self.wait_for_status(f"shut out: {writer.user}@")
         self.wait(lambda: "read-only" in writer.error, "its writes to be refused")
-        code, said = self.systole("mysql", "check", node=self.replica)
+        code, said = self.systole("mysql", "check", node=primary)
         self.assertNotEqual(code, 0)
-        self.sql(self.replica, re.search(f"REVOKE .*{grantee}.*", said)[0])
+        self.sql(primary, re.search(f"REVOKE .*{grantee}.*", said)[0])
         writer.address = VIP
         self.wait(lambda: not writer.error, "a write to the primary")
-        self.assert_lost_rows_are_archived(self.primary, list(writer.acknowledged), table)
+        self.assert_lost_rows_are_archived(replica, list(writer.acknowledged), table)
         self.wait_for_status(f"shut out: {writer.user}@")
-        self.review_archives(self.primary)
+        self.review_archives(replica)
 
-    def test_a_writer_to_a_replica_is_shut_out(self):
-        self.keep_writing_to_the_former_primary(self.application("boss", self.own_address, "ALL ON *.*"), "boss", "t")
+    def test_a_writer_to_the_former_primary_is_shut_out(self):
+        writer = self.application("boss", self.own_address, "ALL ON *.*")
+        self.wait_for_status("read_only does not restrict.*boss")
+        writer.pause = 0.01
+        self.systole("mysql", "switch", "--yes")  # it may not see a replica in sync
+        self.assert_shut_out_and_cure(self.primary, writer, "boss", "t")
 
     def test_writes_by_a_role_are_archived_before_a_copy(self):
         self.sql(self.primary, "CREATE ROLE mighty; GRANT ALL ON *.* TO mighty; CREATE USER chief IDENTIFIED BY "
                                "'chief'; GRANT mighty TO chief; SET DEFAULT ROLE mighty FOR chief")
-        writer = self.application("chief", self.own_address, statement="INSERT demo.parent VALUES ({})", pooled=True)
-        self.keep_writing_to_the_former_primary(writer, "mighty", "parent")
-        self.assertIn("the copy replaces the database", self.cluster.log_of(self.primary))
+        writer = self.application("chief", VIP, statement="INSERT demo.parent VALUES ({})", pooled=True)
+        self.wait_for_status("read_only does not restrict.*mighty")
+        writer.pause, writer.address = 0.01, self.cluster.rig.address(self.replica)
+        self.assert_shut_out_and_cure(self.replica, writer, "mighty", "parent")
+        self.assertIn("the copy replaces the database", self.cluster.log_of(self.replica))
 
 
 class OnMySQL(Cases, unittest.TestCase):
