@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/server/revocations.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -51,6 +52,8 @@ Result<void> ClientCensus::count(Outcome& outcome, Deadline deadline) {
   if (was_read_only_ && !is_id_noted_) is_id_noted_ = note_read_only_id(*server, settings_, deadline).has_value();
 
   if (boot_time() >= next_privileges_) {
+    if (const Revocations mark(settings_); !was_read_only_ && mark.is_set())
+      if (const auto removed = mark.remove(); !removed) return removed;
     const auto accounts = privileged_accounts(checked_server(*server, settings_, deadline));
     if (!accounts) return accounts.error();
     std::vector<std::string> names;
@@ -201,12 +204,14 @@ Result<void> ClientCensus::shut_out(LocalServer& server, const std::vector<Clien
   };
   auto accounts = privileged_accounts(checked_server(server, settings_, deadline));
   Result<void> revoked = accounts ? server.run("SET SESSION sql_log_bin=0", deadline) : accounts.error();
+  std::vector<std::string> statements;
   if (revoked) {
     const auto has_written = [&](const PrivilegedAccount& each) { return !each.is_role() && has(users, each.user); };
     const bool by_role = std::ranges::none_of(*accounts, has_written);
     for (const PrivilegedAccount& each : *accounts) {
       if (by_role ? !each.is_role() : !has_written(each)) continue;
       const auto ran = server.run(each.cure, deadline);
+      if (ran) statements.push_back(each.cure);
       say(outcome.done, ran ? "ran only here: " + each.cure : ran.error().what);
     }
   }
@@ -218,6 +223,8 @@ Result<void> ClientCensus::shut_out(LocalServer& server, const std::vector<Clien
       say(outcome.done, "ended session " + each.id);
   for (const ClientAccount& each : writers)
     say(outcome.shut_out, client_name(each.user) + "@" + client_name(each.host));
+  for (const std::string& each : statements)
+    if (const auto kept = Revocations(settings_).add(each); !kept) say(outcome.done, kept.error().what);
   tracker_.forget_samples();  // the writes up to now have been dealt with
   return revoked;
 }

@@ -9,6 +9,7 @@
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/server/revocations.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/sessions.hpp"
@@ -100,6 +101,10 @@ Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline dead
         kept.error().what);
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");
+  const auto revoked = Revocations(settings_).whole_text();
+  const auto passed = revoked ? Revocations(settings_, database_in(places_.incoming())).set(*revoked) : revoked.error();
+  if (!passed && passed.error().code != Errc::not_found)
+    log_.warning("clients that were shut out may write to the copy: {}", passed.error().what);
   auto ready = places_.make_ready(lock, database_in(places_.incoming()), kept ? std::optional(*kept) : std::nullopt);
   if (!ready) locker_.reset();
   if (const auto gone = places_.remove_incoming(); !gone) log_.warning("{}", gone.error().what);

@@ -183,6 +183,9 @@ class OnMariaDB(Cases, unittest.TestCase):
     def assert_shut_out_and_cure(self, replica, writer, grantee, table):
         primary = self.cluster.other(replica)
         self.wait_for_status(f"shut out: {writer.user}@")
+        self.wait_for_status("ACKNOWLEDGED WRITES ARE LOST")
+        self.wait(self.cluster.redundant, "a replica in sync, although the client keeps trying")
+        writer.error = ""
         self.wait(lambda: "read-only" in writer.error, "its writes to be refused")
         code, said = self.systole("mysql", "check", node=primary)
         self.assertNotEqual(code, 0)
@@ -207,7 +210,7 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.wait_for_status("read_only does not restrict.*mighty")
         writer.pause, writer.address = 0.01, self.cluster.rig.address(self.replica)
         self.assert_shut_out_and_cure(self.replica, writer, "mighty", "parent")
-        self.assertIn("the copy replaces the database", self.cluster.log_of(self.replica))
+        self.assertEqual(self.cluster.log_of(self.replica).count("the copy replaces the database"), 1)
 
 
 class OnMySQL(Cases, unittest.TestCase):

@@ -13,6 +13,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/revocations.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -159,6 +160,8 @@ Result<void> write_positions_of_copy(const Preparation& what) {
   const auto state = copied_at(what.settings);
   if (!state) return state.error();
   if (!*state || !what.options.replicates) return {};
+  const auto revocations = Revocations(what.settings).script();
+  if (!revocations) return revocations.error();
   const auto rights = Owner(what.settings).rights();
   if (!rights) return rights.error();
   const std::filesystem::path datadir = what.settings.datadir;
@@ -167,8 +170,8 @@ Result<void> write_positions_of_copy(const Preparation& what) {
   if (!own) return own.error();
   what.options.init_file = datadir / first_start_file;
   // What the configured file logs would be errant.
-  return write_file(what.options.init_file, positioning_of(**state) + "SET SESSION sql_log_bin=0;\n" + *own, false,
-                    0600);
+  return write_file(what.options.init_file,
+                    positioning_of(**state) + "SET SESSION sql_log_bin=0;\n" + *revocations + *own, false, 0600);
 }
 
 /// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops
