@@ -149,6 +149,30 @@ std::string objection(const cib::Resource& top, const std::string& name) {
   return fmt::format("{} is a database: run 'systole mysql leave' on each of its nodes instead", name);
 }
 
+/// Returns whether the resource follows another one that does not wait for its stop, and nothing depends on it.
+bool only_follows(const cib::Configuration& configuration, const ResourceId& id) {
+  return std::ranges::any_of(configuration.orders,
+                             [&](const cib::Order& each) { return each.then == id && !each.symmetrical; }) &&
+         std::ranges::count(configuration.orders, id, &cib::Order::first) == 0 &&
+         std::ranges::count(configuration.colocations, id, &cib::Colocation::with) == 0;
+}
+
+/// Stops the resource by a ban with this id. While a deleted resource stops, the cluster recovers no other (ADR 61).
+int stop_before_removal(ToolContext& here, const ResourceId& id, const std::string& ban, Duration timeout,
+                        const control::Pause& pause) {
+  const int changed = change_resources(
+      here,
+      {.kind = cib::ChangeKind::modify,
+       .scope = "constraints",
+       .xml = fmt::format(R"(<constraints><rsc_location id="{0}" rsc="{1}"><rule id="{0}-rule" score="-INFINITY">)"
+                          R"(<expression id="{0}-anywhere" attribute="#uname" operation="defined"/>)"
+                          R"(</rule></rsc_location></constraints>)",
+                          ban, id.value),
+       .allow_create = true});
+  if (changed != exit_code::ok) return changed;
+  return control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
+}
+
 Result<std::string> parameters_xml(const std::string& id, const std::vector<std::string>& parameters) {
   std::vector<WantedPair> pairs;
   for (const std::string_view each : parameters) {
@@ -252,6 +276,10 @@ int remove_resource(ToolContext& here, const std::string& name, Duration timeout
   auto ids = constraints_of(situation->configuration, id);
   if (!ids) return fail(here, add_tool, ids.error());
   const std::string constraints = join(*ids, ", ");
+  if (only_follows(situation->configuration, id)) {
+    ids->push_back(id.value + "-is-being-removed");
+    if (const int code = stop_before_removal(here, id, ids->back(), timeout, pause); code != exit_code::ok) return code;
+  }
   ids->push_back(id.value);
   for (std::string& each : *ids) each = fmt::format("@id='{}'", each);
   const int changed = change_resources(here, {.kind = cib::ChangeKind::erase,

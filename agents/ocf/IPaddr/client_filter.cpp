@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <functional>
 #include <string>
@@ -39,6 +41,14 @@ std::vector<Signature> signatures_of(std::uint8_t command, std::uint8_t length) 
     all.push_back({words, {0x17, 3, 3, 0, record_length}});
   }
   return all;
+}
+
+std::string stop_table() {
+  return fmt::format("systole_stop_{}", ::getpid());
+}
+
+std::string pinged_set(std::uint16_t port) {
+  return fmt::format("pinged_{}", port);
 }
 
 /// Builds rules for TCP packets to the address.
@@ -178,7 +188,7 @@ class StopRules {
   }
 
   Ip ip_;
-  std::string table_ = fmt::format("systole_stop_{}", ::getpid());
+  std::string table_ = stop_table();
   net::FilterCommands batch_;
 };
 
@@ -197,8 +207,31 @@ Result<ClientFilter> ClientFilter::hold_new_connections(const Ip& ip) {
 Result<void> ClientFilter::refuse_pings(std::uint16_t port) {
   constexpr std::uint8_t com_ping = 0x0e;
   StopRules rules(ip_);
-  for (const Signature& ping : signatures_of(com_ping, 1)) rules.refuse(port, [&] { rules.match_signature(ping); });
+  rules.make_set(pinged_set(port));
+  for (const Signature& ping : signatures_of(com_ping, 1)) {
+    rules.add_senders_to(pinged_set(port), port, ping);
+    rules.refuse(port, [&] { rules.match_signature(ping); });
+  }
   return std::move(rules).send(socket_);
+}
+
+Result<bool> ClientFilter::has_refused_ping(std::uint16_t port, const net::Address& client, Time deadline) {
+  if (!questions_) questions_ = net::Netlink::open(NETLINK_NETFILTER, deadline);
+  if (!questions_) return questions_.error();
+  questions_->set_deadline(deadline);
+  std::array<std::uint8_t, 20> key{};
+  std::ranges::copy(client.ip.bytes, key.begin());
+  key[ip_.size()] = static_cast<std::uint8_t>(client.port >> 8);
+  key[ip_.size() + 1] = static_cast<std::uint8_t>(client.port);
+  net::Request request(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETSETELEM, NLM_F_ACK);
+  request.fixed(nfgenmsg{static_cast<std::uint8_t>(ip_.is_v6() ? NFPROTO_IPV6 : NFPROTO_IPV4), NFNETLINK_V0, 0});
+  request.attribute(NFTA_SET_ELEM_LIST_TABLE, stop_table()).attribute(NFTA_SET_ELEM_LIST_SET, pinged_set(port));
+  const auto put_key = [&] { request.attribute(NFTA_DATA_VALUE, key.data(), ip_.size() + 4); };
+  request.nest(NFTA_SET_ELEM_LIST_ELEMENTS,
+               [&] { request.nest(NFTA_LIST_ELEM, [&] { request.nest(NFTA_SET_ELEM_KEY, put_key); }); });
+  const auto found = questions_->ask(request, "read the packet filter's set of clients");
+  if (!found && found.error().code != Errc::not_found) return found.error();
+  return found.has_value();
 }
 
 /// No other statement of six characters changes anything.

@@ -8,6 +8,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/net/address.hpp"
+#include "common/net/netlink.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -20,6 +21,8 @@ class ClientFilter {
   // A refused packet is answered with a reset, and the server never sees it. Answers of the server still pass.
   /// Refuses the ping of the MySQL protocol at this port, in clear text and with TLS 1.3.
   Result<void> refuse_pings(std::uint16_t port);
+  /// The server's end of such a connection stays open, with its locks, until the caller resets it.
+  Result<bool> has_refused_ping(std::uint16_t port, const net::Address& client, Time deadline);
   /// Lets a COMMIT pass that is recognized in the same way, and refuses all later data of its connection.
   Result<void> refuse_data_after_commit(std::uint16_t port);
   /// Refuses all further data at this port, from one client or from all.
@@ -30,6 +33,7 @@ class ClientFilter {
 
   Ip ip_;
   Fd socket_;
+  Result<net::Netlink> questions_ = Error{};
 };
 
 }  // namespace systole::agents::ipaddr

@@ -116,18 +116,33 @@ class Drain {
     auto all = connections_to(table_, ip_, {TcpState::established});
     if (!all) return all.error();
     connections_ = std::move(*all);
-    std::erase_if(connections_, [&](const TcpConnection& each) { return !ports_.contains(each.local.port); });
+    std::erase_if(connections_, [&](const TcpConnection& each) {
+      return !ports_.contains(each.local.port) || end_if_abandoned(each, deadline);
+    });
     states_.clear();
     if (connections_.empty()) return {};
     std::map<std::pair<std::uint16_t, std::uint16_t>, std::optional<SessionState>> sessions;  // by both ports
-    for (const SessionSource& database : databases_)
-      for (const auto& [port, state] : ask_for_sessions(database, deadline).value_or(SessionStates{})) {
+    for (const SessionSource& database : databases_) {
+      const auto answer = ask_for_sessions(database, deadline);
+      if (!answer) continue;
+      answered_at_ = boot_time();
+      for (const auto& [port, state] : *answer) {
         auto& known = sessions[{database.port, port}];
         known = std::max(known, std::optional(state));
       }
+    }
+    if (boot_time() - answered_at_ >= offer_timeout)
+      return Error{Errc::timeout, "the database no longer offers a drain"};
     for (const TcpConnection& each : connections_)
       states_.push_back({sessions[{each.local.port, each.remote.port}], each.idle, each.has_queued_data});
     return {};
+  }
+
+  bool end_if_abandoned(const TcpConnection& connection, Time deadline) {
+    if (stage_ < DrainStage::at_ping) return false;
+    const auto is_refused = filter_.has_refused_ping(connection.local.port, connection.remote, deadline);
+    if (!is_refused) warn_unless(is_refused.error());
+    return is_refused && *is_refused && table_.reset(connection);
   }
 
   /// Returns false, and does nothing, if the connection may have been used since the sample.
@@ -156,6 +171,7 @@ class Drain {
   std::vector<TcpConnection> connections_;
   std::vector<DrainedConnection> states_;  // with the same indices
   std::set<Client> refused_;
+  Time answered_at_ = boot_time();
   bool has_warned_ = false;
 };
 
@@ -166,12 +182,14 @@ std::optional<ClientFilter> drain_clients(Call& call, const Ip& ip, Duration tim
   auto filter = ClientFilter::hold_new_connections(ip);
   auto table = filter ? TcpTable::open(call.deadline()) : filter.error();
   auto done = table ? await_handshakes(*table, ip, call.deadline()) : table.error();
-  if (done && !databases.empty())
-    done = Drain(call.log(), ip, *filter, *table, databases).run(std::min(timeout, call.left() / 3));
   if (!done)
     call.log().notice(
         "{}: clients are not drained, and one that connects to {} right now may have to wait for its own timeout",
         done.error().what, to_text(ip));
+  if (done && !databases.empty()) {
+    const auto drained = Drain(call.log(), ip, *filter, *table, databases).run(std::min(timeout, call.left() / 3));
+    if (!drained) call.log().notice("{}; resetting the remaining connections", drained.error().what);
+  }
   return filter ? std::optional(std::move(*filter)) : std::nullopt;
 }
 

@@ -41,6 +41,8 @@ constexpr Duration list_timeout = 1s, tool_timeout = 3s;
 constexpr Duration others_for = 10s;  // how long the names of the other nodes are considered valid
 // A client answers only one wrong packet in half a second, and packets may be lost in both directions.
 constexpr int rounds = 4;
+// A client may be unreachable for a while, as when its switch has lost power, too.
+constexpr int late_rounds = 300, late_round_every = 10;
 
 constexpr const char* all_notified = "none";  // in place of the hosts, after a stop in order
 constexpr int sweeps = 2, tickles_per_ms = 64;
@@ -166,6 +168,7 @@ class Tickler {
     for (std::int64_t round = 0; !stop.stop_requested(); ++round) {
       const Deadline next = Deadline::in(period);
       if (round < rounds) notify(inherited, round % 2 == 0 ? TickleKind::ack : TickleKind::syn_ack);
+      if (round >= rounds && round < late_rounds && round % late_round_every == 0) notify(inherited, TickleKind::ack);
       find_databases();
       if (!databases_.empty() && awaits_hosts_ && round < hosts_awaited_rounds && round % hosts_read_every == 0)
         inherit_hosts();

@@ -145,6 +145,7 @@ OcfCode MysqlAgent::demote(Call& call) {
   if (LongStart(call).runs()) return OcfCode::ok;
   if (const auto process = find_server(settings, program_); !process) {
     if (is_absent(process)) {
+      operations::step_aside(local.ports(), call.deadline());  // no monitor runs while the clients are drained
       operations::withdraw_score(local.ports(), call.deadline());
       local.cluster.withdraw();
     }

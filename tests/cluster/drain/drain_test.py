@@ -128,11 +128,17 @@ class Clients(unittest.TestCase):
         self.wait(lambda: self.cluster.primary() == self.replica, f"{self.replica} to take over")
 
     # -- planned moves -----------------------------------------------------------------------------------------------
-    def begin_switchover(self):
+    def switch(self):
+        return self.works(self.primary, self.cluster.tool, "mysql", "switch", "--yes")
+
+    def wait_for_drain(self):
         """Returns when pings are refused."""
-        command = self.threads.submit(self.works, self.primary, self.cluster.tool, "mysql", "switch", "--yes")
-        self.addCleanup(lambda: self.assertTrue(command.result(PATIENCE)))
         self.wait(lambda: "reject" in self.cluster.at(self.primary, "nft", "list", "ruleset").stdout, "the drain")
+
+    def begin_switchover(self):
+        command = self.threads.submit(self.switch)
+        self.addCleanup(lambda: self.assertTrue(command.result(PATIENCE)))
+        self.wait_for_drain()
 
     def test_a_drain_loses_no_request(self):
         writer, page, pooled, unused = self.link(), self.link(), [self.link(), self.link(tls=True)], self.link()
@@ -167,6 +173,28 @@ class Clients(unittest.TestCase):
         self.wait_for_takeover()
         self.assertEqual([self.link().has(row) for row in rows], [True, True, False])
 
+    def test_a_drain_releases_the_locks_of_a_refused_client(self):
+        owner, waiter = self.link(), self.link()
+        owner.run("SELECT GET_LOCK('job', 0)")
+        self.begin_switchover()
+        self.assertRaises(pymysql.OperationalError, owner.driver.ping, reconnect=False)
+        self.assertEqual(waiter.run(f"SELECT GET_LOCK('job', {PATIENCE})"), ((1,),))
+        waiter.close()
+
+    def test_a_server_that_dies_in_a_drain_is_replaced(self):
+        self.link().begin()
+        self.addCleanup(self.threads.submit(self.switch).result)
+        self.wait_for_drain()
+        self.cluster.signal_server(self.primary, signal.SIGKILL)
+        self.wait_for_takeover()
+
+    def test_a_frozen_server_is_not_drained_to_the_end(self):
+        self.link().begin()
+        self.addCleanup(self.threads.submit(self.switch).result)
+        self.wait_for_drain()
+        self.cluster.signal_server(self.primary, signal.SIGSTOP)
+        self.wait(lambda: "no longer offers a drain" in self.cluster.log_of(self.primary), "the drain to end early")
+
     # -- failures ----------------------------------------------------------------------------------------------------
     def wait_until_listed(self, name, text):
         query = ("attrd_updater", "-Q", "-n", f"{name}-of-{VIP}", "-N", self.replica)
@@ -179,7 +207,7 @@ class Clients(unittest.TestCase):
                   "the host on the disk")
         return link
 
-    def test_a_connection_of_the_last_moment_is_reset_after_a_power_failure(self):
+    def test_a_connection_of_the_last_moment_is_reset(self):
         self.link_of_known_host()
         self.cluster.at(self.primary, "sh", "-c",
                         f"kill -STOP $(cut -d' ' -f1 /run/resource-agents/systole-IPaddr-{VIP}.pid)")
@@ -194,6 +222,16 @@ class Clients(unittest.TestCase):
         self.wait_until_listed("clients", f":{link.channel.getsockname()[1]}")
         self.rig.poweroff(self.primary)
         self.assertTrue(link.was_ended(PATIENCE))
+
+    def test_a_client_that_was_unreachable_is_reset_later(self):
+        link = self.link()
+        self.wait_until_listed("clients", f":{link.channel.getsockname()[1]}")
+        self.cluster.at("cl", "nft", FIREWALL.replace("ct state != established", ""))
+        self.rig.poweroff(self.primary)
+        self.wait_for_takeover()
+        was_reached = link.was_ended(7)  # the first notifications are over by then
+        self.cluster.at("cl", "nft", "delete table ip own")
+        self.assertEqual((was_reached, link.was_ended(PATIENCE)), (False, True))
 
     def lose_all_power(self):
         for node in (self.primary, self.replica, self.cluster.witness):
@@ -224,7 +262,7 @@ class Clients(unittest.TestCase):
         (agent := self.cluster.stage / "agents/Worker").write_text(WORKER)
         agent.chmod(0o755)
         self.cluster.at("n1", "systole", "add", "agent", "ocf:systole:Worker", "--with", leader, "--guardian-can-stop")
-        self.addCleanup(self.cluster.at, "n1", "systole", "remove", "Worker")
+        self.addCleanup(self.works, "n1", "systole", "remove", "Worker")
 
     def hold(self, node, action):
         self.cluster.at(node, "touch", f"/run/hold-{action}")
@@ -246,12 +284,21 @@ class Clients(unittest.TestCase):
         self.cluster.at(self.replica, "rm", "/run/hold-stop")
         self.wait(lambda: self.works(self.primary, "test", "-e", "/run/worker"), "the worker beside the new primary")
 
-    def test_a_service_that_is_still_starting_does_not_delay_a_failover(self):
+    def test_a_starting_service_does_not_delay_a_failover(self):
         self.add_worker("vip")
         self.hold(self.primary, "start")
         self.cluster.at(self.primary, "rm", "/run/worker")
         self.wait(lambda: self.works(self.primary, "test", "-e", "/run/in-start"), "the worker's restart")
         self.fail_over_during("start")
+
+    def test_the_removal_of_a_service_does_not_delay_a_failover(self):
+        self.add_worker("db")
+        self.hold(self.primary, "stop")
+        removal = self.threads.submit(self.works, "n1", "systole", "remove", "Worker")
+        self.wait(lambda: self.works(self.primary, "test", "-e", "/run/in-stop"), "the worker's stop")
+        self.fail_over_during("stop")
+        self.cluster.at(self.primary, "rm", "/run/hold-stop")
+        self.assertTrue(removal.result(PATIENCE))
 
     def test_the_estimate_counts_a_service_that_must_stop_first(self):
         self.add_worker("db")

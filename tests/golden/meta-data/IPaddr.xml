@@ -127,6 +127,16 @@
 <shortdesc lang="en">Check that the other nodes reach the address</shortdesc>
 <content type="boolean" default="true"/>
 </parameter>
+<parameter name="drain_timeout" unique="0" required="0" reloadable="0">
+<longdesc lang="en">If a healthy ocf:systole:mysql serves clients at this address, stop first holds new connections and lets the open ones finish, for this time or a third of its own timeout. Requests get half of it, and transactions nine tenths. 0: all connections are reset at once.</longdesc>
+<shortdesc lang="en">How long a database's clients may finish their work at stop</shortdesc>
+<content type="time" default="1500ms"/>
+</parameter>
+<parameter name="tickle_all_ports" unique="0" required="0" reloadable="0">
+<longdesc lang="en">The last connections of a node that has failed are unknown. If true, the next owner sends a packet to each ephemeral port of the hosts in local and private networks that have used ocf:systole:mysql at this address, so that no client keeps waiting. Set it to false if a security product takes that for a port scan.</longdesc>
+<shortdesc lang="en">After a crash, notify every port of a database's client hosts</shortdesc>
+<content type="boolean" default="true"/>
+</parameter>
 <parameter name="conflict_check" unique="0" required="0" reloadable="0">
 <longdesc lang="en">after: the agent adds and announces the address at once. Then it asks with three probes, 50 ms apart, whether another machine has the address, and listens for claims of other machines while the address is active. A machine that claims the address and answers probes is a second owner: the next monitor returns 190 (degraded) and names it, and the address stays. If the machine does not answer probes, the address is announced again. before: the agent asks first, for a quarter of a second, and does not add an address that another machine has. off: neither. The packets are those of RFC 5227 and RFC 4862, but the times are shorter, so a machine that needs more than 250 ms to answer is found only when it claims the address itself later.</longdesc>
 <shortdesc lang="en">When to check for a second owner of the address</shortdesc>

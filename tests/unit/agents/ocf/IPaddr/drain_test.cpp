@@ -39,7 +39,7 @@ TEST(DrainPlan, what_is_in_use_or_unknown_is_left_alone) {
     }
 }
 
-TEST(DrainPlan, a_busy_connection_has_half_a_second_to_reach_a_boundary) {
+TEST(DrainPlan, busy_connections_get_time_to_reach_a_boundary) {
   for (const Duration elapsed : {750ms, 1300ms}) {
     EXPECT_EQ(drain_at(elapsed).action_for({SessionState::idle, 0ms}), DrainAction::reset);
     EXPECT_EQ(drain_at(elapsed).action_for({SessionState::committing, 0ms}), DrainAction::refuse_next_statement);
