@@ -84,8 +84,10 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
   // An application may write through the cluster's address, and read through those of the nodes.
   const bool wrote = present_->writable && now.writes > before.writes, is_right = std::ranges::any_of(used, is_managed);
   for (const std::string& address : used) {
-    routes[address].used = present_->at;
-    if (wrote && is_managed(address) == is_right) routes[address] = {present_->at, present_->at, may_be_right};
+    Route& route = routes[address];
+    route.used = present_->at;
+    if (wrote && is_managed(address) == is_right)
+      route = {present_->at, present_->at, may_be_right, std::min(route.first_written, present_->at)};
   }
   if (wrote && is_right) note_cure(account, rules);
   if (!wrote || !may_be_right || !used.contains("")) return;
@@ -94,14 +96,19 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
     if (route.written && !route.host_used_both && present_->at - *route.written >= doubted_after) route.written.reset();
 }
 
-/// A client on this machine has another host when it no longer uses the socket.
+/// A client on this machine has another host when it no longer uses the socket. Writes through the cluster's address
+/// prove no cure if they began earlier, because they are those of another program with the same account.
 void ClientTracker::note_cure(const ClientAccount& account, const ClientRules& rules) {
+  Time right_since = never;
+  for (const auto& [address, route] : routes_[account])
+    if (has(rules.managed, address)) right_since = std::min(right_since, route.first_written);
   std::vector<std::string> hosts{account.host};
   if (has(rules.own_hosts, account.host)) hosts.emplace_back(local_client);
   for (const std::string& host : hosts) {
     auto& routes = routes_[{account.user, host}];
     for (auto& [address, route] : routes)
-      if (is_node_address(address, rules) && route.written && present_->at - *route.written >= cured_after)
+      if (is_node_address(address, rules) && route.written && present_->at - *route.written >= cured_after &&
+          *route.written - cured_after < right_since)
         route.written.reset();
   }
 }

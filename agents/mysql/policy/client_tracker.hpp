@@ -63,6 +63,7 @@ class ClientTracker {
     Time used{};
     std::optional<Time> written = {};
     bool host_used_both = false;  // at that write, the host also made short connections to the cluster's address
+    Time first_written = never;
   };
   std::set<std::string> addresses_of_ended(const std::string& host, std::uint64_t count) const;
   void note_activity(const ClientAccount& account, const ClientRules& rules);

@@ -77,6 +77,14 @@ TEST_F(TrackedClients, are_cured_within_seconds_and_host_by_host) {
   EXPECT_TRUE(run(5, {{"php", "vip", true, 1, "n1"}}).starts_with("php,web2,n1,b;php,n1,vip,w"));
 }
 
+TEST_F(TrackedClients, are_not_cured_by_another_program_with_their_account) {
+  const Work application{"shop", "vip", true, 1, "n1"};
+  run(10, {application});
+  run(1, {application, {"shop", "localhost", true, 1, "localhost"}});
+  EXPECT_EQ(run(80, {application}), "shop,localhost,localhost,b;shop,n1,vip,w");
+  EXPECT_EQ(run(20, {application}), "shop,n1,vip,w");
+}
+
 TEST_F(TrackedClients, are_cured_beside_a_monitor_on_their_host) {
   EXPECT_EQ(run(3, {{"php", "n1"}, {"monitor", "n1", false}}), "php,web,n1,b;monitor,web,n1,c");
   EXPECT_EQ(run(15, {{"php", "vip"}, {"monitor", "n1", false}}).find(",b"), std::string::npos);
