@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 #include "agents/mysql/protocol/takeover.hpp"
 #include "common/base/text.hpp"
@@ -66,15 +67,15 @@ KnownClients known_clients(const DatabaseFacts& facts) {
     if (!clients.unknown.empty())
       known.notes.push_back(fmt::format("not all clients of {} are known: {}", node, clients.unknown));
   }
-  const auto others = std::ranges::stable_partition(
-      known.all, [&](const ClientOnNode& each) { return each.node == facts.record.primary; });
+  const auto others = std::stable_partition(
+      known.all.begin(), known.all.end(), [&](const ClientOnNode& each) { return each.node == facts.record.primary; });
   // Only the primary sees that a client which a former primary remembers has been changed.
-  for (ClientOnNode& left : others) {
+  for (ClientOnNode& left : std::span(others, known.all.end())) {
     const auto is_successor = [&](const ClientOnNode& each) {
       return each.client.use != Client::Use::connects && each.client.user == left.client.user &&
              (each.client.host == left.client.host || left.client.host == local_client);
     };
-    if (std::any_of(known.all.begin(), others.begin(), is_successor)) left.client.use = Client::Use::connects;
+    if (std::any_of(known.all.begin(), others, is_successor)) left.client.use = Client::Use::connects;
   }
   return known;
 }
