@@ -164,6 +164,9 @@ Reply join_replication(const Instance& instance, const Lock& lock, const Request
     apply_received(instance, lock, instance.within(instance.left_until(deadline) / 3));
   const auto position = follow(instance, lock, primary, deadline);
   if (position) {
+    // A request from before the stop is fulfilled. Another reconnect could cost the replica its sync.
+    instance.warn_unless(instance.state.change_repairs([](Repairs& all) { all.request.wants_reconnect = false; }),
+                         "replication may be set up once more");
     catch_up(instance, *position, instance.within(2s, deadline));
     return {};
   }

@@ -157,6 +157,16 @@ TEST(MysqlReplication, keeps_every_write_while_it_reconnects_under_load) {
   EXPECT_EQ(rig.log("n2").find("has discarded transactions"), std::string::npos);
 }
 
+TEST(MysqlReplication, is_not_set_up_twice_after_a_restart) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  const StateFile state(agents::paths_from(rig.environment("n2", "")), "db");
+  ASSERT_TRUE(state.change([](State& all) { all.repairs.request.wants_reconnect = true; }));
+  ASSERT_EQ(rig.call("n2", "start").code, 0);
+  EXPECT_FALSE(state.read().value().repairs.request.wants_reconnect);
+}
+
 TEST(MysqlReplication, is_not_replaced_on_request_while_the_primary_is_silent) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
