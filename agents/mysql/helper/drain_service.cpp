@@ -29,7 +29,7 @@ Result<agents::SessionStates> read_session_states(LocalServer& server, const Set
       "SELECT DISTINCT PROCESSLIST_ID AS id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "
       "THREAD_ID = OWNER_THREAD_ID",
       deadline);
-  std::set<std::string> owners;  // has at least this session, unless the locks are unknown
+  std::set<std::string> owners;  // has at least the query itself, unless the locks are unknown
   for (std::size_t row = 0; locks && row < locks->rows.size(); ++row) owners.insert(locks->text(row, "id"));
 
   agents::SessionStates all;

@@ -100,7 +100,7 @@ Result<void> ClientCensus::read_counters(LocalServer& server, ClientSample& samp
   const auto ended = server.ask(
       "SELECT USER, HOST, TOTAL_CONNECTIONS - CURRENT_CONNECTIONS AS n FROM performance_schema.accounts", deadline);
   if (!ended) return ended.error();
-  if (ended->rows.empty())  // it would have this session's account
+  if (ended->rows.empty())  // it would have the agent's own account
     return Error{Errc::invalid, "its performance schema has no accounts, so short connections and writes are not seen"};
   add(*writes, &ClientSample::Activity::writes);
   add(*ended, &ClientSample::Activity::ended);
