@@ -39,6 +39,7 @@ class Promotion {
       if (const auto marked = instance_.manifest.mark_incomplete(status->gap()); !marked)
         return refusal(marked.error());
     const Reply reply = take_over();
+    if (!reply.is_ok()) remind_replica();
     instance_.host.start_helper();
     if (reply.is_ok()) instance_.server.take_over_events(deadline_);
     return reply;
@@ -64,7 +65,7 @@ class Promotion {
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
     instance_.state.clear_override();
-    if (const auto settled = settle_with_replica(*position, next); !settled) return refusal(settled.error());
+    if (Reply settled = settle_with_replica(*position, next); !settled.is_ok()) return settled;
     if (const auto opened = become_writable(*lock, next); !opened) return failure(opened.error().what);
     probe(fmt::format("promotion: {}", to_string(grant->permission.by)));
     instance_.note(fmt::format("promoted{} (primary record {}); this is allowed because {}",
@@ -235,20 +236,24 @@ class Promotion {
     if (!unproven) return unproven.error();
     // Publish this before the record is kept here. The last report still refers to the previous record, and a node that
     // returns with that one would conclude that this node agrees with it.
-    const Report report{.kind = Report::Kind::replica,
-                        .epoch = next.epoch,
-                        .sequence = next.sequence,
-                        .identity = before.identity,
-                        .sync_unproven = *unproven && !next.in_sync.empty(),
-                        .age = {instance_.manager.wall_seconds()}};
-    const auto reported = retried([&] { return instance_.manager.publish(report, within(tool_timeout)); });
+    const auto reported = publish(next, *unproven && !next.in_sync.empty());
     return reported ? instance_.state.keep(next) : reported;
+  }
+
+  Result<void> publish(const Record& record, bool is_sync_unproven) {
+    const Report report{.kind = Report::Kind::replica,
+                        .epoch = record.epoch,
+                        .sequence = record.sequence,
+                        .identity = record.primary_id,
+                        .sync_unproven = is_sync_unproven,
+                        .age = {instance_.manager.wall_seconds()}};
+    return retried([&] { return instance_.manager.publish(report, within(tool_timeout)); });
   }
 
   /// Waits until the in-sync replica has everything that this server committed during crash recovery. No client got an
   /// acknowledgement for that, and none may read it before the replica, which may be promoted next, has it. A replica
-  /// that is too late is released, if a majority can store that.
-  Result<void> settle_with_replica(const History& position, Record& record) {
+  /// that is too late must leave sync first.
+  Reply settle_with_replica(const History& position, Record& record) {
     const std::string replica = record.in_sync;
     if (replica.empty()) return {};
     instance_.server.locate({replica});
@@ -258,18 +263,51 @@ class Promotion {
       if (peer && contains(peer->position, position)) return {};
     } while (instance_.host.pause(20ms, end));
     const auto guards = retried([&] { return instance_.manager.safeguards(within(tool_timeout)); });
-    if (!guards) return guards.error();
-    if (!guards->majority) {
-      instance_.warn(fmt::format(
-          "the in-sync replica {} lacks transactions of this server that were never acknowledged", replica));
-      return {};
-    }
-    const Record before = std::exchange(record, with_in_sync(record, ""));
-    if (const auto stored = share_record(instance_.manager, before, record, within(store_timeout)); !stored)
-      return stored;
+    if (!guards) return refusal(guards.error());
+    const auto alone = guards->majority ? release(record) : await_renunciation(record);
+    if (!alone)
+      return guards->majority ? refusal(alone.error()) : postpone_promotion(instance_, alone.error().what, deadline_);
+    record = *alone;
     instance_.warn(
-        fmt::format("{} is no longer the in-sync replica: it lacks transactions that this server has", replica));
-    return instance_.state.keep(record);
+        fmt::format("{} is no longer the in-sync replica: it may lack transactions that this server has", replica));
+    const auto kept = instance_.state.keep(record);
+    return kept ? Reply{} : refusal(kept.error());
+  }
+
+  Result<Record> release(const Record& record) {
+    const Record alone = with_in_sync(record, "");
+    const auto stored = share_record(instance_.manager, record, alone, within(store_timeout));
+    return stored ? Result<Record>(alone) : stored.error();
+  }
+
+  /// Without a majority, only the replica's node can make sure that it is never promoted: it changes the record on its
+  /// disk first. If its server is stopped, that takes a probe, which the manager runs only after this operation.
+  Result<Record> await_renunciation(const Record& record) {
+    if (const auto asked = publish(record, true); !asked) return asked.error();
+    const std::string& replica = record.in_sync;
+    for (const Time end = end_of_waiting(); instance_.host.pause(retry_pause, end);) {
+      const SeenCluster seen = check_cluster(instance_.manager, instance_.state, within(tool_timeout));
+      if (!seen.shared) continue;
+      if (*seen.shared == with_in_sync(record, "")) {
+        probe("promotion: the replica has renounced");
+        return *seen.shared;
+      }
+      const auto report = seen.reports.find(replica);
+      if (!has(seen.members, replica) || (report != seen.reports.end() && report->second.kind == Report::Kind::down))
+        break;
+    }
+    return Error{Errc::timeout,
+                 fmt::format("{} may lack transactions of this server, and must leave sync first", replica)};
+  }
+
+  /// Has a replica probed that must still leave sync. An earlier probe may have changed only its own copy of the
+  /// record.
+  void remind_replica() {
+    const auto own = instance_.state.read();
+    if (!own) return;
+    if (const auto must_leave = is_still_unproven(instance_, *own, within(tool_timeout)); must_leave && *must_leave)
+      instance_.warn_unless(instance_.manager.have_probed(own->in_sync, within(tool_timeout)),
+                            "the probe of " + own->in_sync);
   }
 
   /// A GTID that was used twice would make two databases differ without any error, hence the new server_id.

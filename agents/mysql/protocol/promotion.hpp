@@ -61,7 +61,7 @@ struct OtherNode {
 inline constexpr std::string_view
     history_rewound =
         "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)",
-    unproven_by_primary = "the primary may have acknowledged writes without this replica";
+    unproven_by_primary = "the primary may have committed writes without this replica";
 
 struct PromotionFacts {
   std::string self;

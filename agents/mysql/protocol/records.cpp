@@ -33,15 +33,14 @@ void wait_for_primary(const Instance& instance, const Record& record, Time deadl
   } while (instance.host.pause(50ms, deadline));
 }
 
-/// Returns the report of the record's primary while it is a member and serves.
-std::optional<Report> serving_primary(const Manager& manager, const Record& record, Time deadline) {
+/// Returns the report of the record's primary while it is a member.
+std::optional<Report> report_of_primary(const Manager& manager, const Record& record, Time deadline) {
   const auto members = manager.members(deadline);
   if (!members || !has(*members, record.primary)) return std::nullopt;
   const auto reports = manager.reports(deadline);
   if (!reports) return std::nullopt;
   const auto primary = reports->find(record.primary);
-  if (primary == reports->end() || primary->second.kind != Report::Kind::primary) return std::nullopt;
-  return primary->second;
+  return primary == reports->end() ? std::nullopt : std::optional(primary->second);
 }
 
 /// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
@@ -251,9 +250,12 @@ void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
                 const std::function<bool(const std::string& primary)>& confirms) {
   const auto record = instance.manager.record(deadline);
   if (!record || record->in_sync != instance.self()) return;
-  const auto primary = serving_primary(instance.manager, *record, deadline);
-  if (!primary || (when == WhenToLeave::commits_wait && !primary->stalled)) return;
-  if (confirms && !confirms(record->primary)) return;
+  const auto primary = report_of_primary(instance.manager, *record, deadline);
+  if (!primary) return;
+  if (!says_unproven(*primary, *record)) {
+    if (primary->kind != Report::Kind::primary || (when == WhenToLeave::commits_wait && !primary->stalled)) return;
+    if (confirms && !confirms(record->primary)) return;
+  }
   probe(when == WhenToLeave::commits_wait ? "renounced by a probe" : "renounced at stop");
   const Record without = with_in_sync(*record, "");
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.

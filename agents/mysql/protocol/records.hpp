@@ -63,7 +63,8 @@ enum class WhenToLeave {
   commits_wait,    // it may have been stopped while there was no primary, or just before it was recorded as in sync
 };
 /// Removes this node as the in-sync replica from the record. It stays there without a serving primary, because it may
-/// have to take over. `confirms` is asked last whether the primary really serves.
+/// have to take over, unless the primary reports that it must not. `confirms` is asked last whether the primary really
+/// serves.
 void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
                 const std::function<bool(const std::string& primary)>& confirms = {});
 

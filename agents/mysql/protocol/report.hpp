@@ -115,7 +115,7 @@ struct Report {
   std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
   std::string identity = {};              // of its database; "": unknown
   bool sync_unproven =
-      false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
+      false;  // primary: it may have committed writes without the in-sync replica, which must not take over
   std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
   std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
   CheckReport checks = {};

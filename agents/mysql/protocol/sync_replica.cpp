@@ -67,9 +67,10 @@ void ReplicaSync::decide(Time now, SyncEffects& out) {
     view_.set_source(false, out);
   }
   const Report* const primary = view_.report_of(now_true.primary);
+  const bool is_named = now_true.in_sync == view_.rules.self;  // possibly with another database
+  if (is_named && primary != nullptr && says_unproven(*primary, now_true)) return leave_sync(unproven_by_primary, out);
   if (in_sync) return stay_in_sync(now, primary, out);
-  const bool replaced = now_true.in_sync == view_.rules.self;
-  if (replaced && primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(now_true.primary))
+  if (is_named && primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(now_true.primary))
     return leave_sync("the primary record refers to another database than the one on this node", out);
   // The receiver has reconnected by itself, to a primary that was restarted with new packages.
   if (view_.server.streams && view_.has_newer_primary()) return out.push_back(StopFollowing{});
@@ -92,7 +93,6 @@ void ReplicaSync::acknowledge(Time now, bool wanted, SyncEffects& out) {
 
 void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out) {
   if (!view_.server.why_incomplete.empty()) return leave_sync(view_.server.why_incomplete, out);
-  if (primary != nullptr && says_unproven(*primary, view_.record())) return leave_sync(unproven_by_primary, out);
   if (view_.server.answers && !contains(view_.server.received, received_))
     return leave_sync("a restart or reset of replication has discarded transactions that it had received", out);
   if (view_.server.streams) acknowledge(now, true, out);

@@ -81,7 +81,7 @@ std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
                     "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
                     report.outsiders, replica_word(report.release))};
   if (!report.sync_unproven) return std::nullopt;
-  return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
+  return Obstacle{fmt::format("{} may have committed writes without its replica", primary), "", true};
 }
 
 /// An in-sync replica that cannot connect has every acknowledged write, but soon one will be only on the primary.

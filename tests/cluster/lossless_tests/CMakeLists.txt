@@ -66,7 +66,8 @@ lossless_test(pacemaker --manager pacemaker
   --only kill-server power-primary switch-over replica-in-standby drain empty-disk)
 lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cut-all cut-replication-then-kill switch-over
   donor-dies)
-lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over)
+lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over
+  cold-start-ahead)
 # The witness is one of a majority, and the tests with MySQL include Pacemaker with fencing.
 set_tests_properties(lossless_majority lossless_fencing PROPERTIES LABELS all)
 # Three databases: the replica in sync loses its place behind a cut, and comes back.

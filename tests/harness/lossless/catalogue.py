@@ -56,6 +56,8 @@ ALL = (
              cold.primary_first, Promise(KEPT, KEPT)),
     Scenario("cold-start-replica-first", "both lose power; the replica returns 8 s before the primary",
              cold.replica_first, Promise(KEPT, KEPT)),
+    Scenario("cold-start-ahead", "replication is cut, both lose power, and the primary is lost again when it serves",
+             cold.primary_resumes_ahead, Promise(REFUSE, REFUSE)),
     Scenario("kill-query", "KILL QUERY of commits that wait for the replica", cuts.kill_query,
              Promise(KEPT, KEPT, says=True)),
     Scenario("switch-over", "planned switchovers", strain.switch_overs, Promise(KEPT, KEPT), databases=ANY),

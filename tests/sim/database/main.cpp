@@ -12,6 +12,7 @@ constexpr const char* rare_branches[] = {
     "promotion: the other node was fenced",
     "promotion: an administrator confirmed it",
     "promotion: the other node is silent",
+    "promotion: the replica has renounced",
     "promotion postponed",
     "release: a majority has stored the record",
     "release: the other node was fenced",

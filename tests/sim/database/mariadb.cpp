@@ -57,7 +57,6 @@ bool World::launch(int n, bool as_replica) {
   server.committed = server.log.size();
   server.loose = server.read_to = 0;
   server.waiters.clear();
-  server.unsure = false;
   server.alive = true;
   server.frozen = false;
   server.life += 1;
@@ -85,9 +84,6 @@ void World::cut_tail(int n, int primary) {
 void World::become_writable(int n) {
   Server& server = node(n).server;
   const Record& record = node(n).own;
-  const int replica = index_of(record.in_sync);
-  server.unsure = plan_.mode != Mode::majority && replica >= 0 && !server.log.empty() &&
-                  !has_trx(replica, server.log.back().id, false);
   server.read_only = server.is_opened = server.is_locked = false;
   server.has_lost_rows = false;  // its tables are now the true ones
   server.epoch = record.epoch;

@@ -13,7 +13,7 @@ void adjust_to_scenario(Plan& plan) {
   const bool fences = scenario == unknown_safeguards || scenario == fenced_node_returns;
   const bool is_pair = scenario == forced_release || scenario == split_pair || scenario == banned_with_newer_record ||
                        (scenario == mistaken_force && plan.mode == Mode::pair);
-  plan.mode = fences ? Mode::fencing : is_pair ? Mode::pair : Mode::majority;
+  if (scenario != primary_resumes) plan.mode = fences ? Mode::fencing : is_pair ? Mode::pair : Mode::majority;
   if (plan.mode != Mode::majority) plan.nodes = 2;
   if (scenario == late_acknowledger) plan.nodes = 3;
   if (plan.mode == Mode::pair) plan.loses_stores = false;
@@ -142,12 +142,18 @@ void World::play_outsider_acknowledges(int n, int replica) {
   run_for(6s);
 }
 
-/// Both machines lose power while commits wait that the replica has not received. Crash recovery commits them.
+/// Both machines lose power while commits wait that the replica has not received. Crash recovery commits them. The
+/// replica's server may not start again for a while.
 void World::play_primary_resumes(int n, int replica) {
   cut_for(20s, ways_of(n), true);
   if (!run_until(1s, [&] { return !node(n).server.waiters.empty(); })) return;
+  const std::string identity = node(n).server.identity;  // it may boot with a new disk
   for (const int each : {n, replica}) cluster_.power_off(each, 500ms);
+  node(replica).server.is_damaged = plan_.mode != Mode::majority && dice_.chance(1, 2);
   if (run_until(20s, [&] { return primary() == n; })) count("scenario: a primary resumes ahead of its replica");
+  if (node(n).server.identity == identity && !run_until(60s, [&] { return primary() >= 0; }))
+    fail("the primary waits for its replica for ever", false);
+  node(replica).server.is_damaged = false;
   run_for(3s);
 }
 

@@ -153,7 +153,6 @@ void World::clients_read() {
   for (int n = 0; n < databases_; ++n) {
     Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || !node(n).is_promoted) continue;
-    if (server.unsure) continue;
     for (; server.read_to < server.committed; ++server.read_to) {
       const std::uint64_t id = server.log[server.read_to].id;
       if (!excused_.contains(id)) read_.insert(id);
@@ -174,7 +173,6 @@ void World::acknowledged(int n, const Trx& trx) {
   if (here.server.epoch > newest_acking_epoch_)
     std::tie(newest_acking_epoch_, newest_acker_) = std::pair(here.server.epoch, n);
   ledger_.insert(trx.id);
-  here.server.unsure = false;
 }
 
 void World::excuse(std::uint64_t id) {

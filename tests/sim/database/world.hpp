@@ -95,7 +95,6 @@ struct Server {
   bool is_opened = false;                // a replica is writable, but clients do not know its address
   bool is_unguarded = false;             // an administrator has turned the source off
   std::size_t read_to = 0;               // clients have read log[0...read_to)
-  bool unsure = false;  // promoted although its in-sync replica did not answer: what clients read is not guaranteed
   Receiver receiver;
   bool applier = false, applier_failed = false, applying = false;
   bool applies_files = false;  // by file and position
