@@ -31,6 +31,13 @@ Client client_of(const TcpConnection& connection) {
   return {.service = connection.local.port, .ip = connection.remote.ip, .port = connection.remote.port};
 }
 
+/// In these states the client has seen the end, and the kernel may keep too little of the connection for a reset.
+bool has_ended(TcpTable& table, const TcpConnection& connection) {
+  const auto now = table.refresh(connection);
+  if (!now) return now.error().code == Errc::not_found;
+  return now->state == TcpState::time_wait || now->state == TcpState::fin_wait_2;
+}
+
 /// Returns their number. The errors are those of TcpTable::reset().
 Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
   using enum TcpState;
@@ -40,14 +47,15 @@ Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
       *table, ip, {established, syn_sent, syn_received, fin_wait_1, fin_wait_2, close_wait, last_ack, closing});
   if (!all) return all.error();
   std::size_t reset = 0;
+  std::optional<Error> failure;
   for (const TcpConnection& each : *all) {
     const auto done = table->reset(each);
-    // A connection that has just reached TIME-WAIT cannot be reset either, which must not spare the others.
-    if (!done && each.state == established && done.error().code != Errc::not_found)
-      if (const auto now = table->refresh(each); now && now->state == established) return done.error();
-    if (done) ++reset;
+    if (done)
+      ++reset;
+    else if (done.error().code != Errc::not_found && !has_ended(*table, each))
+      failure = done.error();
   }
-  return reset;
+  return failure ? Result<std::size_t>(*failure) : reset;
 }
 
 /// The kernel sends no reset for a handshake that is incomplete here, although the client may have completed it.
@@ -69,6 +77,7 @@ std::vector<SessionSource> databases_to_drain(Call& call) {
   }
   const Time end = boot_time() + std::min(offer_timeout, call.left() / 4);
   std::erase_if(*all, [&](const SessionSource& each) { return !ask_for_sessions(each, end); });
+  if (boot_time() >= end) call.log().warning("the helper of a database does not answer; its clients are not drained");
   return *all;
 }
 

@@ -82,11 +82,13 @@ class SharedList {
   SharedList(const Environment& env, std::string name, bool includes_self = false)
       : env_(env), name_(std::move(name)), includes_self_(includes_self) {}
 
-  /// Returns this node's copy, and deletes it, so that a helper that is started later does not use it again.
-  std::string take(Time deadline) {
+  /// Returns this node's copy, and deletes it, so that a helper that is started later does not use it again. "": there
+  /// is none.
+  Result<std::string> take(Time deadline) {
     const std::string self = attributes_.local_node(deadline);
     const auto list = attributes_.transient(name_, self, deadline);
-    if (!list || list->empty()) return {};
+    if (!list && list.error().code == Errc::not_found) return std::string{};
+    if (!list || list->empty()) return list;
     static_cast<void>(attributes_.delete_transient(name_, self, deadline));
     return *list;
   }
@@ -162,9 +164,7 @@ class Tickler {
   }
 
   void run(const std::stop_token& stop) {
-    const auto inherited = parse_clients(shares_connections_ ? connections_.take(soon()) : "", options_.ip.family);
-    if (!inherited.empty())
-      call_.log().info("notifying {} that {} has moved", plural(inherited.size(), "client"), to_text(options_.ip));
+    const std::vector<Client> inherited = inherit_connections();
     for (std::int64_t round = 0; !stop.stop_requested(); ++round) {
       const Deadline next = Deadline::in(period);
       if (round < rounds) notify(inherited, round % 2 == 0 ? TickleKind::ack : TickleKind::syn_ack);
@@ -185,6 +185,18 @@ class Tickler {
 
  private:
   static Time soon() { return boot_time() + tool_timeout; }
+
+  std::vector<Client> inherit_connections() {
+    if (!shares_connections_) return {};
+    auto list = connections_.take(soon());
+    for (int attempt = 1; !list && attempt < rounds && pause_for(period / rounds, never); ++attempt)
+      list = connections_.take(soon());
+    if (!list) call_.log().warning("{}; some clients may have to wait for their own timeouts", list.error().what);
+    auto clients = parse_clients(list ? *list : "", options_.ip.family);
+    if (!clients.empty())
+      call_.log().info("notifying {} that {} has moved", plural(clients.size(), "client"), to_text(options_.ip));
+    return clients;
+  }
 
   void notify(const std::vector<Client>& clients, TickleKind kind) {
     std::optional<TickleSocket> socket;
@@ -216,7 +228,8 @@ class Tickler {
 
   /// The hosts also join this node's list, because it may fail before it has notified them.
   void inherit_hosts() {
-    const std::string given = shared_hosts_.take(soon());
+    const auto taken = shared_hosts_.take(soon());
+    const std::string given = taken ? *taken : "";  // it is read again, and this node's own list serves meanwhile
     awaits_hosts_ = given.empty();
     ClientHosts inherited;
     note(inherited, parse_clients(given + " " + std::exchange(own_hosts_, ""), options_.ip.family));
