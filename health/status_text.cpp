@@ -82,7 +82,7 @@ std::vector<std::string> problems(const StatusView& view, bool of_links) {
 bool has_stranded_clients(const StatusView& view) {
   for (const DatabaseView& database : view.databases)
     for (const auto& [node, client] : database.clients.all)
-      if (node != database.primary && client.use == mysql::Client::Use::bypasses) return true;
+      if (node != database.primary && client.has_wrong_address()) return true;
   return false;
 }
 
@@ -108,7 +108,7 @@ Json client_json(const mysql::ClientOnNode& each) {
           {"node", each.node},
           {"address", client.address},
           {"writes", client.use != mysql::Client::Use::connects},
-          {"wrong_address", client.use == mysql::Client::Use::bypasses}};
+          {"wrong_address", client.has_wrong_address()}};
 }
 
 Json database_json(const DatabaseView& database) {

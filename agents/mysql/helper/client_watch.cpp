@@ -18,7 +18,7 @@ constexpr Duration list_changes_every = 5s, shut_out_shown = 10s;
 
 std::string only_bypassing(const std::string& list) {
   std::vector<Client> all = parse_clients(list);
-  std::erase_if(all, [](const Client& each) { return each.use != Client::Use::bypasses; });
+  std::erase_if(all, [](const Client& each) { return !each.has_wrong_address(); });
   return to_string(all);
 }
 
@@ -34,16 +34,18 @@ ClientWatch::ClientWatch(LocalInstance& instance, HelperLog& log)
 void ClientWatch::step(SeenServer& seen, const SyncCoordinator& sync) {
   if (const auto answer = worker_.answer()) collect(*answer);
   const Time now = boot_time();
-  const std::uint64_t own_writes = instance_.server.sampler().own_position();
-  const bool is_due = now >= next_census_ || (!seen.writable && own_writes != own_writes_);
+  const std::uint64_t times = instance_.server.sampler().times_written_to();
+  const bool was_written_to = times != times_written_to_, is_due = now >= next_census_ || was_written_to;
   if (is_due && seen.answers && !seen.at_max_connections && !worker_.is_busy()) {
     forget_changed(seen, sync);
     begun_ = now;
-    own_writes_ = own_writes;
+    times_written_to_ = times;
     // Only a new process uses this object, and keeps it for the later questions.
     const auto census =
         std::make_shared<ClientCensus>(instance_.settings, instance_.manager, parse_clients(report_.list));
-    worker_.ask("", [census](const std::string&) { return wire::encode(census->take(Deadline::in(census_timeout))); });
+    worker_.ask(was_written_to ? "written to" : "", [census](const std::string& news) {
+      return wire::encode(census->take(!news.empty(), Deadline::in(census_timeout)));
+    });
   }
   // The names are needed until their writes have been removed and reviewed.
   if (seen.archives != Archives::none || !(seen.writable || seen.streams)) troubled_ = now;
@@ -64,7 +66,6 @@ void ClientWatch::collect(const Result<std::string>& answer) {
     if (shut_out_.size() > known)
       log_.report_undone(fmt::format("{} wrote to this replica, and was shut out", named(outcome.shut_out)));
     if (!outcome.done.empty()) log_.say(Level::warning, "to stop writes to this replica: " + named(outcome.done));
-    instance_.server.sampler().note_written_to();
     troubled_ = next_census_ = now;
   }
   if (outcome.report) {

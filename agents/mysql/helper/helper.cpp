@@ -165,7 +165,8 @@ class Helper {
   /// Returns whether a replica had been opened for writers. The sample is outdated then.
   bool close_if_opened(const SeenServer& seen) {
     const bool was_opened = guard_.close_if_opened(seen);
-    if (instance_.server.sampler().take_was_written_to() || was_opened) jobs_.note_writes();
+    const std::uint64_t times = instance_.server.sampler().times_written_to();
+    if (std::exchange(times_written_to_, times) != times || was_opened) jobs_.note_writes();
     return was_opened;
   }
 
@@ -233,6 +234,7 @@ class Helper {
   InstanceState state_ = InstanceState::starting;  // at the last sample
   Time since_{};
   bool is_new_state_ = false;
+  std::uint64_t times_written_to_ = 0;
 
   Supervisor supervisor_;
   const SyncCoordinator& sync_ = supervisor_.sync();

@@ -15,26 +15,44 @@ namespace {
 
 constexpr Duration client_rules_valid = 60s, privileges_valid = 5s;
 
+using Activity = ClientSample::Activity;
+
+/// Handler_prepare grows when a commit goes to both InnoDB and the binary log. Reads, temporary tables, FLUSH and
+/// refused writes leave it alone.
+std::string write_counters(bool with_rows) {
+  return with_rows ? "'Handler_prepare', 'Handler_write', 'Handler_update', 'Handler_delete'" : "'Handler_prepare'";
+}
+
+std::uint64_t count_in(const sql::Table& table, std::size_t row) {
+  return parse_int<std::uint64_t>(table.text(row, "n")).value_or(0);
+}
+
 bool is_refusal(const Error& error) {
   return error.code == Errc::invalid || error.code == Errc::permission;
 }
 
 }  // namespace
 
-ClientCensus::Outcome ClientCensus::take(Deadline deadline) {
+ClientCensus::Outcome ClientCensus::take(bool was_written_to, Deadline deadline) {
   Outcome outcome;
-  if (const auto counted = count(outcome, deadline); !counted) outcome.failure = words_for_report(counted.error().what);
+  if (const auto counted = count(was_written_to, outcome, deadline); !counted)
+    outcome.failure = words_for_report(counted.error().what);
   return outcome;
 }
 
-Result<void> ClientCensus::count(Outcome& outcome, Deadline deadline) {
+Result<void> ClientCensus::count(bool was_written_to, Outcome& outcome, Deadline deadline) {
   auto server = LocalServer::connect(settings_, deadline, false);
   if (!server) return server.error();
   const auto facts = server->ask(
-      "SELECT @@global.read_only AS closed, @@global.port AS port, @@global.skip_name_resolve AS numbers", deadline);
+      "SELECT @@global.read_only AS closed, @@global.port AS port, @@global.skip_name_resolve AS numbers, "
+      "@@global.log_output AS logs",
+      deadline);
   if (!facts) return facts.error();
   ClientSample sample{.at = boot_time(), .writable = facts->text(0, "closed") == "0"};
-  const bool is_replica = std::exchange(was_read_only_, !sample.writable) && !sample.writable;
+  const bool is_replica = !sample.writable;
+  // The rows of log tables would make readers look like writers, and so would MySQL's internal temporary tables.
+  const bool counts_rows = !server->dialect().is_mysql() && !has(split(facts->text(0, "logs"), ','), "TABLE");
+  if (std::exchange(counts_rows_, counts_rows) != counts_rows) tracker_.forget_samples();
   // A sample without counters between two others would make all earlier writes look new.
   const auto counted = read_counters(*server, sample, deadline);
   if (!counted && (has_counters_ || !is_refusal(counted.error()))) return counted;
@@ -46,13 +64,15 @@ Result<void> ClientCensus::count(Outcome& outcome, Deadline deadline) {
       add_addresses(*sessions, parse_int<std::uint16_t>(facts->text(0, "port")).value_or(0), sample, deadline);
   const auto ruled =
       sample.accounts.empty() && tracker_.clients(rules_).empty() ? Result<void>() : read_rules(deadline);
-  if (const auto writers = tracker_.add(std::move(sample), rules_); is_replica && !writers.empty())
-    if (const auto shut = shut_out(*server, writers, outcome, deadline); !shut) return shut;
+  if (const auto read = read_session_counters(*server, sample, deadline); !read) return read;
+  tracker_.add(std::move(sample), rules_);
+  if (was_written_to || !tracker_.active_on_replica(&Activity::commits).empty())
+    if (const auto shut = shut_out(*server, outcome, deadline); !shut) return shut;
   if (!ruled) return ruled;
-  if (was_read_only_ && !is_id_noted_) is_id_noted_ = note_read_only_id(*server, settings_, deadline).has_value();
+  if (is_replica && !is_id_noted_) is_id_noted_ = note_read_only_id(*server, settings_, deadline).has_value();
 
   if (boot_time() >= next_privileges_) {
-    if (const Revocations mark(settings_); !was_read_only_ && mark.is_set())
+    if (const Revocations mark(settings_); !is_replica && mark.is_set())
       if (const auto removed = mark.remove(); !removed) return removed;
     const auto accounts = privileged_accounts(checked_server(*server, settings_, deadline));
     if (!accounts) return accounts.error();
@@ -67,7 +87,7 @@ Result<void> ClientCensus::count(Outcome& outcome, Deadline deadline) {
   report.has_more = all.size() > reported_clients_max;
   if (report.has_more) all.resize(reported_clients_max);
   report.list = to_string(all);
-  if (!all.empty() && all.front().use == Client::Use::bypasses) report.address = client_name(rules_.address);
+  if (!all.empty() && all.front().has_wrong_address()) report.address = client_name(rules_.address);
   if (!counted || !located) report.unknown = words_for_report((counted ? located : counted).error().what);
   report.privileged = privileged_;
   return {};
@@ -83,18 +103,13 @@ std::optional<ClientAccount> ClientCensus::client_of(const std::string& user, co
   return ClientAccount{user, is_local ? std::string(local_client) : host};
 }
 
-/// Handler_prepare grows when a commit goes to both InnoDB and the binary log. Reads, temporary tables, FLUSH and
-/// refused writes leave it alone.
 Result<void> ClientCensus::read_counters(LocalServer& server, ClientSample& sample, Deadline deadline) const {
-  const auto add = [&](const sql::Table& table, std::uint64_t ClientSample::Activity::*counter) {
-    for (std::size_t row = 0; row < table.rows.size(); ++row)
-      if (const auto account = client_of(table.text(row, "USER"), table.text(row, "HOST")))
-        sample.accounts[*account].*counter += parse_int<std::uint64_t>(table.text(row, "n")).value_or(0);
-  };
   // In this order, a session whose write is counted is either counted as ended, or was open a moment ago.
   const auto writes = server.ask(
-      "SELECT USER, HOST, VARIABLE_VALUE AS n FROM performance_schema.status_by_account WHERE VARIABLE_NAME = "
-      "'Handler_prepare'",
+      fmt::format(
+          "SELECT USER, HOST, VARIABLE_NAME AS name, VARIABLE_VALUE AS n FROM performance_schema.status_by_account "
+          "WHERE VARIABLE_NAME IN ({}, 'Binlog_bytes_written')",
+          write_counters(counts_rows_)),
       deadline);
   if (!writes) return writes.error();
   const auto ended = server.ask(
@@ -102,8 +117,44 @@ Result<void> ClientCensus::read_counters(LocalServer& server, ClientSample& samp
   if (!ended) return ended.error();
   if (ended->rows.empty())  // it would have the agent's own account
     return Error{Errc::invalid, "its performance schema has no accounts, so short connections and writes are not seen"};
-  add(*writes, &ClientSample::Activity::writes);
-  add(*ended, &ClientSample::Activity::ended);
+  const auto aborted = ask_status(server.connection(), server.dialect(), "aborted_connects", deadline);
+  if (!aborted) return aborted.error();
+  sample.aborted = parse_int<std::uint64_t>(aborted->value()).value_or(0);
+  const auto add = [&](const sql::Table& table, std::size_t row, std::uint64_t Activity::*counter) {
+    if (const auto account = client_of(table.text(row, "USER"), table.text(row, "HOST")))
+      sample.accounts[*account].*counter += count_in(table, row);
+  };
+  for (std::size_t row = 0; row < writes->rows.size(); ++row) {
+    const std::string name = writes->text(row, "name");
+    add(*writes, row,
+        name == "Handler_prepare"        ? &Activity::commits
+        : name == "Binlog_bytes_written" ? &Activity::logged
+                                         : &Activity::rows);
+  }
+  for (std::size_t row = 0; row < ended->rows.size(); ++row) {
+    add(*ended, row, &Activity::ended);
+    sample.ended[ended->text(row, "HOST")] += count_in(*ended, row);
+  }
+  return {};
+}
+
+/// This visits every session, so it is asked only while an account that writes is connected to a node's own address.
+Result<void> ClientCensus::read_session_counters(LocalServer& server, ClientSample& sample, Deadline deadline) const {
+  std::map<std::string, ClientSample::Session*> doubtful;
+  for (auto& [account, activity] : sample.accounts)
+    if (sample.writable && activity.writes() > 0 && account.host != local_client)
+      for (auto& [id, session] : activity.open)
+        if (rules_.forbids_writes(account, session.address)) doubtful[id] = &session;
+  if (doubtful.empty()) return {};
+  const auto writes = server.ask(fmt::format("SELECT STRAIGHT_JOIN PROCESSLIST_ID AS id, VARIABLE_VALUE AS n FROM "
+                                             "performance_schema.status_by_thread JOIN "
+                                             "performance_schema.threads USING (THREAD_ID) WHERE VARIABLE_NAME IN ({})",
+                                             write_counters(counts_rows_)),
+                                 deadline);
+  if (!writes) return writes.error();
+  for (std::size_t row = 0; row < writes->rows.size(); ++row)
+    if (const auto found = doubtful.find(writes->text(row, "id")); found != doubtful.end())
+      found->second->writes += count_in(*writes, row);
   return {};
 }
 
@@ -164,8 +215,8 @@ Result<void> ClientCensus::add_addresses(const std::vector<OpenSession>& session
     }
   }
   for (const OpenSession& each : sessions)
-    sample.accounts[each.account].addresses.insert(is_remote(each) ? addresses[{each.account.host, each.port}]
-                                                                   : each.account.host);
+    sample.accounts[each.account].open[each.id].address =
+        is_remote(each) ? addresses[{each.account.host, each.port}] : each.account.host;
   if (!closed_) {
     auto watch = net::ClosedConnections::watch(port);
     if (!watch) return sample.accounts.empty() ? Result<void>() : watch.error();
@@ -193,16 +244,33 @@ Result<void> ClientCensus::read_rules(Deadline deadline) {
   return {};
 }
 
+/// Only commits prove who has written. Otherwise it is whoever has the privilege, and the strongest trace of a write.
+/// A change of the schema in a short session leaves none but that session.
+std::vector<ClientAccount> ClientCensus::find_writers(const std::vector<PrivilegedAccount>& privileged) const {
+  if (auto proven = tracker_.active_on_replica(&Activity::commits); !proven.empty()) return proven;
+  const bool has_roles = std::ranges::any_of(privileged, &PrivilegedAccount::is_role);
+  for (const auto trace : {&Activity::logged, &Activity::rows, &Activity::ended}) {
+    const std::vector<ClientAccount> active = tracker_.active_on_replica(trace);
+    std::vector<ClientAccount> able;
+    for (const ClientAccount& each : active)
+      if (std::ranges::count(privileged, each.user, &PrivilegedAccount::user) > 0) able.push_back(each);
+    if (!able.empty()) return able;
+    if (has_roles && !active.empty()) return active;
+  }
+  return {};
+}
+
 /// Ending a session does not stop a client that connects again, and init_connect does not apply to these accounts. So
 /// they lose their privilege on this server. Nothing has to give it back, because it has no use on a primary.
-Result<void> ClientCensus::shut_out(LocalServer& server, const std::vector<ClientAccount>& writers, Outcome& outcome,
-                                    Deadline deadline) {
+Result<void> ClientCensus::shut_out(LocalServer& server, Outcome& outcome, Deadline deadline) {
+  const auto accounts = privileged_accounts(checked_server(server, settings_, deadline));
+  const std::vector<ClientAccount> writers = find_writers(accounts ? *accounts : std::vector<PrivilegedAccount>{});
+  if (writers.empty()) return accounts ? Result<void>() : accounts.error();
   std::vector<std::string> users;
   for (const ClientAccount& each : writers) users.push_back(each.user);
   const auto say = [](std::vector<std::string>& list, const std::string& text) {
     if (list.size() <= named_max) list.push_back(words_for_report(text));
   };
-  auto accounts = privileged_accounts(checked_server(server, settings_, deadline));
   Result<void> revoked = accounts ? server.run("SET SESSION sql_log_bin=0", deadline) : accounts.error();
   std::vector<std::string> statements;
   if (revoked) {

@@ -30,8 +30,9 @@ class ClientCensus {
   ClientCensus(const Settings& settings, const ClusterManager& manager, const std::vector<Client>& known)
       : settings_(settings), manager_(manager), tracker_(boot_time(), known) {}
 
-  /// It logs in each time, so that it keeps none of the server's connections.
-  Outcome take(Deadline deadline);
+  /// It logs in each time, so that it keeps none of the server's connections. `was_written_to`: this replica has logged
+  /// a transaction of its own since the last call.
+  Outcome take(bool was_written_to, Deadline deadline);
 
  private:
   struct OpenSession {
@@ -39,17 +40,18 @@ class ClientCensus {
     ClientAccount account;
     std::uint16_t port = 0;  // on the client's host; 0: it uses the socket
   };
-  Result<void> count(Outcome& outcome, Deadline deadline);
+  Result<void> count(bool was_written_to, Outcome& outcome, Deadline deadline);
   std::optional<ClientAccount> client_of(const std::string& user, const std::string& host) const;
   Result<void> read_counters(LocalServer& server, ClientSample& sample, Deadline deadline) const;
+  Result<void> read_session_counters(LocalServer& server, ClientSample& sample, Deadline deadline) const;
   Result<std::vector<OpenSession>> read_sessions(LocalServer& server, Deadline deadline) const;
   void read_host_names(LocalServer& server, Deadline deadline);
   std::string host_of(const std::string& address) const;
   Result<void> add_addresses(const std::vector<OpenSession>& sessions, std::uint16_t port, ClientSample& sample,
                              Deadline deadline);
   Result<void> read_rules(Deadline deadline);
-  Result<void> shut_out(LocalServer& server, const std::vector<ClientAccount>& writers, Outcome& outcome,
-                        Deadline deadline);
+  std::vector<ClientAccount> find_writers(const std::vector<PrivilegedAccount>& privileged) const;
+  Result<void> shut_out(LocalServer& server, Outcome& outcome, Deadline deadline);
 
   const Settings& settings_;
   const ClusterManager& manager_;
@@ -59,7 +61,7 @@ class ClientCensus {
   std::map<std::string, std::string> host_names_;  // by address, as the server has looked them up
   std::string privileged_;
   Time next_rules_{}, next_privileges_{};
-  bool was_read_only_ = false, has_counters_ = false, is_id_noted_ = false;
+  bool counts_rows_ = false, has_counters_ = false, is_id_noted_ = false;
 };
 
 }  // namespace systole::mysql

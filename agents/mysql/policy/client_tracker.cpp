@@ -13,45 +13,57 @@ namespace {
 
 constexpr Duration write_remembered = 1h, cured_after = 3s, doubted_after = 10s;
 
-ClientSample::Activity activity_in(const ClientSample& sample, const ClientAccount& account) {
-  const auto found = sample.accounts.find(account);
-  return found == sample.accounts.end() ? ClientSample::Activity{} : found->second;
+constexpr std::size_t samples_kept = 5;
+
+/// Returns an empty value for a missing key.
+template <class Key, class Value>
+const Value& entry_of(const std::map<Key, Value>& all, const Key& key) {
+  static const Value none{};
+  const auto found = all.find(key);
+  return found == all.end() ? none : found->second;
 }
 
 bool is_node_address(const std::string& address, const ClientRules& rules) {
   return !address.empty() && !has(rules.managed, address);
 }
 
-bool must_use_address(const ClientAccount& account, const ClientRules& rules) {
-  const std::string name = account.user + "@" + account.host;
-  return !rules.address.empty() && std::ranges::none_of(rules.direct, [&](const std::string& pattern) {
-    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
-  });
-}
-
 }  // namespace
+
+bool ClientRules::forbids_writes(const ClientAccount& account, const std::string& through) const {
+  const std::string name = account.user + "@" + account.host;
+  const auto matches = [&](const std::string& pattern) { return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0; };
+  return !address.empty() && is_node_address(through, *this) && std::ranges::none_of(direct, matches);
+}
 
 ClientTracker::ClientTracker(Time now, const std::vector<Client>& known) {
   for (const Client& each : known)
-    if (each.use == Client::Use::bypasses) routes_[{each.user, each.host}][each.address] = {now, now};
+    if (each.has_wrong_address())
+      routes_[{each.user, each.host}][each.address] = {
+          .used = now, .written = now, .is_mixed = each.use == Client::Use::mixes};
 }
 
-std::vector<ClientAccount> ClientTracker::add(ClientSample sample, const ClientRules& rules) {
-  before_ = std::exchange(present_, std::exchange(next_, std::move(sample)));
-  if (!present_) return {};
-  for (const auto& [account, activity] : present_->accounts) note_activity(account, rules);
+void ClientTracker::add(ClientSample sample, const ClientRules& rules) {
+  samples_.push_front(std::move(sample));
+  if (samples_.size() > samples_kept) samples_.pop_back();
+  if (samples_.size() < 2) return;
+  for (const auto& [account, activity] : present().accounts) note_activity(account, rules);
   forget_old();
-  std::vector<ClientAccount> writers;
-  for (const auto& [account, activity] : next_->accounts)
-    if (activity.writes > activity_in(*present_, account).writes) writers.push_back(account);
-  return writers;
+}
+
+std::vector<ClientAccount> ClientTracker::active_on_replica(std::uint64_t ClientSample::Activity::*counter) const {
+  if (samples_.size() < 2 || samples_.front().writable || present().writable) return {};
+  const ClientSample& first = previous().writable ? present() : previous();
+  std::vector<ClientAccount> all;
+  for (const auto& [account, activity] : samples_.front().accounts)
+    if (activity.*counter > entry_of(first.accounts, account).*counter) all.push_back(account);
+  return all;
 }
 
 /// Returns the addresses through which the host has made enough connections to explain those of one account.
 std::set<std::string> ClientTracker::addresses_of_ended(const std::string& host, std::uint64_t count) const {
   if (host == local_client) return {host};
   std::map<std::string, std::uint64_t> sums;
-  for (const ClientSample* const sample : {&*before_, &*present_, &*next_}) {
+  for (const ClientSample* const sample : {&previous(), &present(), &samples_.front()}) {
     if (!sample->closed) return {};
     if (const auto found = sample->closed->find(host); found != sample->closed->end())
       for (const auto& [address, closed] : found->second) sums[address] += closed;
@@ -62,15 +74,45 @@ std::set<std::string> ClientTracker::addresses_of_ended(const std::string& host,
   return possible;
 }
 
+/// Returns the addresses at which more connections of the host have just ended than anything explains but short
+/// sessions of this account. What such a session has done is unknown.
+std::set<std::string> ClientTracker::proven_addresses(const ClientAccount& account) const {
+  if (samples_.size() < samples_kept || !present().closed) return {};
+  const auto ended_by_others = [&](const ClientSample& sample) {
+    return entry_of(sample.ended, account.host) - entry_of(sample.accounts, account).ended + sample.aborted;
+  };
+  const std::uint64_t first = ended_by_others(samples_[3]), last = ended_by_others(samples_.front());
+  if (last < first) return {};  // FLUSH STATUS
+  const auto open_in = [&](std::size_t age) -> const auto& {
+    return entry_of(samples_[age].accounts, account).open;
+  };
+  std::map<std::string, std::uint64_t> long_sessions;  // that have ended, by address
+  for (std::size_t age = 1; age + 1 < samples_kept; ++age)
+    for (const auto& [id, session] : open_in(age))
+      if (open_in(age + 1).contains(id) && !open_in(age - 1).contains(id)) ++long_sessions[session.address];
+  std::set<std::string> proven;
+  for (const auto& [address, closed] : entry_of(*present().closed, account.host))
+    if (closed > last - first + long_sessions[address] + long_sessions[""]) proven.insert(address);
+  return proven;
+}
+
 void ClientTracker::note_activity(const ClientAccount& account, const ClientRules& rules) {
-  const ClientSample::Activity now = activity_in(*present_, account),
-                               before = before_ ? activity_in(*before_, account) : now;
+  const auto &now = entry_of(present().accounts, account), &before = entry_of(previous().accounts, account);
+  const bool wrote = present().writable && now.writes() > before.writes();
   const auto is_managed = [&](const std::string& address) { return has(rules.managed, address); };
   auto& routes = routes_[account];
-  std::set<std::string> used = now.addresses;
+  std::set<std::string> used, written;
+  for (const auto& [id, session] : now.open) {
+    used.insert(session.address);
+    if (session.writes > entry_of(before.open, id).writes) written.insert(session.address);
+  }
   bool may_be_right = false;
   if (now.ended > before.ended) {
-    used.insert(before.addresses.begin(), before.addresses.end());
+    for (const auto& [id, session] : before.open) used.insert(session.address);
+    for (const std::string& address : proven_addresses(account)) {
+      used.insert(address);
+      if (wrote) written.insert(address);
+    }
     const std::set<std::string> possible = addresses_of_ended(account.host, now.ended - before.ended);
     may_be_right = std::ranges::any_of(possible, is_managed);
     used.insert(possible.size() == 1 ? *possible.begin() : "");
@@ -81,19 +123,21 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
       if (is_managed(address) && (used.empty() || route.written)) used.insert(address);
     if (used.empty()) used.insert("");
   }
-  // An application may write through the cluster's address, and read through those of the nodes.
-  const bool wrote = present_->writable && now.writes > before.writes, is_right = std::ranges::any_of(used, is_managed);
+  // An application may write through the cluster's address, and keep sessions for reading at those of the nodes.
+  const bool is_right = std::ranges::any_of(used, is_managed);
   for (const std::string& address : used) {
     Route& route = routes[address];
-    route.used = present_->at;
-    if (wrote && is_managed(address) == is_right)
-      route = {present_->at, present_->at, may_be_right, std::min(route.first_written, present_->at)};
+    route.used = present().at;
+    if (!written.contains(address) && !(wrote && is_managed(address) == is_right)) continue;
+    route.written = route.used;
+    route.first_written = std::min(route.first_written, route.used);
+    route.host_used_both = may_be_right;
   }
   if (wrote && is_right) note_cure(account, rules);
   if (!wrote || !may_be_right || !used.contains("")) return;
   // Its host has begun to use the right address, and the connections to the wrong one may be those of a monitor.
   for (auto& [address, route] : routes)
-    if (route.written && !route.host_used_both && present_->at - *route.written >= doubted_after) route.written.reset();
+    if (route.written && !route.host_used_both && present().at - *route.written >= doubted_after) route.written.reset();
 }
 
 /// A client on this machine has another host when it no longer uses the socket. Writes through the cluster's address
@@ -106,21 +150,22 @@ void ClientTracker::note_cure(const ClientAccount& account, const ClientRules& r
   if (has(rules.own_hosts, account.host)) hosts.emplace_back(local_client);
   for (const std::string& host : hosts) {
     auto& routes = routes_[{account.user, host}];
-    for (auto& [address, route] : routes)
-      if (is_node_address(address, rules) && route.written && present_->at - *route.written >= cured_after &&
-          *route.written - cured_after < right_since)
-        route.written.reset();
+    for (auto& [address, route] : routes) {
+      if (!is_node_address(address, rules) || !route.written) continue;
+      route.is_mixed = *route.written - cured_after >= right_since;
+      if (!route.is_mixed && present().at - *route.written >= cured_after) route.written.reset();
+    }
   }
 }
 
 /// A client that a former primary has kept cannot write any more, which does not make it a reader.
 void ClientTracker::forget_old() {
-  const Time now = present_->at;
+  const Time now = present().at;
   for (auto& [account, routes] : routes_) {
     std::erase_if(routes, [&](const auto& each) { return now - each.second.used >= client_remembered; });
     if (routes.size() > 1) routes.erase("");
     for (auto& [address, route] : routes)
-      if (present_->writable && route.written && now - *route.written >= write_remembered) route.written.reset();
+      if (present().writable && route.written && now - *route.written >= write_remembered) route.written.reset();
   }
   std::erase_if(routes_, [](const auto& each) { return each.second.empty(); });
 }
@@ -130,8 +175,12 @@ std::vector<Client> ClientTracker::clients(const ClientRules& rules) const {
   std::vector<Client> all;
   for (const auto& [account, routes] : routes_)
     for (const auto& [address, route] : routes) {
-      const bool is_wrong = is_node_address(address, rules) && must_use_address(account, rules);
-      all.push_back({account.user, account.host, address, !route.written ? connects : is_wrong ? bypasses : writes});
+      const bool is_wrong = rules.forbids_writes(account, address);
+      all.push_back({account.user, account.host, address,
+                     !route.written   ? connects
+                     : !is_wrong      ? writes
+                     : route.is_mixed ? mixes
+                                      : bypasses});
     }
   std::ranges::stable_sort(all, std::ranges::greater{}, &Client::use);
   return all;

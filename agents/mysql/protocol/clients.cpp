@@ -14,14 +14,15 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::size_t client_name_bytes_max = 48;
-constexpr std::array<std::string_view, 3> use_letters{"c", "w", "b"};  // in the order of the enumeration
+constexpr std::array<std::string_view, 4> use_letters{"c", "w", "m", "b"};  // in the order of the enumeration
 
 /// Returns "a@b (through c) and 2 more"; "" if no client bypasses the address on this node.
 std::string bypassing_on(const KnownClients& clients, const std::string& node, std::size_t most) {
   std::vector<std::string> all;
   for (const auto& [its_node, client] : clients.all)
-    if (its_node == node && client.use == Client::Use::bypasses)
-      all.push_back(fmt::format("{}@{} (through {})", client.user, client.host, client.address));
+    if (its_node == node && client.has_wrong_address())
+      all.push_back(fmt::format("{}@{} ({}through {})", client.user, client.host,
+                                client.use == Client::Use::mixes ? "partly " : "", client.address));
   const std::size_t count = all.size();
   all.resize(std::min(count, most));
   return join(all, ", ") + (count > most ? fmt::format(" and {} more", count - most) : "");
@@ -75,7 +76,8 @@ KnownClients known_clients(const DatabaseFacts& facts) {
       return each.client.use != Client::Use::connects && each.client.user == left.client.user &&
              (each.client.host == left.client.host || left.client.host == local_client);
     };
-    if (std::any_of(known.all.begin(), others, is_successor)) left.client.use = Client::Use::connects;
+    if (left.client.use != Client::Use::mixes && std::any_of(known.all.begin(), others, is_successor))
+      left.client.use = Client::Use::connects;
   }
   return known;
 }
@@ -85,7 +87,7 @@ std::vector<std::string> client_lines(const KnownClients& clients) {
   for (const auto& [node, client] : clients.all)
     lines.push_back(fmt::format("{}@{} on {} through {}{}", client.user, client.host, node,
                                 client.address.empty() ? "an unknown address" : client.address,
-                                client.use == Client::Use::bypasses ? ", WRONG ADDRESS for writes"
+                                client.has_wrong_address()          ? ", WRONG ADDRESS for writes"
                                 : client.use == Client::Use::writes ? ", writes"
                                                                     : ""));
   lines.insert(lines.end(), clients.notes.begin(), clients.notes.end());
@@ -108,9 +110,8 @@ std::vector<std::string> client_findings(const DatabaseFacts& facts, std::string
     if (const std::string names = bypassing_on(known, node, 5); !names.empty())
       all.push_back(fmt::format(
           "{}: {}. Change the database host in their settings to {}",
-          leads
-              ? fmt::format("these clients write through {}'s own address, and will fail when the primary moves", node)
-              : fmt::format("CLIENTS CANNOT WRITE, because they still connect to the former primary {}", node),
+          leads ? fmt::format("these writers use {}'s own address, where writes will fail when the primary moves", node)
+                : fmt::format("CLIENTS CANNOT WRITE, because they still connect to the former primary {}", node),
           names, clients.address));
     if (!clients.shut_out.empty())
       all.push_back(fmt::format(

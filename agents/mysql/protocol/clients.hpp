@@ -15,11 +15,13 @@ struct Client {
   enum class Use {
     connects,  // no write is known
     writes,
+    mixes,     // like the next, while the same account also writes through the right address
     bypasses,  // it writes through an address that does not follow the primary; on a replica: it did so before
   };
   std::string user = {}, host = {};
   std::string address = {};  // "": unknown
   Use use = Use::connects;
+  bool has_wrong_address() const { return use >= Use::mixes; }
   bool operator==(const Client&) const = default;
 };
 /// The host and the address of a client that uses the server's socket or a loopback address.

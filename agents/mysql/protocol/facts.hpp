@@ -66,6 +66,9 @@ struct Replication {
   bool drain_interrupted() const { return !by_gtid && received_to.file == no_log_file; }
   /// Returns whether the primary has ended the transfer of its log. The second error number is MySQL's.
   bool was_refused() const { return io_errno == 1236 || io_errno == 13114; }
+  /// Returns whether replication was stopped in the middle of a transaction, as it is for a reconnect. MySQL reports
+  /// that as an error of the applier: ER_QUERY_INTERRUPTED or ER_MTA_INCONSISTENT_DATA.
+  bool was_interrupted() const { return io == IoThread::stopped && (sql_errno == 1317 || sql_errno == 1756); }
   /// Returns a value that changes whenever something arrives from the primary, also a heartbeat.
   std::string progress() const {
     return host + " " + received_to.file + " " + std::to_string(received_to.position) + " " +

@@ -72,7 +72,8 @@ inline DatadirMark upgrade_mark(const Settings& settings) {
 }
 
 /// The last values of server_id with which the server was read-only. No commit waits for a replica on such a server,
-/// and each promotion takes a new id. So every transaction with one of these ids was acknowledged to its client.
+/// and each promotion takes a new id. So a transaction with one of these ids was acknowledged, unless its session ended
+/// during the commit.
 class ReadOnlyIds : public DatadirMark {
  public:
   explicit ReadOnlyIds(const Settings& settings) : DatadirMark(settings, "read_only_ids") {}

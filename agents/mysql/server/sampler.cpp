@@ -154,19 +154,16 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   return seen;
 }
 
-/// MySQL has no strict mode that stops a replica after a write of its own, so its own GTIDs are counted.
+/// A replica's own GTIDs show every kind of write, also while replication continues without an error.
 void Sampler::check_seal(const Cells& text, const SeenServer& seen) {
   if (!seen.writable && text("sealed") == "0")
     changes_.push_back({"super_read_only", "0", "1", "privileged accounts could write to a replica"});
-  const GtidSet own = all_of_origin(text("origin"));
-  const auto written =
-      seen.writable ? std::nullopt : std::optional(seen.logged.set.count() - seen.logged.set.without(own).count());
-  if (const auto before = std::exchange(own_writes_, written); before && written > before) was_written_to_ = true;
-}
-
-std::uint64_t Sampler::own_position() const {
-  const auto own = std::ranges::find(applier_.logged, applier_.server_id, &Gtid::server);
-  return own == applier_.logged.end() ? own_writes_.value_or(0) : own->sequence;
+  if (seen.logged.empty() && own_position_) return;  // a rejoin empties the log for a moment
+  std::uint64_t position = seen.logged.set.count() - seen.logged.set.without(all_of_origin(text("origin"))).count();
+  for (const Gtid& last : seen.logged.list)
+    if (last.server == applier_.server_id) position += last.sequence;
+  const auto before = std::exchange(own_position_, seen.writable ? std::nullopt : std::optional(position));
+  if (before && own_position_ > before) ++times_written_to_;
 }
 
 /// The server counts from the beginning of the statement, which may have run for long, or waited for a lock. MySQL
@@ -270,7 +267,7 @@ Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, S
   if (proxy_) seen.flushes = proxy_->flushes;
   seen.delays = status.delay_s > 0;
   fault_ = fault_of_replication(status);
-  seen.applier_failed = status.sql_errno != 0;
+  seen.applier_failed = status.sql_errno != 0 && !status.was_interrupted();
   seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
   measure_backlog(now, status, seen);
   if (status.sql_running && status.drain_interrupted()) {  // MariaDB no longer knows what it has received

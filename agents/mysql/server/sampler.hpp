@@ -82,11 +82,8 @@ class Sampler {
   bool has_clients() const { return has_clients_; }
   /// Returns whether something has arrived from the primary between the last two samples.
   bool has_just_heard() const { return has_just_heard_; }
-  /// Returns whether this replica has logged a transaction of its own since the last call, although replication runs.
-  bool take_was_written_to() { return std::exchange(was_written_to_, false); }
-  void note_written_to() { was_written_to_ = true; }
-  /// Returns a number that changes when a replica logs a transaction of its own.
-  std::uint64_t own_position() const;
+  /// Counts the samples at which this replica had logged a transaction of its own.
+  std::uint64_t times_written_to() const { return times_written_to_; }
   /// Returns nullopt if no log is missing, or if that is unknown.
   std::optional<DeletedLogs> deleted_logs() const;
   /// The base name of the binary log.
@@ -143,8 +140,8 @@ class Sampler {
   std::string progress_;              // of the receiver, by the server's counters
   Time progressed_{}, none_waited_at_{}, sampled_at_{};
   std::optional<std::uint64_t> acknowledged_;  // commits, by the server's counter
-  std::optional<std::uint64_t> own_writes_;    // of a replica
-  bool was_written_to_ = false;
+  std::optional<std::uint64_t> own_position_;  // of a replica; grows with the transactions that it writes itself
+  std::uint64_t times_written_to_ = 0;
   bool has_clients_ = false, has_just_heard_ = false;
   bool may_restart_ = true;            // a failed receiver, once for each time that it has acknowledged
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites

@@ -151,6 +151,20 @@ class Cases:
         self.wait_for_status(r"All is well\.")
         self.switch()
 
+    def test_writers_through_both_addresses_are_named(self):
+        own = self.own_address
+        for user, pooled in (("both_short", False), ("both_pooled", True)):
+            right = self.application(user, VIP, pooled=pooled)
+            self.wait(lambda: (user, VIP) in self.clients("writes"), "writes through the right address")
+            wrong = self.application(user, own, pooled=pooled)
+            self.wait_for_status(rf"{user}@\S+ \(partly through {own}\)")
+            self.assertNotEqual(self.systole("mysql", "switch")[0], 0)
+            for each in (right, wrong):
+                each.close()
+        code, said = self.systole("config", "set", "db.direct_clients=balancer@* both_*", "--yes")
+        self.assertEqual(code, 0, said)
+        self.wait_for_status(r"All is well\.")
+
     def test_a_stranded_client_is_named_until_it_is_changed(self):
         blog = self.application("blog", self.own_address)
         self.wait(lambda: ("blog", self.own_address) in self.clients("wrong_address"), "the finding")
@@ -202,6 +216,25 @@ class OnMariaDB(Cases, unittest.TestCase):
         writer.pause = 0.01
         self.systole("mysql", "switch", "--yes")  # it may not see a replica in sync
         self.assert_shut_out_and_cure(self.primary, writer, "boss", "t")
+
+    def test_writers_outside_innodb_are_shut_out(self):
+        self.sql(self.primary, "CREATE TABLE demo.old (id INT PRIMARY KEY) ENGINE=Aria")
+        statements = {"aria": "INSERT demo.old VALUES ({})", "schema": "CREATE TABLE demo.t{} (id INT PRIMARY KEY)"}
+        address = self.cluster.rig.address(self.replica)
+        reader = self.application("report", address, statement="CREATE TEMPORARY TABLE demo.temp SELECT {}")
+        writers = [self.application(user, address, "ALL ON *.*", statement="DO 1") for user in statements]
+        self.wait(lambda: self.clients() >= {(user, address) for user in statements}, "the clients of the replica")
+        for writer in writers:
+            writer.statement = statements[writer.user]
+        self.wait(lambda: all("read-only" in each.error for each in writers), "their writes to be refused")
+        self.wait_for_status("shut out: (?=.*aria@)(?=.*schema@)(?!.*report@)")
+        self.wait_for_status(f"ACKNOWLEDGED WRITES ARE LOST: {self.replica}")
+        self.wait(self.cluster.redundant, "a replica in sync, although the clients keep trying")
+        self.assertEqual(self.sql(self.replica, "SELECT id FROM demo.old"), [])
+        for each in (reader, *writers):
+            each.close()
+        self.sql(self.primary, "DROP TABLE demo.old; DROP USER aria, `schema`")
+        self.review_archives(self.replica)
 
     def test_writes_by_a_role_are_archived_before_a_copy(self):
         self.sql(self.primary, "CREATE ROLE mighty; GRANT ALL ON *.* TO mighty; CREATE USER chief IDENTIFIED BY "

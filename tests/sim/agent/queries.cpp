@@ -69,6 +69,7 @@ std::map<std::string, std::string, std::less<>> variables_of(const std::vector<s
                                                       {"max_connections", "151"},
                                                       {"port", "3306"},
                                                       {"relay_log_index", "mysql-relay-bin.index"},
+                                                      {"log_output", "FILE"},
                                                       {"skip_name_resolve", "1"}};
   // Without relay_log_basename, the replica connects without a proxy.
   for (const char* const name : {"have_ssl", "init_connect", "innodb_buffer_pool_filename", "innodb_data_home_dir",

@@ -23,32 +23,42 @@ class TrackedClients : public testing::Test {
     for (; seconds > 0; --seconds) {
       sample.at += 1s;
       sample.closed.emplace();
-      for (auto& [account, activity] : sample.accounts) activity.addresses.clear();
+      const auto before = sample.accounts;
+      for (auto& [account, activity] : sample.accounts) activity.open.clear();
       for (const Work& work : all) {
         auto& activity = sample.accounts[{work.user, work.host}];
-        activity.writes += work.writes ? 2 : 0;
-        activity.ended += work.short_connections;
-        (*sample.closed)[work.host][work.address] += work.short_connections;
-        if (work.short_connections == 0) activity.addresses.insert(work.address);
+        activity.commits += work.writes ? 2 : 0;
+        end({work.user, work.host}, work.address, work.short_connections);
+        if (work.short_connections == 0)
+          activity.open[work.address] = {work.address, work.writes ? activity.commits : 0};
       }
+      for (const auto& [account, activity] : before)
+        for (const auto& [id, session] : activity.open)
+          if (!sample.accounts[account].open.contains(id)) end(account, session.address, 1);
+      sample.aborted += port_checks;
+      (*sample.closed)["web"]["n1"] += port_checks;
       if (misses_connections) sample.closed.reset();
-      writers = tracker.add(sample, rules);
+      tracker.add(sample, rules);
     }
     return to_string(tracker.clients(rules));
+  }
+
+  void end(const ClientAccount& account, const std::string& address, unsigned sessions) {
+    sample.accounts[account].ended += sessions;
+    sample.ended[account.host] += sessions;
+    (*sample.closed)[account.host][address] += sessions;
   }
 
   ClientRules rules{.address = "vip", .managed = {"vip"}, .own_hosts = {"n1"}};
   ClientSample sample;
   ClientTracker tracker{{}, {}};
-  std::vector<ClientAccount> writers;
+  unsigned port_checks = 0;  // each second
   bool misses_connections = false;
 };
 
 TEST_F(TrackedClients, include_one_connection_that_no_sample_has_seen) {
   run(1, {{"php", "n1"}});
-  EXPECT_EQ(writers, (std::vector<ClientAccount>{{"php", "web"}}));
   EXPECT_EQ(run(1, {}), "php,web,n1,b");
-  EXPECT_TRUE(writers.empty());
   EXPECT_EQ(run(80, {}), "php,web,n1,b");
   EXPECT_EQ(run(10, {}), "");
 }
@@ -81,8 +91,39 @@ TEST_F(TrackedClients, are_not_cured_by_another_program_with_their_account) {
   const Work application{"shop", "vip", true, 1, "n1"};
   run(10, {application});
   run(1, {application, {"shop", "localhost", true, 1, "localhost"}});
-  EXPECT_EQ(run(80, {application}), "shop,localhost,localhost,b;shop,n1,vip,w");
+  EXPECT_EQ(run(80, {application}), "shop,localhost,localhost,m;shop,n1,vip,w");
   EXPECT_EQ(run(20, {application}), "shop,n1,vip,w");
+}
+
+TEST_F(TrackedClients, cannot_hide_behind_their_writes_through_the_right_address) {
+  for (const unsigned right : {0U, 1U, 50U})
+    for (const unsigned wrong : {0U, 1U, 50U}) {
+      const Work application{"shop", "vip", true, right};
+      EXPECT_EQ(run(100, {application}), "shop,web,vip,w");
+      run(1, {application, {"shop", "n1", true, wrong}});
+      EXPECT_EQ(run(80, {application}), "shop,web,n1,m;shop,web,vip,w") << right << " and " << wrong;
+    }
+}
+
+TEST_F(TrackedClients, are_not_blamed_for_a_dump_with_their_account) {
+  run(9, {{"shop", "vip"}, {"shop", "n1", false, 0}});
+  EXPECT_EQ(run(9, {{"shop", "vip"}}), "shop,web,vip,w;shop,web,n1,c");
+}
+
+TEST_F(TrackedClients, are_not_blamed_for_port_checks_from_their_host) {
+  run(9, {{"shop", "vip"}});
+  port_checks = 1;
+  EXPECT_EQ(run(9, {{"shop", "vip"}}), "shop,web,vip,w");
+}
+
+TEST_F(TrackedClients, are_not_shut_out_for_writes_before_a_demotion) {
+  const auto writers = [&] { return tracker.active_on_replica(&ClientSample::Activity::commits); };
+  run(3, {{"shop", "vip"}});
+  sample.writable = false;
+  run(1, {{"shop", "vip"}});
+  EXPECT_TRUE(writers().empty());
+  run(1, {{"boss", "n1"}});
+  EXPECT_EQ(writers(), (std::vector<ClientAccount>{{"boss", "web"}}));
 }
 
 TEST_F(TrackedClients, are_cured_beside_a_monitor_on_their_host) {
@@ -135,6 +176,7 @@ TEST(ClientReports, give_findings_with_their_cure) {
   EXPECT_TRUE(tests::each_has_facts(shown("clients=a,web,own,b"), {{"a@web", "192.0.2.100"}}));
   EXPECT_TRUE(tests::each_has_facts(shown("", "clients=a,web,own,b"), {{"CANNOT WRITE", "n2", "a@web"}}));
   EXPECT_TRUE(shown("clients=a,web,vip,w", "clients=a,web,own,b").empty()) << "it has been changed";
+  EXPECT_TRUE(tests::each_has_facts(shown("clients=a,web,vip,w", "clients=a,web,own,m"), {{"CANNOT WRITE", "partly"}}));
   EXPECT_TRUE(tests::each_has_facts(shown("privileged=boss@%", "privileged=boss@%"), {{"boss@%", "REVOKE"}}));
   EXPECT_TRUE(tests::each_has_facts(shown("", "shut-out=boss@web"), {{"n2", "boss@web"}}));
 }
