@@ -44,6 +44,7 @@ nav:
       - Databases: mysql.md
       - Systole with MySQL: on-mysql.md
       - Configuring a database: mysql-configuration.md
+      - The servers' settings: server-settings.md
       - Watching replication: mysql-replication.md
       - crmsh, pcs and Pacemaker's tools: front-ends.md
       - Other resources than databases: other-resources.md

@@ -218,7 +218,7 @@ if [ "$1" = 0 ]; then
     cat >&2 <<END
 systole: the database server on this machine belongs to a cluster: its own service is disabled, and it is read-only.
 'systole mysql leave' gives it back, as long as the packages are installed. Afterwards do it by hand:
-  rm $file
+  rm -f $file /etc/systemd/system/*.d/zz-systole.conf
   systemctl enable --now ${service:-mariadb.service}
   mariadb -e 'STOP ALL SLAVES; RESET SLAVE ALL'    # MySQL: mysql -e 'STOP REPLICA; RESET REPLICA ALL'
 END

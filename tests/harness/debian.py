@@ -11,8 +11,9 @@ import unittest
 from harness import mysql
 from harness.cases import PATIENCE
 from harness.cluster import Cluster
+from harness.machines import CONF, KEY
 from harness.mariadb import DATABASE_SQL, MARIADB
-from harness.programs import logs_of
+from harness.programs import SOURCES, logs_of
 from harness.waiting import wait_until
 
 MY_CNF = """[client-server]
@@ -62,6 +63,7 @@ case $1 in
   status) alive || exit 3 ;;
 esac
 """
+LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
 # The accounts of the demo's clients, without those for replication.
 USER_SQL = "".join(line + "\n" for line in DATABASE_SQL.splitlines() if "repl" not in line)
 
@@ -127,6 +129,21 @@ class Debian:
 
 class DebianPair(Debian, Cluster):
     """The cluster manager is crmd."""
+
+
+class BareMachines(Debian, Cluster):
+    """They have Systole's service, but no cluster yet."""
+
+    def write_settings(self, node, number, key):
+        super().write_settings(node, number, key)
+        for path in (CONF, KEY):
+            self.rig.disk(node, path).unlink()
+        script = self.rig.disk(node, "etc/init.d/systole")
+        script.write_text((SOURCES / "system/systole.init").read_text()
+                          .replace("/usr/lib/systole/crmd", "/opt/systole/bin/crmd")
+                          .replace("PATH=", "PATH=/opt/systole/bin:")
+                          .replace("  setsid ", f'  sed -i "{LOG_TO_FILE}" "$conf"\n  setsid '))
+        script.chmod(0o755)
 
 
 class Onlooker(threading.Thread):

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "agents/kit/logging.hpp"
+#include "agents/mysql/server/profile.hpp"
 #include "common/base/text.hpp"
 #include "common/client/json.hpp"
 #include "tools/mysql/setup.hpp"
@@ -24,7 +25,19 @@ bool has_severity(const std::vector<mysql::Finding>& findings, Severity severity
   return std::ranges::count(findings, severity, &mysql::Finding::severity) > 0;
 }
 
-std::vector<mysql::Finding> check_replicas_of(const Result<std::string>& resource) {
+std::vector<mysql::Finding> compare_with_node(const OwnServer& server, const std::string& resource,
+                                              const std::string& node) {
+  const auto profile_at = [&](const Login& login) {
+    return mysql::read_profile(checked_server(server, MysqlClient(login)));
+  };
+  const auto login = replication_login_at(node, {resource}, server);
+  const auto there = login ? profile_at(*login) : login.error();
+  const auto here = there ? profile_at(control_login(server)) : there;
+  if (!here) return {mysql::could_not_check(mysql::Check::settings, without_controls(here.error().what))};
+  return mysql::compare_profiles(*here, *there, node);
+}
+
+std::vector<mysql::Finding> check_other_nodes(const OwnServer& server, const Result<std::string>& resource) {
   if (!resource && resource.error().code == Errc::not_found) return {};
   if (!resource) return {mysql::could_not_check(mysql::Check::replica, resource.error().what)};
   const Environment env = process_environment();
@@ -32,18 +45,25 @@ std::vector<mysql::Finding> check_replicas_of(const Result<std::string>& resourc
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const auto view = check_database(*resource, env, log);
   if (!view) return {mysql::could_not_check(mysql::Check::replica, view.error().what)};
-  return mysql::check_replicas(facts_of(*view));
+  std::vector<mysql::Finding> all = mysql::check_replicas(facts_of(*view));
+  for (const auto& [node, report] : view->reports)
+    if (node != view->self && has_server(report))
+      for (mysql::Finding& each : compare_with_node(server, *resource, node)) all.push_back(std::move(each));
+  return all;
 }
 
 }  // namespace
 
-std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which) {
-  const MysqlClient client(control_login(server));
-  const auto ask = [&](const std::string& query, Deadline deadline) -> Result<Rows> {
-    return client.ask(fmt::format("{};\n{}", server.dialect[mysql::Phrase::prepare_checks], query), deadline.left());
+mysql::CheckedServer checked_server(const OwnServer& server, const MysqlClient& client) {
+  const auto ask = [client, prepare = server.dialect[mysql::Phrase::prepare_checks]](const std::string& query,
+                                                                                     Deadline deadline) {
+    return client.ask(fmt::format("{};\n{}", prepare, query), deadline.left());
   };
-  return mysql::run_checks(
-      {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max}, which);
+  return {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max};
+}
+
+std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which) {
+  return mysql::run_checks(checked_server(server, MysqlClient(control_login(server))), which);
 }
 
 std::string finding_text(const mysql::Finding& finding) {
@@ -92,7 +112,7 @@ int mysql_check(ToolContext& here, const Result<std::string>& resource, bool jso
     return 2;
   }
   std::vector<mysql::Finding> findings = check_own_server(server, mysql::Checks::all);
-  for (mysql::Finding& each : check_replicas_of(resource)) findings.push_back(std::move(each));
+  for (mysql::Finding& each : check_other_nodes(server, resource)) findings.push_back(std::move(each));
   here.out += json ? findings_json(findings) : findings_text(findings);
   return findings_code(findings);
 }

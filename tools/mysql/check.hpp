@@ -11,6 +11,8 @@
 
 namespace systole::tools {
 
+/// `client` may also lead to another server of the same database.
+mysql::CheckedServer checked_server(const OwnServer& server, const MysqlClient& client);
 /// Runs the checks on this node's server, through the client program.
 std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which);
 

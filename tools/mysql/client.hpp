@@ -25,6 +25,7 @@ class MysqlClient {
   /// Returns the first column of the first row, or "".
   Result<std::string> value(std::string_view statement, Duration timeout) const;
   Result<void> run(std::string_view statements, Duration timeout) const;
+  bool is_local() const { return !login_.socket.empty(); }
 
  private:
   Login login_;

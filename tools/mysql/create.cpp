@@ -66,6 +66,7 @@ Result<std::optional<ClusterAddress>> find_cluster_address(const std::string& ip
 
 constexpr Duration primary_timeout = 180s;
 constexpr std::string_view no_home = "none";  // --home
+constexpr std::string_view running_server = "this server";
 
 struct Creation : SetupState {
   std::optional<WantedAddress> address = {};
@@ -231,6 +232,7 @@ void inspect_server(Creation& it) {
     it.warnings.push_back(finding_text(finding));
   check_names(it, client);
   check_events(it, client);
+  if (!it.cluster.cib.resource && !it.drop_in.ours) check_adoption(it, client, running_server);
   using enum mysql::Phrase;
   const mysql::Dialect& dialect = it.server.dialect;
   const auto follows = client.ask(dialect[show_connections], tool_timeout);
@@ -240,6 +242,18 @@ void inspect_server(Creation& it) {
         "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}; {}",
         dialect[show_connections], dialect[stop_all], dialect[forget_replication]));
   if (it.server.traits().has_gtid_sets) check_mysql(it, client);
+}
+
+/// With a binary log, the server would refuse the applications' triggers and functions, to protect a replication by
+/// statements that the agent does not allow. MariaDB would also keep the log for ever.
+void prepare_for_new_log(Creation& it) {
+  if (it.server.has_log()) return;
+  it.log_options = {{"log_bin_trust_function_creators", "ON"}};
+  const auto is_set = [&](std::string_view name) {
+    return mysql::option_value(it.server.options, name).value_or("0") != "0";
+  };
+  if (!is_set("expire-logs-days") && !is_set("binlog-expire-logs-seconds"))
+    it.log_options.push_back({"expire_logs_days", "10"});
 }
 
 void check_data(Creation& it) {
@@ -265,6 +279,7 @@ void check_data(Creation& it) {
     inspect_server(it);
   else
     it.warnings.emplace_back("the server is stopped, so its accounts and tables were not checked");
+  prepare_for_new_log(it);
 }
 
 Creation prepare_creation(const SetupOptions& options, Log& log) {
@@ -305,6 +320,7 @@ std::vector<std::string> plan_of(const Creation& it) {
       fmt::format("the account '{}'@'{}' is created in the database, for the replica", replication_user, it.pattern));
   plan.push_back(fmt::format("{}, which only root can read, gets its password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
+  if (!it.adoption.empty()) plan.push_back(adoption_plan(it, running_server));
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(
         fmt::format("{}: stopped and disabled; from here on the database is out of service for some seconds", names));
@@ -330,12 +346,13 @@ Result<void> make_account(const Creation& it, Undo& undo) {
     const auto before = client.value(known, tool_timeout);
     const auto schema =
         client.value("SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'systole'", tool_timeout);
-    if (const auto done = client.run(statements, tool_timeout); !done) return done;
     if (schema && *schema == "0")
-      undo.add("drop the schema 'systole'", [client] { return client.run("DROP DATABASE systole", tool_timeout); });
+      undo.add("drop the schema 'systole'",
+               [client] { return client.run("DROP DATABASE IF EXISTS systole", tool_timeout); });
     if (before && *before == "0")
       undo.add(fmt::format("drop the account {}", account),
-               [client, account] { return client.run("DROP USER " + account, tool_timeout); });
+               [client, account] { return client.run("DROP USER IF EXISTS " + account, tool_timeout); });
+    if (const auto done = client.run(statements, tool_timeout); !done) return done;
   } else {
     const auto make = [&](const MysqlClient& client) { return client.run(statements, tool_timeout); };
     if (const auto done = ask_privately(it.server, make); !done)
@@ -389,8 +406,10 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
     const std::vector<std::function<Result<void>()>> all{
         [&] { return make_account(it, undo); },
         [&] { return steps.write_credentials(it.passwords.front(), {}); },
-        [&] { return steps.write_drop_in(it.drop_in, id, it.before); },
-        [&] { return steps.retire_services(it.services, it.before); },
+        // In this order, a rollback restarts the server with the settings that it had.
+        [&] { return steps.adopt_settings(it.drop_in, it.adoption, running_server); },
+        [&] { return steps.write_drop_in(it.drop_in, id, it.before, it.log_options); },
+        [&] { return steps.retire_services(it.services); },
         [&] { return take_address_over(it, undo); },
         [&] { return write_configuration(it, undo); },
     };

@@ -55,6 +55,7 @@ std::string drop_in_text(const DropInFacts& facts) {
         fmt::format("# The server's package rotates the logs in this directory.\nlog-error = {}\n", facts.error_log);
   const mysql::Traits& traits = traits_of(facts.product);
   if (!facts.log_bin_set && !traits.logs_by_default) text += "log-bin = mysql-bin\n";
+  text += facts.log_lines;
   if (!facts.relay_log_set) text += "relay-log = relay-bin\n";
   text += traits.logging_lines;
   return text +

@@ -19,6 +19,7 @@ struct DropInFacts {
   std::string error_log = {};                       // "" keeps the configured one
   std::vector<std::string> services = {};           // what started the server before, one line each; see own_server.hpp
   mysql::Product product = {};
+  std::string log_lines = {};  // further options of the binary log
 };
 
 /// Returns a name that sorts after these files, so that its options win. Debian's begin with numbers, Red Hat's do not.

@@ -34,6 +34,7 @@
 #include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/steps.hpp"
+#include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 namespace {
@@ -86,7 +87,6 @@ struct Joining : SetupState {
   bool joined = false;                     // the cluster may already run an instance here
   bool replaced = false;                   // the listed copy was on another machine or a lost disk
   std::vector<std::string> old_logs = {};  // outside of the datadir, to be renamed
-  Result<std::vector<std::string>> differences = std::vector<std::string>();
 
   /// An earlier run may have fetched the copy already.
   bool needs_copy() const { return data.state != State::copied && data.state != State::moving; }
@@ -194,7 +194,9 @@ void check_primary(Joining& it) {
     it.faults.push_back(std::move(why));
   const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", tool_timeout);
   it.server.names_needed = !names || *names != "1";
-  it.differences = compare_settings(it.server, MysqlClient(it.primary), node);
+  std::vector<std::string> given = server_of(it.names.resource).settings.additional;
+  if (!it.server.names_needed) given.emplace_back("--skip-name-resolve");
+  if (same) check_adoption(it, MysqlClient(it.primary), node, given);
   const auto size =
       MysqlClient(it.primary)
           .value("SELECT COALESCE(SUM(DATA_LENGTH + INDEX_LENGTH), 0) FROM information_schema.TABLES", 60s);
@@ -262,6 +264,7 @@ std::vector<std::string> plan_of(const Joining& it) {
   plan.push_back(
       fmt::format("{}, which only root can read, gets the replication password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
+  if (!it.adoption.empty()) plan.push_back(adoption_plan(it, primary));
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(fmt::format("{}: stopped and disabled", names));
   const std::string& datadir = it.server.settings.datadir;
@@ -384,8 +387,10 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
       [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },
 
       [&] { return steps.write_credentials(it.primary.password, it.password_round); },
-      [&] { return steps.write_drop_in(it.drop_in, id, it.before); },
-      [&] { return steps.retire_services(it.services, it.before); },
+      [&] { return steps.write_drop_in(it.drop_in, id, it.before, it.log_options); },
+      [&] { return steps.retire_services(it.services); },
+      // Not earlier, because these settings may not suit the database that the service would start.
+      [&] { return steps.adopt_settings(it.drop_in, it.adoption, it.cluster.view.record.primary); },
       [&] { return install_copy(it, undo, old); },
       // A record that this node has kept is that of its former database.
       [&] { return mysql::OwnCopy(agents::paths_from(process_environment()), it.names.resource).remove(); },
@@ -462,13 +467,6 @@ int mysql_join(const SetupOptions& options) {
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Joining it = prepare_joining(options, log);
   if (!it.faults.empty()) return refuse("join", it.faults);
-  if (!it.differences)
-    say(fmt::format("Note: the servers' settings were not compared: {}\n", it.differences.error().what));
-  else if (!it.differences->empty())
-    say(
-        fmt::format("Note: the servers have different settings, which clients will notice after a failover: {}. Change "
-                    "the configuration here or there, then run 'systole mysql restart'\n",
-                    join(*it.differences, "; ")));
   if (!it.joined && !it.primary.tls.required)
     say(fmt::format("Note: the database on {} does not offer TLS: replication between the nodes is not encrypted\n",
                     it.cluster.view.record.primary));

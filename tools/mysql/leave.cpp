@@ -97,10 +97,8 @@ std::vector<std::string> other_copies(const ClusterSeen& cluster) {
 
 /// The primary's report outlives its machine by the deadtime, so its server is asked.
 Result<void> check_serves(const Leaving& it, const std::string& primary) {
-  auto login = login_at(primary, it.names, it.server);
+  const auto login = replication_login_at(primary, it.names, it.server);
   if (!login) return login.error();
-  login->user = it.server.settings.replication.user;
-  login->password = it.server.settings.replication.password;
   const auto read_only = MysqlClient(*login).value("SELECT @@global.read_only + 0", tool_timeout);
   if (!read_only) return read_only.error();
   return *read_only == "0" ? Result<void>() : Error{Errc::refused, "it is read-only"};

@@ -5,10 +5,11 @@
 #include <unistd.h>
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <map>
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
-#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -75,21 +76,6 @@ void take_control_account(OwnServer& server, const std::string& credentials) {
   server.settings.password_round =
       mysql::parse_password_round(found->replication.round.value_or("")).value_or(mysql::PasswordRound{});
 }
-
-/// Only texts and numbers, which both sides print alike.
-constexpr std::array<std::string_view, 13> compared{"max_connections",
-                                                    "innodb_buffer_pool_size",
-                                                    "innodb_log_file_size",
-                                                    "max_allowed_packet",
-                                                    "sql_mode",
-                                                    "character_set_server",
-                                                    "collation_server",
-                                                    "lower_case_table_names",
-                                                    "default_storage_engine",
-                                                    "wait_timeout",
-                                                    "interactive_timeout",
-                                                    "tmp_table_size",
-                                                    "innodb_lock_wait_timeout"};
 
 // A large server takes minutes to write its pages to the disk.
 constexpr Duration service_timeout = 15min;
@@ -164,58 +150,16 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
   return server;
 }
 
+bool OwnServer::has_log() const {
+  return traits().logs_by_default || mysql::sets_option(options, "log-bin");
+}
+
 Login control_login(const OwnServer& server) {
   return {.socket = server.settings.socket,
           .user = server.settings.control.user,
           .password = server.settings.control.password,
           .server_user = server.settings.user,
           .product = server.settings.product};
-}
-
-ServerSettings printed_settings(std::string_view output) {
-  ServerSettings settings;
-  for (const std::string& line : split(output, '\n')) {
-    const std::size_t blank = line.find(' ');
-    std::string name = line.substr(0, blank);
-    std::ranges::replace(name, '-', '_');
-    if (blank != std::string::npos && std::ranges::find(compared, name) != compared.end())
-      settings[name] = trim(std::string_view(line).substr(blank));
-  }
-  return settings;
-}
-
-std::vector<std::string> differences(const ServerSettings& here, const ServerSettings& there, std::string_view node) {
-  const auto usual = [](const std::string& value) {  // utf8 is another name of utf8mb3
-    std::string text = lower(value);
-    return text.starts_with("utf8mb3") ? text.erase(4, 3) : text;
-  };
-  std::vector<std::string> all;
-  for (const auto& [name, value] : there)
-    if (const auto own = here.find(name); own != here.end() && usual(own->second) != usual(value))
-      all.push_back(fmt::format("{} is {} on {} and {} here", name, value, node, own->second));
-  return all;
-}
-
-Result<std::vector<std::string>> compare_settings(const OwnServer& server, const MysqlClient& primary,
-                                                  std::string_view node) {
-  std::vector<std::string> names;
-  for (const std::string_view name : compared) names.push_back(sql_literal(name));
-  const auto rows = primary.ask(fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM {} WHERE "
-                                            "VARIABLE_NAME IN ({})",
-                                            server.dialect[mysql::Phrase::global_variables], join(names, ", ")),
-                                tool_timeout);
-  // For its help, the server loads plugins, also those that a file in its data directory names.
-  const auto user = mysql::Owner(server.settings).user();
-  if (!rows || !user) return rows ? user.error() : rows.error();
-  const auto printed = run_child(
-      Command{.argv = {server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
-              .as = *user},
-      boot_time() + tool_timeout);
-  if (!printed) return printed.error();
-  ServerSettings there;
-  for (const auto& row : *rows)
-    if (row.size() == 2) there[row[0]] = row[1];
-  return differences(printed_settings(printed->out), there, node);
 }
 
 std::string describe(const OwnService& service) {
@@ -258,8 +202,9 @@ std::vector<OwnService> parse_units(std::string_view shown) {
 
 Result<std::vector<OwnService>> find_services() {
   if (!systemd_runs()) return find_scripts();
-  std::vector<std::string> units{"mariadb.service", "mysql.service", "mysqld.service"};
-  // Sockets, two of which are in MariaDB's package, and units of the administrator may start the server again.
+  std::vector<std::string> units{"mariadb.service", "mysql.service", "mysqld.service", "mariadb.socket",
+                                 "mariadb-extra.socket"};
+  // Units of the administrator may start the server, too.
   std::vector<std::string> triggers{"systemctl", "show", "--value", "--property=TriggeredBy"};
   triggers.insert(triggers.end(), units.begin(), units.end());
   const auto triggering = run_tool(triggers, service_timeout);
@@ -284,6 +229,27 @@ Result<void> set_at_boot(const OwnService& service, bool on) {
   const auto done = must_run({"update-rc.d", service.name, on ? "enable" : "disable"});
   if (done || done.error().code != Errc::not_found) return done;
   return must_run({"chkconfig", service.name, on ? "on" : "off"});
+}
+
+/// A mask would make the units fail that require this one. An unmet condition does not.
+Result<void> set_locked(const OwnService& service, bool on) {
+  if (service.kind != OwnService::Kind::unit) return {};
+  const std::string units = "/etc/systemd/system", folder = fmt::format("{}/{}.d", units, service.name),
+                    path = folder + "/zz-systole.conf";
+  if (on) {
+    const std::string text = fmt::format(
+        "# Written by 'systole mysql'. 'systole mysql leave' removes it.\n[Unit]\n"
+        "Description=Database server, now run by the cluster: use 'systole mysql restart' and 'systole mysql status'\n"
+        "RefuseManualStart=yes\nConditionPathExists=!{}\n",
+        path);
+    if (const auto made = make_folder(folder); !made) return made;
+    if (const auto written = write_file(path, text, true); !written) return written;
+  } else {
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
+    ::rmdir(folder.c_str());  // it may have other files
+  }
+  const auto flushed = flush_folder(on || !is_folder(folder) ? units : folder);
+  return flushed ? must_run({"systemctl", "daemon-reload"}) : flushed;
 }
 
 std::string names_of(const std::vector<OwnService>& services) {

@@ -2,7 +2,6 @@
 // The installed database server, as ocf:systole:mysql would find it: program, configuration and paths.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,6 +26,8 @@ struct OwnServer {
   mysql::Dialect dialect = mysql::Dialect::usual();
 
   const mysql::Traits& traits() const { return settings.traits(); }
+  /// Returns whether its configuration gives it a binary log.
+  bool has_log() const;
 };
 /// `credentials` is the agent's file with the account, and may be missing. `parameters` are those of the resource, as
 /// the agent's environment has them.
@@ -34,21 +35,6 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
 
 /// The agent's own account.
 Login control_login(const OwnServer& server);
-
-// Compares settings that clients notice, before the first failover.
-
-using ServerSettings = std::map<std::string, std::string>;  // by the name of the variable, such as max_connections
-
-/// Parses `mariadbd --verbose --help`, which shows the values after a start.
-ServerSettings printed_settings(std::string_view output);
-
-/// Returns "max_connections is 200 on n1 and 151 here" for each difference. Settings that one side does not know are
-/// ignored.
-std::vector<std::string> differences(const ServerSettings& here, const ServerSettings& there, std::string_view node);
-
-/// Compares the primary with this node's configuration.
-Result<std::vector<std::string>> compare_settings(const OwnServer& server, const MysqlClient& primary,
-                                                  std::string_view node);
 
 // The services that start a database server at boot and must be disabled in a cluster: systemd units, or init scripts
 // if systemd is not running.
@@ -73,6 +59,9 @@ Result<std::vector<OwnService>> find_services();
 /// These functions wait until the operation is complete, and succeed if nothing is to be done.
 Result<void> set_running(const OwnService& service, bool on);
 Result<void> set_at_boot(const OwnService& service, bool on);
+/// Keeps systemd from starting the unit, also for another unit that wants or requires it; that one still starts. A
+/// start by hand is refused, and the unit's description says what to run instead. Init scripts stay as they are.
+Result<void> set_locked(const OwnService& service, bool on);
 
 /// Returns the names of the services that are active or enabled, separated by commas.
 std::string names_of(const std::vector<OwnService>& services);

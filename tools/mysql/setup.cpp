@@ -134,13 +134,23 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   return login;
 }
 
+Result<Login> replication_login_at(const std::string& node, const SetupNames& names, const OwnServer& server) {
+  auto login = login_at(node, names, server);
+  if (!login) return login;
+  login->user = server.settings.replication.user;
+  login->password = server.settings.replication.password;
+  if (server.settings.tls.is_used()) login->tls = server.settings.tls;
+  return login;
+}
+
 std::string account_statements(std::string_view account, std::string_view password, const OwnServer& server) {
   // The agent creates a certificate, unless the administrator has configured TLS.
   return fmt::format(
       "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\n"
-      "ALTER USER {0} IDENTIFIED BY {1}{2};\n{3};\nDROP TABLE IF EXISTS {4};\n",
+      "ALTER USER {0} {5};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3};\nDROP TABLE IF EXISTS {4};\n",
       account, sql_literal(password), mysql::configures_tls(server.options) ? "" : " REQUIRE SSL",
-      join(mysql::replication_rights(account, server.dialect), ";\n"), mysql::password_table);
+      join(mysql::replication_rights(account, server.dialect), ";\n"), mysql::password_table,
+      server.dialect[mysql::Phrase::lasting_password]);
 }
 
 Result<LockFile> lock_command(std::string_view name, std::string_view description) {

@@ -77,6 +77,8 @@ unsigned server_id_of(const CibFacts& cib, const std::string& self);
 /// Returns the replication login at the node's server, without the password. If the node has published its certificate,
 /// the client says nothing to a server without it.
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server);
+/// The same, with the account that this node's agent uses.
+Result<Login> replication_login_at(const std::string& node, const SetupNames& names, const OwnServer& server);
 
 /// Returns Errc::refused if another process on this machine has the lock of that name. The lock ends with the process.
 Result<LockFile> lock_command(std::string_view name, std::string_view description);

@@ -76,6 +76,25 @@ Result<void> put_file(const std::string& path, std::string_view text, int mode, 
   return {};
 }
 
+Result<void> check_obeyed(const OwnServer& server, const std::string& file, std::string option,
+                          const std::string& value) {
+  std::ranges::replace(option, '_', '-');
+  const auto all = mysql::configured_options(server.settings, process_environment(), Deadline::in(tool_timeout));
+  if (!all) return all.error();
+  const auto found = mysql::option_value(*all, option);
+  if (found == value) return {};
+  return Error{Errc::refused,
+               fmt::format("the server uses {}={} instead of {} from '{}': remove the line that it reads later, "
+                           "at the end of '{}' or in a file that is included there",
+                           option, found.value_or(""), value, file, server.settings.config)};
+}
+
+std::string listed_options(const Adoption& options) {
+  std::string text;
+  for (const auto& [name, value] : options) text += fmt::format("\n       {} = {}", name, without_controls(value));
+  return text;
+}
+
 /// A socket starts its service, but cannot be started while the service is running.
 std::vector<OwnService> sockets_first(std::vector<OwnService> services) {
   std::stable_partition(services.begin(), services.end(),
@@ -84,6 +103,8 @@ std::vector<OwnService> sockets_first(std::vector<OwnService> services) {
 }
 
 Result<void> restore_services(const std::vector<OwnService>& wanted) {
+  for (const OwnService& each : wanted)
+    if (const auto done = set_locked(each, false); !done) return done;
   for (const OwnService& each : sockets_first(wanted)) {
     if (each.enabled)
       if (const auto done = set_at_boot(each, true); !done) return done;
@@ -96,6 +117,7 @@ Result<void> restore_services(const std::vector<OwnService>& wanted) {
 std::string words_for_restoring(const std::vector<OwnService>& wanted) {
   std::vector<std::string> steps;
   for (const OwnService& each : wanted) {
+    if (!each.enabled && !each.active) steps.push_back("release " + each.name);
     if (each.enabled) steps.push_back("enable " + each.name);
     if (each.active) steps.push_back("start " + each.name);
   }
@@ -209,9 +231,27 @@ void check_started_by_service(SetupState& it) {
         "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
 }
 
+void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin,
+                    const std::vector<std::string>& given) {
+  const auto options = plan_adoption(it.server, model, given);
+  if (!options)
+    return it.faults.push_back(fmt::format("cannot take over the settings of {}: {}", origin, options.error().what));
+  for (const ServerOption& each : *options) {
+    const bool is_of_log =
+        each.name.starts_with("binlog_") || each.name.starts_with("log_bin_") || each.name == "expire_logs_days";
+    (is_of_log && !it.server.has_log() ? it.log_options : it.adoption).push_back(each);
+  }
+}
+
+std::string adoption_plan(const SetupState& it, std::string_view origin) {
+  return fmt::format("{} gets these settings of {}:{}", it.drop_in.settings_path(), origin,
+                     listed_options(it.adoption));
+}
+
 std::string drop_in_plan(const SetupState& it) {
-  return fmt::format("{} makes the server listen on the network, with server-id {} and a binary log", it.drop_in.path,
-                     server_id_of(it.cluster.cib, it.cluster.self));
+  return fmt::format("{} makes the server listen on the network, with server-id {} and a binary log{}{}",
+                     it.drop_in.path, server_id_of(it.cluster.cib, it.cluster.self), it.log_options.empty() ? "" : ":",
+                     listed_options(it.log_options));
 }
 
 Result<void> run_steps(const std::vector<std::function<Result<void>()>>& steps) {
@@ -254,38 +294,49 @@ Result<void> SetupSteps::write_credentials(const std::string& password, const my
 }
 
 Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_id,
-                                       const std::vector<OwnService>& before) {
+                                       const std::vector<OwnService>& before, const Adoption& log_options) {
   DropInFacts facts{.resource = names_.resource,
                     .server_id = server_id,
                     .names_needed = server_.names_needed,
                     .product = server_.settings.product};
   facts.log_bin_set = mysql::sets_option(server_.options, "log-bin");
+  facts.log_lines = option_lines(log_options);
   facts.relay_log_set = mysql::sets_option(server_.options, "relay-log");
   if (!mysql::sets_option(server_.options, "log-error") && has_log_folder())
     facts.error_log = fmt::format("{}/error.log", log_folder);
   for (const OwnService& each : before) facts.services.push_back(describe(each));
+  // With this file, a service would start a read-only server.
+  if (!before.empty()) undo_.add(words_for_restoring(before), [before] { return restore_services(before); });
   if (seen.ours)  // it stays as it is, because its options now look like the administrator's
     undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
   else if (const auto done = put_file(seen.path, drop_in_text(facts), public_mode, undo_); !done)
     return done;
-  const auto obeyed = mysql::configured_options(server_.settings, process_environment(), Deadline::in(tool_timeout));
-  if (!obeyed) return obeyed.error();
-  for (const auto& [option, value] :
-       {std::pair{"bind-address", std::string("*")}, std::pair{"server-id", std::to_string(server_id)}})
-    if (const auto found = mysql::option_value(*obeyed, option); found != value)
-      return Error{Errc::refused, fmt::format("the server uses {}={} instead of {} from '{}': a configuration file "
-                                              "that it reads later overrides it. Look for that file in '{}'",
-                                              option, found.value_or(""), value, seen.path, server_.include_folder)};
+  if (const auto used = check_obeyed(server_, seen.path, "bind-address", "*"); !used) return used;
+  if (const auto used = check_obeyed(server_, seen.path, "server-id", std::to_string(server_id)); !used) return used;
   say(fmt::format("  - {}: bind-address, server-id, binary log\n", seen.path));
   return {};
 }
 
-Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now, const std::vector<OwnService>& undo_to) {
-  if (std::ranges::any_of(undo_to, [](const OwnService& each) { return each.active || each.enabled; }))
-    undo_.add(words_for_restoring(undo_to), [undo_to] { return restore_services(undo_to); });
+Result<void> SetupSteps::adopt_settings(const DropInSeen& seen, const Adoption& options, std::string_view origin) {
+  if (options.empty()) return {};
+  const std::string path = seen.settings_path();
+  const auto before = read_file(path);
+  if (is_unknown(before)) return before.error();
+  const std::string text = (before ? *before + "\n" : "") + adoption_text(options, origin);
+  if (const auto done = put_file(path, text, public_mode, undo_); !done) return done;
+  // No server could use the data with another value of these. Any other difference becomes a finding.
+  for (const auto& [name, value] : options)
+    if (name == "lower_case_table_names" || name == "innodb_page_size")
+      if (const auto used = check_obeyed(server_, path, name, value); !used) return used;
+  say(fmt::format("  - {}: {} of {}\n", path, plural(options.size(), "setting"), origin));
+  return {};
+}
+
+Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now) {
   for (const OwnService& each : sockets_first(now)) {
     if (each.enabled)
       if (const auto done = set_at_boot(each, false); !done) return done;
+    if (const auto done = set_locked(each, true); !done) return done;
     if (each.active)
       if (const auto done = set_running(each, false); !done) return done;
   }

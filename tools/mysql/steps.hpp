@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/mysql/adoption.hpp"
 #include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 
@@ -19,6 +20,9 @@ struct DropInSeen {
   bool ours = false;
   std::vector<OwnService> services = {};  // what started the server before that run
   std::string fault = {};
+
+  /// Returns the file for an Adoption, which the server reads just before this one. It belongs to the administrator.
+  std::string settings_path() const { return path.substr(0, path.rfind('.')) + "-settings.cnf"; }
 };
 
 /// What `create`, `join` and `leave` find before they change anything.
@@ -29,6 +33,8 @@ struct SetupState {
   OwnServer server = {};
   DropInSeen drop_in = {};
   std::vector<OwnService> services = {}, before = {};  // now, and before the first run; see check_services()
+  Adoption adoption = {};
+  Adoption log_options = {};  // for a binary log that the drop-in file turns on; they end with it
   std::vector<std::string> faults = {};
 };
 /// Checks the caller's rights, the cluster and the server, and reads the drop-in file.
@@ -38,8 +44,14 @@ void check_services(SetupState& it);
 /// Adds a fault if the server runs although no service of this machine has started it.
 void check_started_by_service(SetupState& it);
 
-/// Returns the line of the plan for SetupSteps::write_drop_in().
+/// Sets `adoption` and `log_options`, or adds a fault. `origin` names the model in messages; see plan_adoption() for
+/// the rest.
+void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin,
+                    const std::vector<std::string>& given = {});
+
+/// Return the lines of the plan for SetupSteps::write_drop_in() and adopt_settings().
 std::string drop_in_plan(const SetupState& it);
+std::string adoption_plan(const SetupState& it, std::string_view origin);
 
 /// Runs the steps in order, until one fails or Ctrl-C is pressed.
 Result<void> run_steps(const std::vector<std::function<Result<void>()>>& steps);
@@ -54,10 +66,13 @@ class SetupSteps {
   Result<void> publish(const std::string& name, const std::string& node, const std::string& value);
   /// Writes the replication password into the agent's file, and keeps other entries.
   Result<void> write_credentials(const std::string& password, const mysql::PasswordRound& round);
-  /// Also checks that the server uses the options.
-  Result<void> write_drop_in(const DropInSeen& seen, unsigned server_id, const std::vector<OwnService>& before);
-  /// Stops and disables what starts the server, and waits for its end. Undo restores `undo_to`.
-  Result<void> retire_services(const std::vector<OwnService>& now, const std::vector<OwnService>& undo_to);
+  /// Also checks that the server uses the options. Undo removes the file, and then restores the services `before`.
+  Result<void> write_drop_in(const DropInSeen& seen, unsigned server_id, const std::vector<OwnService>& before,
+                             const Adoption& log_options);
+  /// Adds the options to DropInSeen::settings_path().
+  Result<void> adopt_settings(const DropInSeen& seen, const Adoption& options, std::string_view origin);
+  /// Stops, disables and locks what starts the server, and waits for its end. Call write_drop_in() first.
+  Result<void> retire_services(const std::vector<OwnService>& now);
 
  private:
   const SetupNames& names_;

@@ -17,6 +17,7 @@ SeenServer Observer::sample(bool is_alive) {
   readers_.check(seen.readers, members_, sync_.record().in_sync);
   seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
   checks_.step(process_, seen);
+  profiles_.step(seen);
   seen.release = releases_.sample(process_, seen);
   seen.archives = archives_;
   census_.step(seen, sync_);

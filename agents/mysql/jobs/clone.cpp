@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -17,7 +18,7 @@ constexpr unsigned first_clone_mismatch = 3864, last_clone_mismatch = 3872;  // 
 struct DonorServer {
   sql::Connection connection;
   std::uint64_t bytes = 0;
-  std::string plugins;               // their libraries, as for --plugin-load-add
+  std::string plugins;               // their libraries, separated by semicolons
   std::vector<std::string> options;  // which a recipient must have, too
 };
 
@@ -74,9 +75,10 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
        {"data-home-dir", "log-group-home-dir", "undo-directory", "doublewrite-dir", "temp-tablespaces-dir"})
     options.push_back(fmt::format("--innodb-{}=./", folder));
   options.insert(options.end(), {"--innodb-directories=", "--innodb-temp-data-file-path=ibtmp1:12M:autoextend"});
+  options.emplace_back("--default-time-zone=SYSTEM");  // a new database knows no names of zones
   options.insert(options.end(), donor.options.begin(), donor.options.end());
   if (const auto made = install_database(settings, home + "/data", options, deadline); !made) return made.error();
-  options.push_back("--plugin-load-add=" + donor.plugins);
+  for (std::string& option : loading_options(donor.plugins)) options.push_back(std::move(option));
   const auto answers = [&](const std::string& socket) {
     const auto opened = log_in(socket, deadline.within(settings.sql_timeout));
     return opened ? Result<void>() : opened.error();

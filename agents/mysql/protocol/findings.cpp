@@ -14,14 +14,15 @@ struct CheckWords {
   std::string_view name, subject;
 };
 // In the order of the enumeration.
-constexpr std::array<CheckWords, 8> check_words{{{"row_images", "the format of the binary log"},
+constexpr std::array<CheckWords, 9> check_words{{{"row_images", "the format of the binary log"},
                                                  {"log_expiry", "the expiry of binary logs"},
                                                  {"host_names", "the lookup of host names"},
                                                  {"privileged_accounts", "the privileges of accounts"},
                                                  {"open_accounts", "the passwords of accounts"},
                                                  {"engines", "the engines of tables"},
                                                  {"primary_keys", "the primary keys of tables"},
-                                                 {"replica", "the capacity of the replica"}}};
+                                                 {"replica", "the capacity of the replica"},
+                                                 {"settings", "the settings of the servers"}}};
 
 void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
   const std::string& primary = facts.record.primary;
@@ -98,6 +99,11 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
   std::string keyless;  // all replicas have the same tables
   for (const auto& [node, report] : facts.reports) {
     if (keyless.empty()) keyless = report.checks.keyless;
+    if (!report.checks.other_settings.empty())
+      all.push_back(
+          fmt::format("applications would meet other settings on {} than on the primary: {}. 'systole mysql check {}' "
+                      "shows the values",
+                      node, report.checks.other_settings, resource));
     if (!report.checks.unchecked.empty())
       all.push_back(
           fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, report.checks.unchecked, resource));

@@ -13,7 +13,17 @@ namespace systole::mysql {
 
 struct DatabaseFacts;
 
-enum class Check { row_images, log_expiry, host_names, privileged_accounts, open_accounts, engines, keys, replica };
+enum class Check {
+  row_images,
+  log_expiry,
+  host_names,
+  privileged_accounts,
+  open_accounts,
+  engines,
+  keys,
+  replica,
+  settings
+};
 /// Returns the name in JSON, which must not change.
 std::string_view to_string(Check check);
 
@@ -38,8 +48,9 @@ struct Capacity {
 
 /// What a node publishes about its checks, besides Report::uncovered.
 struct CheckReport {
-  std::string keyless = {};    // replica: the large tables without a primary key
-  std::string unchecked = {};  // replica: why its tables have not been checked for some time
+  std::string keyless = {};         // replica: the large tables without a primary key
+  std::string unchecked = {};       // replica: why its tables or settings have not been checked for some time
+  std::string other_settings = {};  // replica: the names of those in which it behaves differently from its primary
   Capacity capacity = {};
   ClientReport clients = {};
   bool operator==(const CheckReport&) const = default;

@@ -48,6 +48,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("uncovered", report.uncovered);
   field("keyless", report.checks.keyless);
   field("unchecked", report.checks.unchecked);
+  field("settings", report.checks.other_settings);
   field("cpu", report.checks.capacity.millicores);
   field("pool", report.checks.capacity.buffer_pool_mib);
   field("clients", report.checks.clients.list);

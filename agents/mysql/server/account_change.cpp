@@ -69,6 +69,8 @@ Result<void> change_account(LocalServer& server, const Settings& settings, const
   for (const std::string& account : accounts) {
     const auto altering = accepting(server, account, passwords, change.state.keeps_old, deadline);
     if (!altering) return altering.error();
+    if (change.state.keeps_old)
+      statements.push_back(fmt::format("ALTER USER {} {}", account, server.dialect()[Phrase::lasting_password]));
     statements.insert(statements.end(), altering->begin(), altering->end());
     if (change.state.keeps_old)
       for (std::string& each : replication_rights(account, server.dialect())) statements.push_back(std::move(each));

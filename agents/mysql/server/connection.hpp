@@ -37,12 +37,16 @@ namespace systole::sql {
 inline constexpr Errc no_free_connection = Errc::too_big;
 
 /// The first statement of every session. A session inherits the server's global settings, which are made for the
-/// application: they could hide rows from the agent, end its statements, change their meaning or leave them
-/// uncommitted. MariaDB runs the comment with M, MySQL the one with a version.
+/// application: they could hide rows from the agent, end its statements, change their meaning, leave them
+/// uncommitted, or fill the slow log with them. InnoDB dates its transactions in the system's time zone. MariaDB runs
+/// the comment with M, MySQL the one with a version.
 inline constexpr std::string_view session_settings =
     "SET SESSION autocommit = 1, completion_type = 0, sql_mode = 'STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION', "
     "sql_select_limit = 18446744073709551615, max_join_size = 18446744073709551615, sql_safe_updates = 0, "
-    "wait_timeout = 28800 /*M! , max_statement_time = 0, tx_read_only = 0 */ "
+    "sql_auto_is_null = 0, sql_quote_show_create = 1, group_concat_max_len = 1048576, time_zone = 'SYSTEM', "
+    "long_query_time = 31536000, "
+    "wait_timeout = 28800 /*M! , max_statement_time = 0, tx_read_only = 0, old_passwords = 0, "
+    "slow_query_log = 0 */ "
     "/*M!100300 , idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
     "idle_write_transaction_timeout = 0 */ /*!50720 , max_execution_time = 0, transaction_read_only = 0 */";
 
@@ -108,7 +112,7 @@ using Reply = boost::system::result<Table, Failure>;
 
 class Connection {
  public:
-  /// Logs in and applies session_settings.
+  /// Logs in and applies session_settings. The session stays out of the server's logs, as far as its account may.
   static Result<Connection> open(const Endpoint& endpoint, const Account& account, Deadline deadline);
   Connection(Connection&&) noexcept = default;
   Connection& operator=(Connection&&) noexcept = default;

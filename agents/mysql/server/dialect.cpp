@@ -110,7 +110,10 @@ constexpr std::array dialects{
     Line{Phrase::is_open_account, y, any,
          "authentication_string = '' AND plugin LIKE '%password' AND account_locked = 'N'"},
     Line{Phrase::replica_rights, a, any, "BINLOG MONITOR"},
-    Line{Phrase::replica_rights, y, any, "REPLICATION CLIENT, BACKUP_ADMIN, APPLICATION_PASSWORD_ADMIN"},
+    Line{Phrase::replica_rights, y, any,
+         "REPLICATION CLIENT, BACKUP_ADMIN, APPLICATION_PASSWORD_ADMIN, SESSION_VARIABLES_ADMIN"},
+    Line{Phrase::lasting_password, a, any, "PASSWORD EXPIRE NEVER"},
+    Line{Phrase::lasting_password, y, any, "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY"},
     Line{Phrase::stop_all, a, any, "STOP ALL SLAVES"},
     Line{Phrase::stop_all, y, any, "STOP REPLICA"},
     Line{Phrase::above_a_second, a, any, "TIME_MS > 1000"},
@@ -258,6 +261,8 @@ const Traits& traits_of(Product product) {
                                      .clones = false,
                                      .has_extra_port = true,
                                      .logs_by_default = false,
+                                     .counts_only_users_rows = true,
+                                     .has_set_persist = false,
                                      .oldest_for_setup = {10, 11, 0},
                                      .client_package = "mariadb-client",
                                      .decoder_option = "--skip-annotate-row-events",
@@ -273,6 +278,8 @@ const Traits& traits_of(Product product) {
       .clones = true,
       .has_extra_port = false,
       .logs_by_default = true,
+      .counts_only_users_rows = false,
+      .has_set_persist = true,
       .oldest_for_setup = oldest_mysql,
       .client_package = "mysql-client",
       .decoder_option = "",
@@ -309,6 +316,13 @@ std::string Dialect::bounded(std::string_view select, Duration limit) const {
     return fmt::format("SELECT /*+ MAX_EXECUTION_TIME({}) */{}", to_ms(limit), select.substr(select.find(' ')));
   return fmt::format("SET STATEMENT max_statement_time={} FOR {}", std::chrono::duration<double>(limit).count(),
                      select);
+}
+
+std::string Dialect::without_refusal(const std::string& init_connect) const {
+  const std::string_view first = (*this)[Phrase::refuse_if], last = (*this)[Phrase::refuse_end];
+  const std::size_t end = init_connect.find(last);
+  return init_connect.starts_with(first) && end != std::string::npos ? init_connect.substr(end + last.size())
+                                                                     : init_connect;
 }
 
 Result<Dialect> Dialect::of(std::string_view version, std::string_view comment) {

@@ -24,7 +24,9 @@ struct Traits {
   bool has_gtid_sets;  // it knows which transactions it has executed, also without a binary log; else it has positions
   bool clones;         // it copies a database by the statement CLONE; else mariadb-backup does, through copy_port
   bool has_extra_port;
-  bool logs_by_default;      // to a binary log
+  bool logs_by_default;         // to a binary log
+  bool counts_only_users_rows;  // Handler_write leaves out internal temporary tables
+  bool has_set_persist;
   Version oldest_for_setup;  // that `systole mysql create` and `join` accept
   std::string_view client_package;
   std::string_view decoder_option;  // keeps the decoder of binary logs from printing statements twice; "": none
@@ -105,6 +107,7 @@ enum class Phrase {
   can_log_in,         // a condition on mysql.user that excludes roles
   is_open_account,    // condition on mysql.user: anybody can log in
   replica_rights,     // that the replication account needs beside SELECT, PROCESS and REPLICATION SLAVE
+  lasting_password,   // exempts an account from the policies for people's passwords
   // Further statements; "": the server needs none.
   before_snapshot,    // selects the position of a snapshot that begins now, if snapshot_position confirms it
   snapshot_position,  // selects that of the session's snapshot
@@ -136,6 +139,8 @@ class Dialect {
   /// Returns a SELECT that the server itself ends after `limit`. If the agent only closed the connection, the server
   /// would continue.
   std::string bounded(std::string_view select, Duration limit) const;
+  /// Returns a value of init_connect without the part by which the agent refuses users.
+  std::string without_refusal(const std::string& init_connect) const;
 
   /// Determines the dialect from SELECT VERSION() or the server's greeting, and from @@version_comment ("": unknown).
   /// Errc::invalid: this is not a version, or the server is older than MariaDB 10.5 or MySQL 8.0.27.

@@ -72,12 +72,20 @@ void report_locks(const ServerOptions& options, std::vector<std::string>& argv) 
 
 }  // namespace
 
+std::vector<std::string> loading_options(std::string_view libraries) {
+  std::vector<std::string> all;
+  for (const std::string& each : split(libraries, ';')) all.push_back("--plugin-load-add=" + each);
+  return all;
+}
+
 std::vector<std::string> fixed_options_of_mysql(const ServerOptions& options) {
   std::vector<std::string> all{"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"};
   if (!options.replicates) return all;
-  all.insert(all.end(), {std::string(mysql_plugins), "--read-only=ON", "--super-read-only=ON", "--skip-replica-start",
-                         "--event-scheduler=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
-                         "--log-replica-updates=ON", "--performance-schema=ON"});
+  for (std::string& option : loading_options("semisync_source.so;semisync_replica.so;mysql_clone.so"))
+    all.push_back(std::move(option));
+  all.insert(all.end(), {"--read-only=ON", "--super-read-only=ON", "--skip-replica-start", "--event-scheduler=OFF",
+                         "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--log-replica-updates=ON",
+                         "--performance-schema=ON"});
   if (options.sync_relay_log) all.emplace_back("--sync-relay-log=1");
   // A server that cannot load a plugin must start all the same, so that the agent can say what is wrong.
   for (const std::string& option :

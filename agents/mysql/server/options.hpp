@@ -44,9 +44,9 @@ inline constexpr std::string_view first_start_file = "systole_first_start.sql";
 /// Returns the words of the command line, the binary first.
 std::vector<std::string> command_line(const ServerOptions& options);
 
-/// The plugins that MySQL needs as a primary or a replica. It only logs an error if one is loaded already.
-inline constexpr std::string_view mysql_plugins =
-    "--plugin-load-add=semisync_source.so;semisync_replica.so;mysql_clone.so";
+/// Returns one option for each library in "a.so;b.so". The server skips the rest of a list after a library that its
+/// configuration has loaded already.
+std::vector<std::string> loading_options(std::string_view libraries);
 /// With the semi-sync plugins of MySQL 5.7 beside them, neither pair works.
 inline constexpr std::string_view old_plugins_advice =
     "run UNINSTALL PLUGIN for rpl_semi_sync_master and rpl_semi_sync_slave, and remove their options from my.cnf";

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -118,9 +119,12 @@ std::vector<std::string> environment_of_server() {
 /// Runs in the child between fork and exec, where only async-signal-safe calls are allowed.
 void set_limits_of_server() {
   ::umask(S_IWGRP | S_IWOTH);
-  rlimit files{};  // the server raises its soft limit as far as it needs
-  if (::geteuid() != 0 || ::getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_max >= descriptors_wanted) return;
-  files.rlim_max = descriptors_wanted;
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  const rlimit wanted{std::max(files.rlim_cur, descriptors_wanted), std::max(files.rlim_max, descriptors_wanted)};
+  if (::setrlimit(RLIMIT_NOFILE, &wanted) == 0) return;
+  // A server that needs more than the hard limit would keep the soft one, and shrink its caches to fit.
+  files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
 }
 

@@ -121,6 +121,10 @@ std::span<const GuardedSetting> guarded_settings(Product product) {
   return guarded;
 }
 
+bool is_guarded_variable(std::string_view name) {
+  return std::ranges::count(guarded, name, variable_of) + std::ranges::count(guarded_on_mysql, name, variable_of) > 0;
+}
+
 const GuardedSetting* refused_setting(std::string_view option) {
   if (const std::size_t dot = option.rfind('.'); dot != std::string_view::npos) option.remove_prefix(dot + 1);
   for (const GuardedSetting& setting : guarded) {

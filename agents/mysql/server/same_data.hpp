@@ -27,6 +27,8 @@ struct GuardedSetting {
   std::string_view why;     // what happens otherwise, as the end of a sentence
 };
 std::span<const GuardedSetting> guarded_settings(Product product = Product::mariadb);
+/// Returns whether either product has a guarded setting with this variable, such as sync_binlog.
+bool is_guarded_variable(std::string_view name);
 
 /// Returns the table's row for a refused option; nullptr if there is none. The option may belong to one replication
 /// connection ("--NAME.option") or be abbreviated, as the server allows.

@@ -461,11 +461,11 @@ Sample gather(const Settings& settings, Deadline deadline, std::optional<LocalSe
   }
 }
 
-CheckedServer checked_server(LocalServer& server, const Settings& settings, Deadline deadline) {
-  const auto prepared = server.run(Phrase::prepare_checks, deadline);
-  const auto ask = [&server, prepared](const std::string& query, Deadline until) -> Result<Rows> {
+CheckedServer checked_server(sql::Connection& connection, const Dialect& dialect, Deadline deadline) {
+  const auto prepared = connection.query(std::string(dialect[Phrase::prepare_checks]), deadline);
+  const auto ask = [&connection, prepared](const std::string& query, Deadline until) -> Result<Rows> {
     if (!prepared) return prepared.error();
-    const auto answer = server.ask(query, until);
+    const auto answer = connection.query(query, until);
     if (!answer) {  // the error quotes the query, which can be longer than a report
       const std::string& what = answer.error().what;
       const std::size_t end = what.find("': ");
@@ -478,7 +478,13 @@ CheckedServer checked_server(LocalServer& server, const Settings& settings, Dead
     }
     return rows;
   };
-  return {ask, server.dialect(), deadline, own_users(settings)};
+  return {ask, dialect, deadline};
+}
+
+CheckedServer checked_server(LocalServer& server, const Settings& settings, Deadline deadline) {
+  CheckedServer checked = checked_server(server.connection(), server.dialect(), deadline);
+  checked.own_users = own_users(settings);
+  return checked;
 }
 
 std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline) {

@@ -121,6 +121,7 @@ bool turns_away(const Sample& sample);
 
 /// Prepares the session for checks. `server` must outlive the result.
 CheckedServer checked_server(LocalServer& server, const Settings& settings, Deadline deadline);
+CheckedServer checked_server(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
 /// Runs checks over the connection, whose session is changed for them.
 std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline);
 /// Logs the findings of all checks, for `start` and `validate-all`: the agent cannot fix them, and the server can run

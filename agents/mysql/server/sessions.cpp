@@ -68,14 +68,6 @@ Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadli
   return {};
 }
 
-/// Returns init_connect without the part that refuses users.
-std::string without_refusal(const std::string& text, const Dialect& dialect) {
-  const std::string_view last = dialect[Phrase::refuse_end];
-  const std::size_t end = text.find(last);
-  return text.starts_with(dialect[Phrase::refuse_if]) && end != std::string::npos ? text.substr(end + last.size())
-                                                                                  : text;
-}
-
 }  // namespace
 
 Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) {
@@ -178,7 +170,7 @@ Result<void> SessionGuard::write_refusal(LocalServer& server, const std::string&
   const std::string refusal =
       fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
                   now + to_ms(span) / 1000, condition, server.dialect()[Phrase::refuse_end]);
-  const std::string text = (condition.empty() ? "" : refusal) + without_refusal(present->value(), server.dialect());
+  const std::string text = (condition.empty() ? "" : refusal) + server.dialect().without_refusal(present->value());
   if (text == present->value()) return {};
   return server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline);
 }

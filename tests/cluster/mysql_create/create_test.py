@@ -63,7 +63,8 @@ class CreateAndJoin(PairTest, Scenarios):
     def assert_untouched(self, node):
         self.assertTrue(self.pair.service_runs(node))
         self.assertTrue(self.pair.service_begins_at_boot(node))
-        self.assertIsNone(self.pair.file(node, DROP_IN))
+        self.assertEqual(self.pair.sql(node, "SELECT @@read_only + @@log_bin", PATIENCE), [["0"]])
+        self.assertEqual(list(self.pair.rig.disk(node, "etc/mysql").glob("*/*systole*")), [])
         self.assertIsNone(self.pair.file(node, CREDENTIALS))
         self.assertNotIn("<primitive", self.pair.cib())
         self.assertNotIn("_mysql_master_IP", self.pair.cib())
@@ -225,8 +226,8 @@ class CreateAndJoin(PairTest, Scenarios):
         said = self.output("join")
         self.assertEqual(code, 0, said)
         self.assertIn("Every acknowledged write is on n1 and on n2", said)
-        self.assertIn("Note: the servers have different settings", said)
-        self.assertIn("max_connections is 151 on n1 and 77 here", said)
+        self.assertIn("max_connections = 151", said)
+        self.assertEqual(self.pair.sql("n2", "SELECT @@max_connections"), [["151"]])
         dumps = [text for text in list(self.onlooker.seen) if b"mariadb-dump" in text and b"--all-databases" in text]
         self.assertEqual(dumps, [], "the copy did not come through the agents' channel")
         for node in self.pair.names:

@@ -12,19 +12,18 @@ import sys
 import time
 import unittest
 
-from harness.cluster import VIP, Cluster
-from harness.debian import USER_SQL, Debian
+from harness.cluster import VIP
+from harness.debian import USER_SQL, BareMachines
 from harness.fencing import Fenced
 from harness.machines import CONF, KEY
 from harness.mariadb import MARIADB
-from harness.programs import SOURCES, build_folder, logs_of
+from harness.programs import build_folder, logs_of
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
 ON_MYSQL = "--mysql" in sys.argv and not sys.argv.remove("--mysql")
 PATIENCE = 180  # s
-LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
 INVITATION = "etc/systole/invitation"
 REQUEST = CONF + ".request"
 CREDENTIALS = "etc/systole/mysql-db.cnf"
@@ -40,20 +39,9 @@ esac
 """
 
 
-class BareMachines(Fenced, Debian, Cluster):
+class FourMachines(Fenced, BareMachines):
     """n1 and n2 have a server. n3 and n4 have nothing yet."""
     product = "mysql" if ON_MYSQL else "mariadb"
-
-    def write_settings(self, node, number, key):
-        super().write_settings(node, number, key)
-        for path in (CONF, KEY):
-            self.rig.disk(node, path).unlink()
-        script = self.rig.disk(node, "etc/init.d/systole")
-        script.write_text((SOURCES / "system/systole.init").read_text()
-                          .replace("/usr/lib/systole/crmd", "/opt/systole/bin/crmd")
-                          .replace("PATH=", "PATH=/opt/systole/bin:")
-                          .replace("  setsid ", f'  sed -i "{LOG_TO_FILE}" "$conf"\n  setsid '))
-        script.chmod(0o755)
 
 
 class Stepped:
@@ -98,7 +86,7 @@ class Stepped:
 class Case(Scenarios):
     @classmethod
     def setUpClass(cls):
-        cls.pair = BareMachines(BUILD, f"oc{os.getpid() % 10000}", logs_of(cls, BUILD), nodes=4,
+        cls.pair = FourMachines(BUILD, f"oc{os.getpid() % 10000}", logs_of(cls, BUILD), nodes=4,
                                 deadtime=5000)
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.lay_out("", "")

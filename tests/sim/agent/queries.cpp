@@ -90,6 +90,9 @@ sql::Reply Session::answer(Text query) {
   if (query == "SELECT BINLOG_GTID_POS('none', 4)") return one_value("");
   if (query == "SHOW SLAVE STATUS" || query == "SHOW ALL SLAVES STATUS") return replica_status();
   if (query.starts_with("SHOW GLOBAL STATUS LIKE")) return status(between(query, "'", "'").value());
+  if (query == "SHOW GLOBAL VARIABLES" || query.starts_with("SELECT PLUGIN_NAME") ||
+      query.starts_with("SELECT 'offsets'"))
+    return one_row({{"name", "any"}, {"value", "the same on all servers"}});
   if (query == "SHOW MASTER STATUS") return one_row({{"File", "mysql-bin.000001"}});
   if (query.starts_with("SELECT VARIABLE_VALUE") && mentions(query, "slave_status"))
     return one_value(server_.receiver.acks ? "ON" : "OFF");

@@ -178,6 +178,7 @@ std::optional<sql::Reply> Session::write(Text statement) {
   if (statement.starts_with("INSERT INTO systole.record"))
     return commit(rows,
                   [&](std::uint64_t id) { world_.rows_[id] = mysql::parse_record(first_literal(statement)).value(); });
+  if (statement.ends_with("PASSWORD EXPIRE NEVER")) return commit(definition);
   if (statement.starts_with("ALTER USER"))
     return commit(definition, [&](std::uint64_t id) {
       Account next{world_.account_on(n_).state, {}};

@@ -141,7 +141,7 @@ Result<void> remove_unflushed_settings(const Settings& settings) {
 std::string positioning_of(const GtidList& state) {
   const GtidList position = position_of(state);
   std::string text =
-      fmt::format("SET @state=NULL, @position='{}', @is_done={};\n", to_string(position), !state.empty());
+      fmt::format("SET autocommit=1, @state=NULL, @position='{}', @is_done={};\n", to_string(position), !state.empty());
   for (const Gtid& gtid : state) text += fmt::format("SET @state=CONCAT_WS(',', @state, '{}');\n", to_string(gtid));
   for (const Gtid& gtid : position)
     text += fmt::format(

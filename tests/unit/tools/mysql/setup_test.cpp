@@ -13,6 +13,7 @@
 #include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
 #include "tests/golden/facts.hpp"
+#include "tools/mysql/adoption.hpp"
 #include "tools/mysql/client.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/dropin.hpp"
@@ -298,14 +299,41 @@ TEST(MysqlDataDir, is_fresh_only_with_the_folders_of_packages_in_it) {
   EXPECT_EQ(state_of({}, {"ibdata1"}), State::strange);
 }
 
-TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {
-  const ServerSettings here = printed_settings(
-      "Variables (--variable-name=value)\n--- ---\nmax-connections       151\nsql-mode   STRICT_TRANS_TABLES\n"
-      "port   3306\n");
-  EXPECT_EQ(here, (ServerSettings{{"max_connections", "151"}, {"sql_mode", "STRICT_TRANS_TABLES"}}));
-  const ServerSettings there{{"max_connections", "200"}, {"sql_mode", "strict_trans_tables"}, {"wait_timeout", "9"}};
-  EXPECT_TRUE(each_has_facts(differences(here, there, "n1"), {{"max_connections", "200 on n1", "151"}}));
-  EXPECT_TRUE(differences({{"character_set_server", "utf8"}}, {{"character_set_server", "utf8mb3"}}, "n1").empty());
+TEST(MysqlAdoption, takes_what_differs_but_nothing_of_the_machine) {
+  const auto configured = printed_values(
+      "  --port=#  text\n------ ---\nautocommit  TRUE\ncharacter-set-server  utf8\ndefault-time-zone  (No default "
+      "value)\n"
+      "long-query-time  10\nmax-connections  151\noptimizer-switch  a=on\nport  3306\nuser  mysql\nfeedback  OFF\n");
+  const mysql::Profile model{.variables = {{"autocommit", "ON"},
+                                           {"character_set_server", "utf8mb3"},
+                                           {"time_zone", "+02:00"},
+                                           {"long_query_time", "10.000000"},
+                                           {"max_connections", "200"},
+                                           {"optimizer_switch", "a=on,b=off"},
+                                           {"port", "1"},
+                                           {"user", "root"},
+                                           {"unique_checks", "OFF"},
+                                           {"a.b\nuser", "root"}},
+                             .plugins = {{"feedback", ""}}};
+  EXPECT_EQ(missing_options(model, configured),
+            (Adoption{{"default_time_zone", "+02:00"}, {"feedback", "ON"}, {"max_connections", "200"}}));
+}
+
+TEST(MysqlAdoption, knows_how_the_help_spells_defaults) {
+  const mysql::Profile::Values configured{
+      {"character_set_collations", ""}, {"ft_stopword_file", "(No default value)"}, {"long_query_time", "31536000"}};
+  mysql::Profile model{{{"character_set_collations", "utf8mb3=utf8mb3_uca1400_ai_ci,ucs2=ucs2_uca1400_ai_ci"},
+                        {"ft_stopword_file", "(built-in)"},
+                        {"long_query_time", "31536000.000000"}}};
+  EXPECT_EQ(missing_options(model, configured), Adoption{});
+  model.variables["ft_stopword_file"] = "";
+  EXPECT_EQ(missing_options(model, configured), (Adoption{{"ft_stopword_file", ""}}));
+}
+
+TEST(MysqlAdoption, lets_no_value_add_an_option) {
+  const std::string text = adoption_text({{"init_connect", "a\"\nuser=root #\\"}}, "n1");
+  EXPECT_EQ(text.substr(text.find("loose_init")), R"(loose_init_connect = "a\"\nuser=root #\\")"
+                                                  "\n");
 }
 
 TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {

@@ -1,0 +1,105 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A difference between the servers' settings is named, unless docs/server-settings.md excuses it, and no value makes a
+command fail.
+
+usage: variables_test.py BUILD_FOLDER [unittest's arguments]"""
+import contextlib
+import fnmatch
+import json
+import os
+import re
+import unittest
+
+from harness.lossless.grounds import CrmdGrounds
+from harness.programs import SOURCES, build_folder
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+PATIENCE = 120  # s
+GUIDE = (SOURCES / "docs/server-settings.md").read_text()
+EXCUSED = " ".join(re.findall(r"`([^`]+)`", GUIDE[GUIDE.index("## What may differ"):])).split()
+# For the variables that are neither switches nor numbers. Each gets the first one that its server accepts.
+TEXTS = ("latin2", "latin2_bin", "de_DE", "+05:45", "SERIALIZABLE", "ANSI", "MyISAM", "mrr=on", "aes-256-cbc")
+
+
+class Cases:
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = CrmdGrounds(BUILD, f"sv{os.getpid() % 10000}", BUILD / f"variables-{cls.product}", "witness",
+                                  5000, 2)
+        cls.cluster.product = cls.product
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.build_up()
+
+    def setUp(self):
+        self.primary = wait_until(self.cluster.redundant, 300, "a replica in sync", 0.5, self.status)
+        self.replica = self.cluster.other(self.primary)
+        self.wait_for_status(r"All is well\.")
+
+    def status(self):
+        return self.cluster.at("n1", "systole", "status", check=False).stdout
+
+    def wait_for_status(self, pattern):
+        wait_until(lambda: re.search(pattern, self.status()), PATIENCE, f"a status with '{pattern}'", 0.5, self.status)
+
+    def variables(self):
+        return {row[0]: "".join(row[1:]) for row in self.cluster.sql(
+            self.replica, "SET sql_select_limit = 9999, sql_big_selects = 1; SHOW GLOBAL VARIABLES", PATIENCE)}
+
+    def set(self, name, value):
+        literal = value if re.fullmatch(r"[\d.]+|DEFAULT", value) else f"'{value}'"
+        return self.cluster.sql(self.replica, f"SET GLOBAL {name} = {literal}", PATIENCE) is not None
+
+    @contextlib.contextmanager
+    def unusual(self, name, before):
+        """Yields whether the variable has another value now."""
+        usual = before[name]
+        values = [str(int(float(usual)) // 2), "1000000000"] if re.fullmatch(r"[\d.]+", usual) else ["1", "0", *TEXTS]
+        yield any(self.set(name, each) and self.variables()[name] != usual for each in values)
+        for other, value in self.variables().items():  # some variables change others
+            if value != before[other] and not is_excused(other):
+                self.assertTrue(self.set(other, before[other]) or self.set(other, "DEFAULT"), other)
+
+    def test_the_status_names_a_difference_while_it_lasts(self):
+        self.cluster.sql(self.primary, "SET GLOBAL time_zone = '+05:45', GLOBAL sort_buffer_size = 99999", PATIENCE)
+        self.wait_for_status(f"other settings on {self.replica} .*: the time zone, time_zone\\.")
+        done = self.cluster.at(self.replica, "systole", "mysql", "check", check=False)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertRegex(done.stdout, r"(?s)SERIOUS.*'SYSTEM' here and '\+05:45'.*Note.*sort_buffer_size")
+        self.set("time_zone", "+05:45")
+        self.wait_for_status(r"All is well\.")
+        for node in self.cluster.names:
+            self.cluster.sql(node, "SET GLOBAL time_zone = DEFAULT, GLOBAL sort_buffer_size = DEFAULT", PATIENCE)
+
+    def test_every_dynamic_variable_is_named_or_excused(self):
+        before, server, changed = self.variables(), self.cluster.server(self.replica), 0
+        for name in before:
+            if is_excused(name) or self.cluster.sql(self.replica, f"SET GLOBAL {name} = @@global.{name}") is None:
+                continue
+            with self.unusual(name, before) as differs, self.subTest(name):
+                if differs:
+                    changed += 1
+                    done = self.cluster.at(self.replica, "systole", "mysql", "check", "--json", check=False)
+                    self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
+                    self.assertIn(name, sum((each["subjects"] for each in json.loads(done.stdout)["findings"]), []))
+        print(f"{changed} of {len(before)} variables were changed")
+        self.assertGreater(changed, 200)
+        self.assertEqual(self.cluster.server(self.replica), server)
+        self.wait_for_status(r"All is well\.")
+
+
+def is_excused(name):
+    return any(fnmatch.fnmatch(name, pattern) for pattern in EXCUSED)
+
+
+class OnMariaDB(Cases, unittest.TestCase):
+    product = "mariadb"
+
+
+class OnMySQL(Cases, unittest.TestCase):
+    product = "mysql"
+
+
+if __name__ == "__main__":
+    unittest.main()
