@@ -264,9 +264,13 @@ class Promotion {
     } while (instance_.host.pause(20ms, end));
     const auto guards = retried([&] { return instance_.manager.safeguards(within(tool_timeout)); });
     if (!guards) return refusal(guards.error());
+    const auto was_asked = retried([&] { return is_still_unproven(instance_, record, within(tool_timeout)); });
+    if (!was_asked) return refusal(was_asked.error());
     const auto alone = guards->majority ? release(record) : await_renunciation(record);
+    if (!alone && guards->majority) return refusal(alone.error());
+    if (!alone && !*was_asked) return postpone_promotion(instance_, alone.error().what, deadline_);
     if (!alone)
-      return guards->majority ? refusal(alone.error()) : postpone_promotion(instance_, alone.error().what, deadline_);
+      return failure(fmt::format("not promoted: {}. Check its disk and its log, or switch it off", alone.error().what));
     record = *alone;
     instance_.warn(
         fmt::format("{} is no longer the in-sync replica: it may lack transactions that this server has", replica));
