@@ -27,6 +27,8 @@ import typing
 SOURCES = pathlib.Path(__file__).resolve().parents[3]
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 BOOT_SECONDS = 60
+# No namespace has a wall clock of its own. Even `timedatectl set-timezone` in a machine would step that of the host.
+WITHOUT_CLOCK = ["setpriv", "--bounding-set", "-sys_time", "--inh-caps", "-sys_time"]
 
 # Runs as PID 1 of the new namespaces, and becomes systemd. $1: an empty folder or a mounted disk, $2: the root file
 # system that the machine sees, $3: its name, $4: its cable (class Cable) or nothing, $5: a process in the host's
@@ -180,7 +182,7 @@ class System:
         enter = f'echo $$ >"{self.cgroup}/cgroup.procs"; exec "$@"'
         self.log = tempfile.TemporaryFile("w+")
         self.holder = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "bash", "-c", enter, "boot",
+            [*WITHOUT_CLOCK, "--pdeathsig", "KILL", "bash", "-c", enter, "boot",
              "unshare", "--pid", "--fork", "--kill-child", "--mount", "--uts", "--ipc", "--net", "--cgroup",
              "bash", "-c", INSIDE, "boot", str(self.folder), self.tree, self.name,
              " ".join(map(str, self.cable or ())), str(os.getpid()), *shares],
@@ -221,7 +223,8 @@ class System:
         # The shell forks into the machine instead of nsenter: at shutdown, systemd stops all processes for a moment.
         # nsenter would then stop itself permanently, and the shutdown would wait 90 s for it.
         # The shell must run a program ("env"), because a builtin, such as kill, would act on the host's processes.
-        return ["bash", "-c", enter, "enter", "nsenter", "--target", str(self.pid), "--mount", "--uts", "--ipc",
+        return [*WITHOUT_CLOCK, "bash", "-c", enter, "enter",
+                "nsenter", "--target", str(self.pid), "--mount", "--uts", "--ipc",
                 "--net", "--pid", "--no-fork", "--cgroup", "sh", "-c", '"$@"; exit $?', "sh", "env", "-C", "/", "-i",
                 f"PATH={PATH}", "LANG=C.UTF-8", "HOME=/root", f"TERM={os.environ.get('TERM', 'dumb')}",
                 *map(str, command)]
