@@ -43,8 +43,9 @@ void ClientWatch::step(SeenServer& seen, const SyncCoordinator& sync) {
     // Only a new process uses this object, and keeps it for the later questions.
     const auto census =
         std::make_shared<ClientCensus>(instance_.settings, instance_.manager, parse_clients(report_.list));
-    worker_.ask(was_written_to ? "written to" : "", [census](const std::string& news) {
-      return wire::encode(census->take(!news.empty(), Deadline::in(census_timeout)));
+    worker_.ask(wire::encode(ClientCensus::Question{was_written_to, shut_out_}), [census](const std::string& text) {
+      const auto question = wire::decode<ClientCensus::Question>(text);
+      return question ? wire::encode(census->take(*question, Deadline::in(census_timeout))) : std::string{};
     });
   }
   // The names are needed until their writes have been removed and reviewed.

@@ -8,12 +8,13 @@
 
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
+#include "agents/mysql/server/sessions.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
 namespace {
 
-constexpr Duration client_rules_valid = 60s, privileges_valid = 5s;
+constexpr Duration client_rules_valid = 60s, privileges_valid = 5s, writer_refused = 12s;
 
 using Activity = ClientSample::Activity;
 
@@ -33,14 +34,14 @@ bool is_refusal(const Error& error) {
 
 }  // namespace
 
-ClientCensus::Outcome ClientCensus::take(bool was_written_to, Deadline deadline) {
+ClientCensus::Outcome ClientCensus::take(const Question& question, Deadline deadline) {
   Outcome outcome;
-  if (const auto counted = count(was_written_to, outcome, deadline); !counted)
+  if (const auto counted = count(question, outcome, deadline); !counted)
     outcome.failure = words_for_report(counted.error().what);
   return outcome;
 }
 
-Result<void> ClientCensus::count(bool was_written_to, Outcome& outcome, Deadline deadline) {
+Result<void> ClientCensus::count(const Question& question, Outcome& outcome, Deadline deadline) {
   auto server = LocalServer::connect(settings_, deadline, false);
   if (!server) return server.error();
   const auto facts = server->ask(
@@ -50,8 +51,13 @@ Result<void> ClientCensus::count(bool was_written_to, Outcome& outcome, Deadline
   if (!facts) return facts.error();
   ClientSample sample{.at = boot_time(), .writable = facts->text(0, "closed") == "0"};
   const bool is_replica = !sample.writable;
-  // The rows of log tables would make readers look like writers, and so would MySQL's internal temporary tables.
-  const bool counts_rows = !server->dialect().is_mysql() && !has(split(facts->text(0, "logs"), ','), "TABLE");
+  std::vector<std::string> refused;
+  for (const std::string& each : question.shut_out) refused.push_back(each.substr(0, each.rfind('@')));
+  if (is_replica && !refused.empty())
+    if (const auto renewed = refuse_on_replica(*server, refused, writer_refused, deadline); !renewed) return renewed;
+  // The rows of log tables would make readers look like writers.
+  const bool counts_rows =
+      settings_.traits().counts_only_users_rows && !has(split(facts->text(0, "logs"), ','), "TABLE");
   if (std::exchange(counts_rows_, counts_rows) != counts_rows) tracker_.forget_samples();
   // A sample without counters between two others would make all earlier writes look new.
   const auto counted = read_counters(*server, sample, deadline);
@@ -66,7 +72,7 @@ Result<void> ClientCensus::count(bool was_written_to, Outcome& outcome, Deadline
       sample.accounts.empty() && tracker_.clients(rules_).empty() ? Result<void>() : read_rules(deadline);
   if (const auto read = read_session_counters(*server, sample, deadline); !read) return read;
   tracker_.add(std::move(sample), rules_);
-  if (was_written_to || !tracker_.active_on_replica(&Activity::commits).empty())
+  if (question.was_written_to || !tracker_.active_on_replica(&Activity::commits).empty())
     if (const auto shut = shut_out(*server, outcome, deadline); !shut) return shut;
   if (!ruled) return ruled;
   if (is_replica && !is_id_noted_) is_id_noted_ = note_read_only_id(*server, settings_, deadline).has_value();
@@ -244,27 +250,33 @@ Result<void> ClientCensus::read_rules(Deadline deadline) {
   return {};
 }
 
-/// Only commits prove who has written. Otherwise it is whoever has the privilege, and the strongest trace of a write.
-/// A change of the schema in a short session leaves none but that session.
-std::vector<ClientAccount> ClientCensus::find_writers(const std::vector<PrivilegedAccount>& privileged) const {
-  if (auto proven = tracker_.active_on_replica(&Activity::commits); !proven.empty()) return proven;
-  const bool has_roles = std::ranges::any_of(privileged, &PrivilegedAccount::is_role);
-  for (const auto trace : {&Activity::logged, &Activity::rows, &Activity::ended}) {
-    const std::vector<ClientAccount> active = tracker_.active_on_replica(trace);
-    std::vector<ClientAccount> able;
-    for (const ClientAccount& each : active)
-      if (std::ranges::count(privileged, each.user, &PrivilegedAccount::user) > 0) able.push_back(each);
-    if (!able.empty()) return able;
-    if (has_roles && !active.empty()) return active;
-  }
-  return {};
+/// Commits and logged bytes prove who has written. Otherwise the privileged accounts with the strongest trace of a
+/// write count. A change of the schema in a short session leaves none but the end of that session.
+std::vector<ClientAccount> ClientCensus::find_writers(
+    const std::function<bool(const std::string& user)>& is_privileged) const {
+  for (const auto proof : {&Activity::commits, &Activity::logged})
+    if (auto proven = tracker_.active_on_replica(proof); !proven.empty()) return proven;
+  std::vector<ClientAccount> gone = tracker_.active_on_replica(&Activity::ended),
+                             with_rows = tracker_.active_on_replica(&Activity::rows);
+  std::erase_if(gone, [&](const ClientAccount& each) { return !is_privileged(each.user); });
+  std::erase_if(with_rows, [&](const ClientAccount& each) { return std::ranges::count(gone, each) == 0; });
+  return with_rows.empty() ? gone : with_rows;
 }
 
-/// Ending a session does not stop a client that connects again, and init_connect does not apply to these accounts. So
-/// they lose their privilege on this server. Nothing has to give it back, because it has no use on a primary.
+/// Ending a session does not stop a client that connects again. An ordinary account, which can write through a
+/// privileged one's procedure, is refused. That does not work for privileged accounts, so they lose their privilege on
+/// this server. Nothing has to give it back, because it has no use on a primary.
 Result<void> ClientCensus::shut_out(LocalServer& server, Outcome& outcome, Deadline deadline) {
   const auto accounts = privileged_accounts(checked_server(server, settings_, deadline));
-  const std::vector<ClientAccount> writers = find_writers(accounts ? *accounts : std::vector<PrivilegedAccount>{});
+  const auto has_role = [&](const std::string& user) {
+    if (std::ranges::count(*accounts, "PUBLIC", &PrivilegedAccount::user) > 0) return true;
+    if (std::ranges::none_of(*accounts, &PrivilegedAccount::is_role)) return false;
+    const auto roles = server.ask("SELECT 1 FROM mysql.roles_mapping WHERE User = " + server.quoted(user), deadline);
+    return !roles || !roles->rows.empty();
+  };
+  const std::vector<ClientAccount> writers = find_writers([&](const std::string& user) {
+    return accounts && (std::ranges::count(*accounts, user, &PrivilegedAccount::user) > 0 || has_role(user));
+  });
   if (writers.empty()) return accounts ? Result<void>() : accounts.error();
   std::vector<std::string> users;
   for (const ClientAccount& each : writers) users.push_back(each.user);
@@ -275,7 +287,7 @@ Result<void> ClientCensus::shut_out(LocalServer& server, Outcome& outcome, Deadl
   std::vector<std::string> statements;
   if (revoked) {
     const auto has_written = [&](const PrivilegedAccount& each) { return !each.is_role() && has(users, each.user); };
-    const bool by_role = std::ranges::none_of(*accounts, has_written);
+    const bool by_role = std::ranges::none_of(*accounts, has_written) && std::ranges::any_of(users, has_role);
     for (const PrivilegedAccount& each : *accounts) {
       if (by_role ? !each.is_role() : !has_written(each)) continue;
       const auto ran = server.run(each.cure, deadline);
@@ -283,6 +295,8 @@ Result<void> ClientCensus::shut_out(LocalServer& server, Outcome& outcome, Deadl
       say(outcome.done, ran ? "ran only here: " + each.cure : ran.error().what);
     }
   }
+  if (const auto refused = refuse_on_replica(server, users, writer_refused, deadline); !refused)
+    say(outcome.done, refused.error().what);
   // Open sessions keep their privileges, also those from other hosts.
   const auto sessions = read_sessions(server, deadline);
   if (!sessions) return sessions.error();

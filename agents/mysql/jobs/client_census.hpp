@@ -3,6 +3,7 @@
 // the helper, because its cost grows with the number of sessions and accounts.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +18,12 @@ namespace systole::mysql {
 
 class ClientCensus {
  public:
+  struct Question {
+    bool was_written_to = false;             // this replica has logged a transaction of its own since the last question
+    std::vector<std::string> shut_out = {};  // earlier, and still to be refused
+
+    void fields(auto& archive) { archive(was_written_to)(shut_out); }
+  };
   struct Outcome {
     std::optional<ClientReport> report = {};  // without `shut_out`; nullopt: see `failure`
     std::string failure = {};
@@ -30,9 +37,8 @@ class ClientCensus {
   ClientCensus(const Settings& settings, const ClusterManager& manager, const std::vector<Client>& known)
       : settings_(settings), manager_(manager), tracker_(boot_time(), known) {}
 
-  /// It logs in each time, so that it keeps none of the server's connections. `was_written_to`: this replica has logged
-  /// a transaction of its own since the last call.
-  Outcome take(bool was_written_to, Deadline deadline);
+  /// It logs in each time, so that it keeps none of the server's connections.
+  Outcome take(const Question& question, Deadline deadline);
 
  private:
   struct OpenSession {
@@ -40,7 +46,7 @@ class ClientCensus {
     ClientAccount account;
     std::uint16_t port = 0;  // on the client's host; 0: it uses the socket
   };
-  Result<void> count(bool was_written_to, Outcome& outcome, Deadline deadline);
+  Result<void> count(const Question& question, Outcome& outcome, Deadline deadline);
   std::optional<ClientAccount> client_of(const std::string& user, const std::string& host) const;
   Result<void> read_counters(LocalServer& server, ClientSample& sample, Deadline deadline) const;
   Result<void> read_session_counters(LocalServer& server, ClientSample& sample, Deadline deadline) const;
@@ -50,7 +56,7 @@ class ClientCensus {
   Result<void> add_addresses(const std::vector<OpenSession>& sessions, std::uint16_t port, ClientSample& sample,
                              Deadline deadline);
   Result<void> read_rules(Deadline deadline);
-  std::vector<ClientAccount> find_writers(const std::vector<PrivilegedAccount>& privileged) const;
+  std::vector<ClientAccount> find_writers(const std::function<bool(const std::string& user)>& is_privileged) const;
   Result<void> shut_out(LocalServer& server, Outcome& outcome, Deadline deadline);
 
   const Settings& settings_;

@@ -38,8 +38,10 @@ bool ClientRules::forbids_writes(const ClientAccount& account, const std::string
 ClientTracker::ClientTracker(Time now, const std::vector<Client>& known) {
   for (const Client& each : known)
     if (each.has_wrong_address())
-      routes_[{each.user, each.host}][each.address] = {
-          .used = now, .written = now, .is_mixed = each.use == Client::Use::mixes};
+      routes_[{each.user, each.host}][each.address] = {.used = now,
+                                                       .written = now,
+                                                       .is_mixed = each.use == Client::Use::mixes,
+                                                       .write_expires = now + write_remembered};
 }
 
 void ClientTracker::add(ClientSample sample, const ClientRules& rules) {
@@ -74,25 +76,27 @@ std::set<std::string> ClientTracker::addresses_of_ended(const std::string& host,
   return possible;
 }
 
-/// Returns the addresses at which more connections of the host have just ended than anything explains but short
-/// sessions of this account. What such a session has done is unknown.
-std::set<std::string> ClientTracker::proven_addresses(const ClientAccount& account) const {
+/// Returns the addresses to which the account has certainly made a short connection just now. What it has done there is
+/// unknown. `count` is the number of its sessions that have ended.
+std::set<std::string> ClientTracker::proven_addresses(const ClientAccount& account, std::uint64_t count) const {
   if (samples_.size() < samples_kept || !present().closed) return {};
+  const auto open_in = [&](std::size_t age) -> const auto& {
+    return entry_of(samples_[age].accounts, account).open;
+  };
+  std::multiset<std::string> long_sessions;  // the addresses of those that have ended
+  for (std::size_t age = 1; age + 1 < samples_kept; ++age)
+    for (const auto& [id, session] : open_in(age))
+      if (open_in(age + 1).contains(id) && !open_in(age - 1).contains(id)) long_sessions.insert(session.address);
   const auto ended_by_others = [&](const ClientSample& sample) {
     return entry_of(sample.ended, account.host) - entry_of(sample.accounts, account).ended + sample.aborted;
   };
   const std::uint64_t first = ended_by_others(samples_[3]), last = ended_by_others(samples_.front());
   if (last < first) return {};  // FLUSH STATUS
-  const auto open_in = [&](std::size_t age) -> const auto& {
-    return entry_of(samples_[age].accounts, account).open;
-  };
-  std::map<std::string, std::uint64_t> long_sessions;  // that have ended, by address
-  for (std::size_t age = 1; age + 1 < samples_kept; ++age)
-    for (const auto& [id, session] : open_in(age))
-      if (open_in(age + 1).contains(id) && !open_in(age - 1).contains(id)) ++long_sessions[session.address];
-  std::set<std::string> proven;
+  // Either no other address can explain its sessions, or no other session can explain the connections to an address.
+  std::set<std::string> proven = addresses_of_ended(account.host, count);
+  if (proven.size() > 1 || count <= long_sessions.size()) proven.clear();
   for (const auto& [address, closed] : entry_of(*present().closed, account.host))
-    if (closed > last - first + long_sessions[address] + long_sessions[""]) proven.insert(address);
+    if (closed > last - first + long_sessions.count(address) + long_sessions.count("")) proven.insert(address);
   return proven;
 }
 
@@ -101,7 +105,7 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
   const bool wrote = present().writable && now.writes() > before.writes();
   const auto is_managed = [&](const std::string& address) { return has(rules.managed, address); };
   auto& routes = routes_[account];
-  std::set<std::string> used, written;
+  std::set<std::string> used, written, briefly_used;
   for (const auto& [id, session] : now.open) {
     used.insert(session.address);
     if (session.writes > entry_of(before.open, id).writes) written.insert(session.address);
@@ -109,10 +113,8 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
   bool may_be_right = false;
   if (now.ended > before.ended) {
     for (const auto& [id, session] : before.open) used.insert(session.address);
-    for (const std::string& address : proven_addresses(account)) {
-      used.insert(address);
-      if (wrote) written.insert(address);
-    }
+    briefly_used = proven_addresses(account, now.ended - before.ended);
+    used.insert(briefly_used.begin(), briefly_used.end());
     const std::set<std::string> possible = addresses_of_ended(account.host, now.ended - before.ended);
     may_be_right = std::ranges::any_of(possible, is_managed);
     used.insert(possible.size() == 1 ? *possible.begin() : "");
@@ -128,7 +130,10 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
   for (const std::string& address : used) {
     Route& route = routes[address];
     route.used = present().at;
-    if (!written.contains(address) && !(wrote && is_managed(address) == is_right)) continue;
+    const bool is_certain = written.contains(address) || (wrote && is_managed(address) == is_right);
+    if (!is_certain && !(wrote && briefly_used.contains(address))) continue;
+    route.write_expires =
+        std::max(route.write_expires, route.used + (is_certain ? write_remembered : client_remembered));
     route.written = route.used;
     route.first_written = std::min(route.first_written, route.used);
     route.host_used_both = may_be_right;
@@ -165,7 +170,7 @@ void ClientTracker::forget_old() {
     std::erase_if(routes, [&](const auto& each) { return now - each.second.used >= client_remembered; });
     if (routes.size() > 1) routes.erase("");
     for (auto& [address, route] : routes)
-      if (present().writable && route.written && now - *route.written >= write_remembered) route.written.reset();
+      if (present().writable && now >= route.write_expires) route.written.reset();
   }
   std::erase_if(routes_, [](const auto& each) { return each.second.empty(); });
 }

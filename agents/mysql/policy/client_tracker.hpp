@@ -84,11 +84,12 @@ class ClientTracker {
     bool host_used_both = false;  // at that write, the host also made short connections to the cluster's address
     Time first_written = never;
     bool is_mixed = false;  // see Client::Use::mixes
+    Time write_expires{};
   };
   // The sample that is being evaluated, and the one before it.
   const ClientSample& present() const { return samples_[1]; }
   const ClientSample& previous() const { return samples_[std::min<std::size_t>(2, samples_.size() - 1)]; }
-  std::set<std::string> proven_addresses(const ClientAccount& account) const;
+  std::set<std::string> proven_addresses(const ClientAccount& account, std::uint64_t count) const;
   std::set<std::string> addresses_of_ended(const std::string& host, std::uint64_t count) const;
   void note_activity(const ClientAccount& account, const ClientRules& rules);
   void note_cure(const ClientAccount& account, const ClientRules& rules);

@@ -68,6 +68,26 @@ Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadli
   return {};
 }
 
+std::string is_any_user(const std::vector<std::string>& users) {
+  std::vector<std::string> tests;
+  for (const std::string& user : users) tests.push_back(is_user(user));
+  return join(tests, " OR ");
+}
+
+/// The server has no switch that refuses logins, so init_connect fails under this condition. It includes the
+/// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
+Result<void> refuse_logins(LocalServer& server, const std::string& condition, Duration span, Deadline deadline) {
+  const auto present = server.ask("SELECT @@global.init_connect", deadline);
+  if (!present) return present.error();
+  const std::time_t now = std::time(nullptr);
+  const std::string refusal =
+      fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
+                  now + to_ms(span) / 1000, condition, server.dialect()[Phrase::refuse_end]);
+  const std::string text = (condition.empty() ? "" : refusal) + server.dialect().without_refusal(present->value());
+  if (text == present->value()) return {};
+  return server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline);
+}
+
 }  // namespace
 
 Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) {
@@ -144,35 +164,25 @@ Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadli
   const auto seen = read(server, deadline);
   if (!seen) return seen.error();
   end(server, in_the_way_of_writers(*seen), deadline);
-  return write_refusal(server, {}, {}, deadline);  // that of another process may not have expired yet
+  return refuse_logins(server, {}, {}, deadline);  // that of another process may not have expired yet
 }
 
 void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
   if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
-  std::vector<std::string> tests;
-  for (const std::string& user : users) tests.push_back(is_user(user));
   if (users != refused_ && !users.empty())
     log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
                  work_);
-  if (const auto written = write_refusal(server, join(tests, " OR "), refusal_lasts, deadline); !written)
+  if (const auto written = refuse_logins(server, is_any_user(users), refusal_lasts, deadline); !written)
     log_.warning("cannot change which users are refused: {}", written.error().what);
   refused_ = users;
   renew_refusal_at_ = boot_time() + refusal_lasts / 3;
 }
 
-/// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the
-/// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
-Result<void> SessionGuard::write_refusal(LocalServer& server, const std::string& condition, Duration span,
-                                         Deadline deadline) {
-  const auto present = server.ask("SELECT @@global.init_connect", deadline);
-  if (!present) return present.error();
-  const std::time_t now = std::time(nullptr);
-  const std::string refusal =
-      fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
-                  now + to_ms(span) / 1000, condition, server.dialect()[Phrase::refuse_end]);
-  const std::string text = (condition.empty() ? "" : refusal) + server.dialect().without_refusal(present->value());
-  if (text == present->value()) return {};
-  return server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline);
+Result<void> refuse_on_replica(LocalServer& server, const std::vector<std::string>& users, Duration span,
+                               Deadline deadline) {
+  return refuse_logins(server,
+                       fmt::format("CONCAT(@@global.read_only) NOT IN ('0', 'OFF') AND ({})", is_any_user(users)), span,
+                       deadline);
 }
 
 Precedence::Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)

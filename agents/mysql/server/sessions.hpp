@@ -13,6 +13,11 @@
 
 namespace systole::mysql {
 
+/// Refuses the logins of these users (at least one) for `span`, in place of an earlier refusal. A writable server
+/// admits them, even if this call overlaps with its promotion.
+Result<void> refuse_on_replica(LocalServer& server, const std::vector<std::string>& users, Duration span,
+                               Deadline deadline);
+
 class SessionGuard {
  public:
   /// `work` names what the sessions hold up, for the log. `settings` and `log` must outlive this object.
@@ -35,7 +40,6 @@ class SessionGuard {
  private:
   Result<void> read_transactions(LocalServer& server, SeenSessions& seen, Deadline deadline);
   void refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline);
-  Result<void> write_refusal(LocalServer& server, const std::string& condition, Duration span, Deadline deadline);
 
   const Settings& settings_;
   Log& log_;

@@ -236,6 +236,26 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.sql(self.primary, "DROP TABLE demo.old; DROP USER aria, `schema`")
         self.review_archives(self.replica)
 
+    def test_a_caller_of_a_privileged_procedure_is_refused(self):
+        self.sql(self.primary, "CREATE PROCEDURE demo.put(n INT) INSERT demo.t VALUES (n)")
+        caller = self.application("caller", self.cluster.rig.address(self.replica), statement="CALL demo.put({})")
+        self.wait_for_status("shut out: caller@")
+        self.wait_for_status("ACKNOWLEDGED WRITES ARE LOST")
+        self.wait(self.cluster.redundant, "a replica in sync, although the client keeps trying")
+        count, caller.error = len(caller.acknowledged), ""
+        self.wait(lambda: caller.error, "another attempt")
+        caller.close()
+        self.assertEqual(len(caller.acknowledged), count)
+        self.assert_lost_rows_are_archived(self.replica, caller.acknowledged)
+        # The refusal may be renewed during a promotion.
+        refusal = self.sql(self.replica, "SELECT HEX(@@global.init_connect)")[0][0]
+        self.assertTrue(refusal)
+        self.addCleanup(self.sql, self.primary, "SET GLOBAL init_connect=''")
+        self.sql(self.primary, f"SET GLOBAL init_connect=CONVERT(X'{refusal}' USING utf8)")
+        with contextlib.closing(Session(self.cluster, self.primary, "caller")) as session:
+            session.run("DO 0")
+        self.review_archives(self.replica)
+
     def test_writes_by_a_role_are_archived_before_a_copy(self):
         self.sql(self.primary, "CREATE ROLE mighty; GRANT ALL ON *.* TO mighty; CREATE USER chief IDENTIFIED BY "
                                "'chief'; GRANT mighty TO chief; SET DEFAULT ROLE mighty FOR chief")

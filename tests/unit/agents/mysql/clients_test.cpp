@@ -105,6 +105,18 @@ TEST_F(TrackedClients, cannot_hide_behind_their_writes_through_the_right_address
     }
 }
 
+TEST_F(TrackedClients, cannot_hide_behind_a_monitor_on_their_host) {
+  EXPECT_TRUE(
+      run(20, {{"shop", "vip", true, 0}, {"shop", "n1"}, {"monitor", "n1", false, 4}}).starts_with("shop,web,n1,m"));
+}
+
+TEST_F(TrackedClients, are_suspected_of_a_short_session_only_briefly) {
+  const Work writer{"shop", "vip", true, 0}, reader{"shop", "n1", false, 0};
+  run(9, {writer, reader});
+  run(1, {writer, reader, {"shop", "n1", false}});
+  EXPECT_EQ(run(95, {writer, reader}), "shop,web,vip,w;shop,web,n1,c");
+}
+
 TEST_F(TrackedClients, are_not_blamed_for_a_dump_with_their_account) {
   run(9, {{"shop", "vip"}, {"shop", "n1", false, 0}});
   EXPECT_EQ(run(9, {{"shop", "vip"}}), "shop,web,vip,w;shop,web,n1,c");
