@@ -13,8 +13,8 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/folders.hpp"
+#include "common/os/subprocess.hpp"
 #include "tools/mysql/check.hpp"
 
 namespace systole::tools {
