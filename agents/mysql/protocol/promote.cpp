@@ -40,7 +40,7 @@ class Promotion {
         return refusal(marked.error());
     const Reply reply = take_over();
     if (!reply.is_ok()) remind_replica();
-    instance_.host.start_helper();
+    if (!is_postponed_) instance_.host.start_helper();
     if (reply.is_ok()) instance_.server.take_over_events(deadline_);
     return reply;
   }
@@ -51,6 +51,13 @@ class Promotion {
     Permission permission;
   };
 
+  /// The helper, and with it the score, returns only with the demotion that follows. Pacemaker promotes nothing in the
+  /// transition that recovers from a failed promotion, and plans another one only when something changes.
+  Reply postpone(std::string_view why) {
+    is_postponed_ = true;
+    return postpone_promotion(instance_, why, deadline_);
+  }
+
   Reply take_over() {
     const auto lock = seize_lock(instance_, InstanceState::changing_role, end_of_waiting());
     if (!lock) return refusal(lock.error());
@@ -60,8 +67,7 @@ class Promotion {
     Record next = grant->permission.next;
     if (const auto whole = check_rejoin(grant->facts, next); !whole) return refusal(whole.error());
     const auto position = drain(*lock, grant->facts.operator_confirmed);
-    if (!position && position.error().code == Errc::timeout)
-      return postpone_promotion(instance_, position.error().what, deadline_);
+    if (!position && position.error().code == Errc::timeout) return postpone(position.error().what);
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
     instance_.state.clear_override();
@@ -125,7 +131,7 @@ class Promotion {
           *reports, [&](const auto& each) { return has(rivals, each.first) && is_starting(each.second); });
       if (starting == reports->end()) return {};
       if (!instance_.host.pause(retry_pause, end))
-        return postpone_promotion(instance_, starting->first + ", which may have more, is still starting", deadline_);
+        return postpone(starting->first + ", which may have more, is still starting");
     }
   }
 
@@ -268,7 +274,7 @@ class Promotion {
     if (!was_asked) return refusal(was_asked.error());
     const auto alone = guards->majority ? release(record) : await_renunciation(record);
     if (!alone && guards->majority) return refusal(alone.error());
-    if (!alone && !*was_asked) return postpone_promotion(instance_, alone.error().what, deadline_);
+    if (!alone && !*was_asked) return postpone(alone.error().what);
     if (!alone)
       return failure(fmt::format("not promoted: {}. Check its disk and its log, or switch it off", alone.error().what));
     record = *alone;
@@ -358,6 +364,7 @@ class Promotion {
   const Instance& instance_;
   const Request& request_;
   Time deadline_;
+  bool is_postponed_ = false;
 };
 
 /// A database that cannot be promoted publishes an empty history, and so takes no part in the election.
