@@ -385,7 +385,7 @@ class Cluster(Machines):
         out. With the writers' account, these short sessions at the nodes' addresses would count as writers."""
         nodes = [w for n in nodes or self.names for w in ("--node", f"{n}={self.rig.address(n)}")]
         audit = [find_program(self.build, "ledger"), "verify", "--ledger", self.ledger, "--settle", settle, *nodes,
-                 "--user", "auditor", "--password", "auditor"]
+                 "--user", "checker", "--password", "checker"]
         done = subprocess.run(self.rig.enter("cl", *audit), capture_output=True, text=True)
         (self.logs / "verify.out").write_text(done.stdout + done.stderr)
         found = {}

@@ -12,8 +12,8 @@ CREATE TABLE demo.ledger (id BIGINT AUTO_INCREMENT PRIMARY KEY, writer BIGINT NO
 FLUSH PRIVILEGES;
 CREATE USER app@'%' IDENTIFIED BY 'app';
 GRANT SELECT, INSERT, CREATE ON demo.* TO app@'%';
-CREATE USER auditor@'%' IDENTIFIED BY 'auditor';
-GRANT SELECT ON demo.* TO auditor@'%';
+CREATE USER checker@'%' IDENTIFIED BY 'checker';
+GRANT SELECT ON demo.* TO checker@'%';
 CREATE USER repl@'%' IDENTIFIED BY 'repl';
 GRANT REPLICATION SLAVE ON *.* TO repl@'%';
 """

@@ -128,7 +128,7 @@ class Story(Case):
         self.systole("n1", "init", "--database", "nonsense", code=65)
         self.assertIsNone(self.pair.file("n1", CONF))
         said = self.systole("n1", *INIT)
-        self.assertRegex(said, rf"(?s)systole join.*APPLICATIONS.*{VIP}.*accounts:\n  app [^\n]*%\n  auditor[^\n]*\n\S")
+        self.assertRegex(said, rf"(?s)systole join.*APPLICATIONS.*{VIP}.*accounts:\n  app [^\n]*%\n  checker[^\n]*\n\S")
         type(self).node, type(self).witness = re.findall(r"systole join (?:--witness )?(\S+)", said)
         type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.record()["e"]
         self.assertEqual(self.tokens("n1", *INIT), (self.node, self.witness))
