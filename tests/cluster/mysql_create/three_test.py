@@ -19,7 +19,9 @@ BUILD = build_folder()
 SYSTEMCTL = r"""#!/bin/sh
 echo "$*" >>/var/log/systemctl.log
 case $1 in
+  daemon-reload) ;;
   show)
+    [ "$2" != --value ] || exit 0  # no socket triggers the unit
     for unit in "$@"; do
       case $unit in
         show|--*) continue ;;
