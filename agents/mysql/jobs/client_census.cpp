@@ -19,7 +19,7 @@ constexpr Duration client_rules_valid = 60s, privileges_valid = 5s, writer_refus
 using Activity = ClientSample::Activity;
 
 /// Handler_prepare grows when a commit goes to both InnoDB and the binary log. Reads, temporary tables, FLUSH and
-/// refused writes leave it alone.
+/// refused writes leave it alone, but XA PREPARE after a read does not.
 std::string write_counters(bool with_rows) {
   return with_rows ? "'Handler_prepare', 'Handler_write', 'Handler_update', 'Handler_delete'" : "'Handler_prepare'";
 }
@@ -72,7 +72,7 @@ Result<void> ClientCensus::count(const Question& question, Outcome& outcome, Dea
       sample.accounts.empty() && tracker_.clients(rules_).empty() ? Result<void>() : read_rules(deadline);
   if (const auto read = read_session_counters(*server, sample, deadline); !read) return read;
   tracker_.add(std::move(sample), rules_);
-  if (question.was_written_to || !tracker_.active_on_replica(&Activity::commits).empty())
+  if (question.was_written_to)
     if (const auto shut = shut_out(*server, outcome, deadline); !shut) return shut;
   if (!ruled) return ruled;
   if (is_replica && !is_id_noted_) is_id_noted_ = note_read_only_id(*server, settings_, deadline).has_value();
@@ -250,14 +250,18 @@ Result<void> ClientCensus::read_rules(Deadline deadline) {
   return {};
 }
 
-/// Commits and logged bytes prove who has written. Otherwise the privileged accounts with the strongest trace of a
-/// write count. A change of the schema in a short session leaves none but the end of that session.
+/// Only the binary log proves that there was a write; commits and logged bytes then show whose it was. Otherwise the
+/// privileged accounts with the strongest trace of a write count. A change of the schema in a short session leaves none
+/// but the end of that session.
 std::vector<ClientAccount> ClientCensus::find_writers(
     const std::function<bool(const std::string& user)>& is_privileged) const {
-  for (const auto proof : {&Activity::commits, &Activity::logged})
-    if (auto proven = tracker_.active_on_replica(proof); !proven.empty()) return proven;
-  std::vector<ClientAccount> gone = tracker_.active_on_replica(&Activity::ended),
-                             with_rows = tracker_.active_on_replica(&Activity::rows);
+  std::vector<ClientAccount> with_commits = tracker_.active_on_replica(&Activity::commits),
+                             with_rows = tracker_.active_on_replica(&Activity::rows),
+                             gone = tracker_.active_on_replica(&Activity::ended);
+  if (counts_rows_)
+    std::erase_if(with_commits, [&](const ClientAccount& each) { return std::ranges::count(with_rows, each) == 0; });
+  if (!with_commits.empty()) return with_commits;
+  if (auto logged = tracker_.active_on_replica(&Activity::logged); !logged.empty()) return logged;
   std::erase_if(gone, [&](const ClientAccount& each) { return !is_privileged(each.user); });
   std::erase_if(with_rows, [&](const ClientAccount& each) { return std::ranges::count(gone, each) == 0; });
   return with_rows.empty() ? gone : with_rows;

@@ -236,6 +236,17 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.sql(self.primary, "DROP TABLE demo.old; DROP USER aria, `schema`")
         self.review_archives(self.replica)
 
+    def test_a_reader_that_prepares_a_transaction_stays(self):
+        address = self.cluster.rig.address(self.replica)
+        self.application("xa", address, "SELECT ON demo.*", statement="DO 1")
+        with contextlib.closing(Session(self.cluster, self.replica, "xa")) as session:
+            self.wait(lambda: ("xa", SOCKET) in self.clients(), "the session to be listed")
+            for each in ("XA START 'x'", "SELECT COUNT(*) INTO @n FROM demo.t", "XA END 'x'", "XA PREPARE 'x'"):
+                session.run(each)
+            self.application("later", address, "SELECT ON demo.*", statement="DO 1")
+            self.wait(lambda: ("later", address) in self.clients(), "the next census")
+            session.run("XA COMMIT 'x'")
+
     def test_a_caller_of_a_privileged_procedure_is_refused(self):
         self.sql(self.primary, "CREATE PROCEDURE demo.put(n INT) INSERT demo.t VALUES (n)")
         caller = self.application("caller", self.cluster.rig.address(self.replica), statement="CALL demo.put({})")
