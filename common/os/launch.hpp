@@ -27,6 +27,8 @@ Result<ProcessUser> user_by_name(const std::string& name);
 /// Changes the user, with system calls only, for a forked child. False: it may still have rights of its former user.
 bool become_user(const ProcessUser& user);
 
+struct ExecContext;
+
 struct Launch {
   enum class Group { parents, own, own_session };
 
@@ -42,6 +44,7 @@ struct Launch {
   bool dies_with_caller = false;
   const ProcessUser* user = nullptr;  // gets no capabilities; only root can choose one
   void (*prepare)() = nullptr;        // runs in the child before it changes its user; must be async-signal-safe
+  const ExecContext* context = nullptr;
 };
 
 struct Launched {

@@ -190,7 +190,8 @@ class PairTest(unittest.TestCase):
             cls.pair.rig.poweron(node)
         cls.pair.at_once(cls.pair.install)
         cls.pair.at(cls.primary, *MARIADB, data=USER_SQL)
-        wait_until(lambda: 'uname="n2"' in cls.pair.cib(), PATIENCE, "both nodes to be in the configuration")
+        wait_until(lambda: 'uname="n2"' in cls.pair.cib().partition("<status")[0], PATIENCE,
+                   "both nodes to be in the configuration")
 
     def systole(self, node, *words):
         return self.pair.systole(node, *words)

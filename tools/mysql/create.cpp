@@ -285,6 +285,10 @@ void check_data(Creation& it) {
 Creation prepare_creation(const SetupOptions& options, Log& log) {
   Creation it{check_setup(options, log)};
   check_services(it);
+  for (const OwnService& each : it.before)
+    if (each.name.ends_with(".service") && (each.active || it.server.settings.unit.empty()))
+      it.server.settings.unit = each.name;
+  check_unit(it, "");
   if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
   if (!it.server.release) return it;
   check_data(it);
@@ -321,6 +325,7 @@ std::vector<std::string> plan_of(const Creation& it) {
   plan.push_back(fmt::format("{}, which only root can read, gets its password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
   if (!it.adoption.empty()) plan.push_back(adoption_plan(it, running_server));
+  if (!it.unit.plan.empty()) plan.push_back(it.unit.plan);
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(
         fmt::format("{}: stopped and disabled; from here on the database is out of service for some seconds", names));
@@ -380,7 +385,8 @@ Result<void> take_address_over(const Creation& it, Undo& undo) {
 }
 
 Result<void> write_configuration(const Creation& it, Undo& undo) {
-  const std::string xml = setup_xml(it.names, it.cluster.self, it.address, extra_port_of(it.server.settings));
+  const std::string xml =
+      setup_xml(it.names, it.cluster.self, it.address, extra_port_of(it.server.settings), it.server.settings.unit);
   const mysql::ServerPlace place = it.server.settings.place();
   const auto ip = it.address ? std::optional(it.address->ip) : std::nullopt;
   const bool crmd = it.cluster.crmd;
@@ -408,6 +414,7 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
         [&] { return steps.write_credentials(it.passwords.front(), {}); },
         // In this order, a rollback restarts the server with the settings that it had.
         [&] { return steps.adopt_settings(it.drop_in, it.adoption, running_server); },
+        [&] { return steps.remember_services(it.before); },
         [&] { return steps.write_drop_in(it.drop_in, id, it.before, it.log_options); },
         [&] { return steps.retire_services(it.services); },
         [&] { return take_address_over(it, undo); },

@@ -196,6 +196,8 @@ void check_primary(Joining& it) {
   it.server.names_needed = !names || *names != "1";
   std::vector<std::string> given = server_of(it.names.resource).settings.additional;
   if (!it.server.names_needed) given.emplace_back("--skip-name-resolve");
+  it.server.settings.unit = server_of(it.names.resource).settings.unit;
+  check_unit(it, node);
   if (same) check_adoption(it, MysqlClient(it.primary), node, given);
   const auto size =
       MysqlClient(it.primary)
@@ -265,6 +267,7 @@ std::vector<std::string> plan_of(const Joining& it) {
       fmt::format("{}, which only root can read, gets the replication password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
   if (!it.adoption.empty()) plan.push_back(adoption_plan(it, primary));
+  if (!it.unit.plan.empty()) plan.push_back(it.unit.plan);
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(fmt::format("{}: stopped and disabled", names));
   const std::string& datadir = it.server.settings.datadir;
@@ -387,7 +390,9 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
       [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },
 
       [&] { return steps.write_credentials(it.primary.password, it.password_round); },
+      [&] { return steps.remember_services(it.before); },
       [&] { return steps.write_drop_in(it.drop_in, id, it.before, it.log_options); },
+      [&] { return steps.adopt_unit(it.unit); },
       [&] { return steps.retire_services(it.services); },
       // Not earlier, because these settings may not suit the database that the service would start.
       [&] { return steps.adopt_settings(it.drop_in, it.adoption, it.cluster.view.record.primary); },

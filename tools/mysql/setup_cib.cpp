@@ -19,9 +19,10 @@ bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
-std::string database_xml(const SetupNames& names, unsigned extra_port) {
+std::string database_xml(const SetupNames& names, unsigned extra_port, const std::string& unit) {
   const std::string credentials = names.credentials_file(), port = std::to_string(extra_port);
   std::vector<WantedPair> parameters{{"credentials", "credentials", credentials}};
+  if (!unit.empty()) parameters.push_back({"unit", "unit", unit});
   if (extra_port != 0) parameters.push_back({"extra-port", "extra_port", port});
   return fmt::format(R"(<clone id="{}">)", names.clone()) +
          pairs_xml("meta_attributes", names.clone() + "-meta",
@@ -140,8 +141,8 @@ std::string home_xpath(const SetupNames& names) {
 }
 
 std::string setup_xml(const SetupNames& names, std::string_view node, const std::optional<WantedAddress>& address,
-                      unsigned extra_port) {
-  std::string text = "<configuration><resources>" + database_xml(names, extra_port);
+                      unsigned extra_port, const std::string& unit) {
+  std::string text = "<configuration><resources>" + database_xml(names, extra_port, unit);
   if (address) text += address_xml(names.vip(), *address);
   text += fmt::format(R"(</resources><constraints><rsc_location id="{}" rsc="{}" )"
                       R"(resource-discovery="never"><rule id="{}" score="-INFINITY" )"

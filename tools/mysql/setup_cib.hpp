@@ -32,7 +32,7 @@ bool is_database_name(std::string_view text);
 /// Returns a <configuration> with only the database, on one node, and the address. `extra_port` is for replicas alone;
 /// 0 is none.
 std::string setup_xml(const SetupNames& names, std::string_view node, const std::optional<WantedAddress>& address,
-                      unsigned extra_port);
+                      unsigned extra_port, const std::string& unit = "");
 /// Returns a constraint that makes the primary return to this node, but only while its server is in sync. Without this
 /// condition, the old primary would be demoted before the other server can be promoted.
 std::string home_xml(const SetupNames& names, std::string_view node);

@@ -16,6 +16,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -231,6 +232,29 @@ void check_started_by_service(SetupState& it) {
         "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
 }
 
+void check_unit(SetupState& it, const std::string& primary) {
+  const std::string& name = it.server.settings.unit;
+  if (name.empty()) return;
+  const auto own = mysql::read_unit(it.server.settings);
+  if (!own) return it.faults.push_back(own.error().what);
+  std::string& plan = it.unit.plan;
+  plan = fmt::format("the server keeps the environment, the limits and the sandbox of {}", name);
+  if (!own->ignored.empty()) plan += ", EXCEPT for " + join(own->ignored, ", ");
+  if (!it.cluster.view.reports.contains(primary)) return;
+  const mysql::UnitSummary model = mysql::parse_summary(it.cluster.view.reports.at(primary).checks.unit);
+  it.unit.path = fmt::format("/etc/systemd/system/{}.d/90-systole-settings.conf", name);
+  if (const auto lines = mysql::lines_to_adopt(own->summary, model); !lines.empty()) {
+    it.unit.text = fmt::format("# Taken over from {} by 'systole mysql join'. You may edit this file.\n[Service]\n{}\n",
+                               primary, join(lines, "\n"));
+    plan +=
+        fmt::format("\n     {} gets these settings of {}:\n       {}", it.unit.path, primary, join(lines, "\n       "));
+  }
+  for (const auto& [setting, value] : model)
+    if (!own->summary.contains(setting) && mysql::lines_to_adopt({}, {{setting, value}}).empty())
+      plan +=
+          fmt::format("\n     {} is set on {}, and NOT copied: see 'systemctl cat {}' there", setting, primary, name);
+}
+
 void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin,
                     const std::vector<std::string>& given) {
   const auto options = plan_adoption(it.server, model, given);
@@ -293,6 +317,11 @@ Result<void> SetupSteps::write_credentials(const std::string& password, const my
   return {};
 }
 
+Result<void> SetupSteps::remember_services(const std::vector<OwnService>& before) {
+  if (!before.empty()) undo_.add(words_for_restoring(before), [before] { return restore_services(before); });
+  return {};
+}
+
 Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_id,
                                        const std::vector<OwnService>& before, const Adoption& log_options) {
   DropInFacts facts{.resource = names_.resource,
@@ -305,8 +334,6 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
   if (!mysql::sets_option(server_.options, "log-error") && has_log_folder())
     facts.error_log = fmt::format("{}/error.log", log_folder);
   for (const OwnService& each : before) facts.services.push_back(describe(each));
-  // With this file, a service would start a read-only server.
-  if (!before.empty()) undo_.add(words_for_restoring(before), [before] { return restore_services(before); });
   if (seen.ours)  // it stays as it is, because its options now look like the administrator's
     undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
   else if (const auto done = put_file(seen.path, drop_in_text(facts), public_mode, undo_); !done)
@@ -330,6 +357,14 @@ Result<void> SetupSteps::adopt_settings(const DropInSeen& seen, const Adoption& 
       if (const auto used = check_obeyed(server_, path, name, value); !used) return used;
   say(fmt::format("  - {}: {} of {}\n", path, plural(options.size(), "setting"), origin));
   return {};
+}
+
+Result<void> SetupSteps::adopt_unit(const UnitAdoption& unit) {
+  if (unit.text.empty()) return {};
+  const auto before = read_file(unit.path);
+  if (is_unknown(before)) return before.error();
+  const auto made = make_folder(folder_of(unit.path));
+  return made ? put_file(unit.path, (before ? *before + "\n" : "") + unit.text, public_mode, undo_) : made;
 }
 
 Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now) {

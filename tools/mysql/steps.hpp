@@ -25,6 +25,12 @@ struct DropInSeen {
   std::string settings_path() const { return path.substr(0, path.rfind('.')) + "-settings.cnf"; }
 };
 
+/// What becomes of the settings in the server's systemd unit.
+struct UnitAdoption {
+  std::string plan = {};             // "": there is no unit
+  std::string path = {}, text = {};  // a drop-in, and what is added to it
+};
+
 /// What `create`, `join` and `leave` find before they change anything.
 struct SetupState {
   SetupOptions options;
@@ -35,6 +41,7 @@ struct SetupState {
   std::vector<OwnService> services = {}, before = {};  // now, and before the first run; see check_services()
   Adoption adoption = {};
   Adoption log_options = {};  // for a binary log that the drop-in file turns on; they end with it
+  UnitAdoption unit = {};
   std::vector<std::string> faults = {};
 };
 /// Checks the caller's rights, the cluster and the server, and reads the drop-in file.
@@ -44,6 +51,8 @@ void check_services(SetupState& it);
 /// Adds a fault if the server runs although no service of this machine has started it.
 void check_started_by_service(SetupState& it);
 
+/// Sets `unit`, or adds a fault. `primary` is the node whose settings it is to get; "": none.
+void check_unit(SetupState& it, const std::string& primary);
 /// Sets `adoption` and `log_options`, or adds a fault. `origin` names the model in messages; see plan_adoption() for
 /// the rest.
 void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin,
@@ -66,11 +75,14 @@ class SetupSteps {
   Result<void> publish(const std::string& name, const std::string& node, const std::string& value);
   /// Writes the replication password into the agent's file, and keeps other entries.
   Result<void> write_credentials(const std::string& password, const mysql::PasswordRound& round);
-  /// Also checks that the server uses the options. Undo removes the file, and then restores the services `before`.
+  /// Undo restores the services. Call this before write_drop_in(), with whose file they would start a read-only server.
+  Result<void> remember_services(const std::vector<OwnService>& before);
+  /// Also checks that the server uses the options.
   Result<void> write_drop_in(const DropInSeen& seen, unsigned server_id, const std::vector<OwnService>& before,
                              const Adoption& log_options);
   /// Adds the options to DropInSeen::settings_path().
   Result<void> adopt_settings(const DropInSeen& seen, const Adoption& options, std::string_view origin);
+  Result<void> adopt_unit(const UnitAdoption& unit);
   /// Stops, disables and locks what starts the server, and waits for its end. Call write_drop_in() first.
   Result<void> retire_services(const std::vector<OwnService>& now);
 

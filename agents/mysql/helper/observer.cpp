@@ -29,7 +29,10 @@ SeenServer Observer::sample(bool is_alive) {
   seen.canary = clients_.report();
   seen.metrics = publisher_.metrics();
   seen.pid = process_.pid();
-  seen.tasks.awaits_restart = awaits_restart_;
+  seen.checks.unit = unit_;
+  // A primary that was taken over from another agent serves until the administrator moves it.
+  seen.tasks.awaits_restart =
+      awaits_restart_ || (seen.answers && !seen.writable && has_own_options_ && !*has_own_options_);
   return seen;
 }
 

@@ -46,6 +46,8 @@ class Observer {
   const SyncCoordinator& sync_ = supervisor_.sync();
   HelperLog& log_;
   const bool awaits_restart_ = instance_.cluster.has_old_parameters();
+  const Result<bool> has_own_options_ = process_.has_options_of_agent();
+  const std::string unit_ = process_.unit_summary();
 
   NodeReaders readers_{instance_.cluster};
   CheckWatch checks_{settings_, sampler_};

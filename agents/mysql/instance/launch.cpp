@@ -17,6 +17,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -67,9 +68,9 @@ Result<void> run_server(const Settings& settings, ServerOptions& options, Call& 
       std::filesystem::exists(settings.log, none) ? std::filesystem::file_size(settings.log, none) : 0;
   const auto log = open_error_log(settings);
   if (!log) return log.error();
-  const auto user = Owner(settings).user();
-  if (!user) return user.error();
-  auto process = ServerProcess::spawn(command_line(options), *log, *user);
+  const auto context = prepare_context(settings);
+  if (!context) return context.error();
+  auto process = ServerProcess::spawn(command_line(options), *log, *context);
   if (!process) return process.error();
   for (int starts = 1;;) {
     auto server = LocalServer::connect(settings, deadline.within(2s));
@@ -77,7 +78,7 @@ Result<void> run_server(const Settings& settings, ServerOptions& options, Call& 
     if (server.error().code == Errc::permission) return server.error();  // it is up, and waiting does not help
     const bool ended = process->ended_by(deadline.within(10ms));
     if (ended && process->was_killed() && ++starts <= starts_max) {
-      process = ServerProcess::spawn(command_line(options), *log, *user);
+      process = ServerProcess::spawn(command_line(options), *log, *context);
       if (!process) return process.error();
       continue;
     }

@@ -93,7 +93,9 @@ void DiskCheck::step(Time now) {
   begun_ = now;
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
-  worker_.run([this, writes] { return std::to_string(check(folders_, writes)); });
+  worker_.ask((writes ? "w" : "r") + join(folders_, "\n"), [](const std::string& question) {
+    return std::to_string(check(split(question.substr(1), '\n'), question.front() == 'w'));
+  });
 }
 
 Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/unit_summary.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -88,6 +89,8 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
     if (report.kind != Report::Kind::replica || node == facts.record.primary) continue;
     has_replica = true;
     compare_capacity(facts, node, all);
+    const UnitSummary model = parse_summary(facts.reports.at(facts.record.primary).checks.unit);
+    for (const Finding& each : compare_units(parse_summary(report.checks.unit), model, node)) all.push_back(each);
   }
   if (!has_replica) all.push_back(could_not_check(Check::replica, "no replica runs"));
   return all;

@@ -51,6 +51,7 @@ struct CheckReport {
   std::string keyless = {};         // replica: the large tables without a primary key
   std::string unchecked = {};       // replica: why its tables or settings have not been checked for some time
   std::string other_settings = {};  // replica: the names of those in which it behaves differently from its primary
+  std::string unit = {};            // the text of a UnitSummary
   Capacity capacity = {};
   ClientReport clients = {};
   bool operator==(const CheckReport&) const = default;

@@ -141,6 +141,7 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
   if (key == "password") report.tasks.password = parse_password_round(value).value_or(PasswordRound{});
   if (key == "runs") report.release.running = parse_version(value);
   if (key == "installed") report.release.installed = parse_version(value);
+  if (key == "unit") report.checks.unit = percent_decoded(value);
   if (key == "fault") report.fault = parse_fault(percent_decoded(value));
   for (const auto& [state, name] : canary_keys)
     if (name == key) report.canary = {state, value};
@@ -190,6 +191,7 @@ std::string to_string(const Report& report) {
   add("password", to_string(report.tasks.password));
   if (report.release.running) add("runs", to_string(*report.release.running));
   if (report.release.installed) add("installed", to_string(*report.release.installed));
+  add("unit", percent_encoded(report.checks.unit));
   if (report.fault) add("fault", percent_encoded(to_string(*report.fault)));
   for (const auto& [state, key] : canary_keys)
     if (report.canary.state == state) text += fmt::format(" {}={}", key, as_word(report.canary.why));

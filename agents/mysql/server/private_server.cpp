@@ -9,6 +9,7 @@
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/unit.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -94,7 +95,9 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!null) return errno_error("cannot open '/dev/null'");
   PrivateServer made(wanted.folder, std::move(*log));
-  const Command command{.argv = std::move(argv), .as = std::move(*user)};
+  const auto context = prepare_context(settings);  // a plugin may need it for the keys of the tables
+  if (!context) return context.error();
+  const Command command{.argv = std::move(argv), .environment = context->environment, .as = context->user};
   if (const auto begun = made.process_.begin(command, {null.get(), made.log_.get(), made.log_.get()}); !begun)
     return begun.error();
   const Deadline deadline = Deadline::in(wanted.timeout);

@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -19,6 +18,8 @@
 #include <ctime>
 #include <filesystem>
 
+#include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/unit.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -34,7 +35,6 @@ namespace fs = std::filesystem;
 
 constexpr Duration halt_in_passing = 2s;  // snapshots and debuggers stop a process for a moment
 constexpr Duration halt_check = 100ms;
-constexpr rlim_t descriptors_wanted = 65536;
 constexpr std::size_t arguments_bytes_max = 8 << 20;
 constexpr std::string_view deleted_mark = " (deleted)";  // ends a link in /proc whose file was replaced or removed
 
@@ -105,29 +105,6 @@ std::optional<pid_t> pid_in_file(const std::string& path) {
   return pid && *pid > 1 ? pid : std::nullopt;
 }
 
-/// Returns our environment without the agent's parameters, which include passwords.
-std::vector<std::string> environment_of_server() {
-  std::vector<std::string> environment;
-  for (const auto& [name, value] : process_environment())
-    if (!name.starts_with("OCF_RESKEY_")) environment.push_back(name + "=" + value);
-  // The server looks up the name of each client. If DNS does not answer, that takes 10 s by default, and replicas
-  // cannot connect.
-  if (::getenv("RES_OPTIONS") == nullptr) environment.emplace_back("RES_OPTIONS=timeout:1 attempts:2");
-  return environment;
-}
-
-/// Runs in the child between fork and exec, where only async-signal-safe calls are allowed.
-void set_limits_of_server() {
-  ::umask(S_IWGRP | S_IWOTH);
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
-  const rlimit wanted{std::max(files.rlim_cur, descriptors_wanted), std::max(files.rlim_max, descriptors_wanted)};
-  if (::setrlimit(RLIMIT_NOFILE, &wanted) == 0) return;
-  // A server that needs more than the hard limit would keep the soft one, and shrink its caches to fit.
-  files.rlim_cur = files.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &files);
-}
-
 struct Usage {
   Duration processor{};
   std::uint64_t disk = 0;  // bytes
@@ -177,16 +154,16 @@ Result<ServerProcess> ServerProcess::find(const ServerPlace& place) {
 }
 
 Result<ServerProcess> ServerProcess::spawn(const std::vector<std::string>& argv, const Fd& log,
-                                           const ProcessUser& user) {
+                                           const ServerContext& context) {
   const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-  std::vector<std::string> words_of_argv = argv, environment = environment_of_server();
+  std::vector<std::string> words_of_argv = argv, environment = context.environment;
   Launched server = launch_and_wait({.program = argv.front().c_str(),
                                      .arguments = c_strings(words_of_argv).data(),
                                      .environment = c_strings(environment).data(),
                                      .standard = {null.get(), log.get(), log.get()},
                                      .group = Launch::Group::own_session,
-                                     .user = &user,
-                                     .prepare = &set_limits_of_server});
+                                     .user = &context.user,
+                                     .context = &context.exec});
   if (server.error != 0) return errno_error(fmt::format("starting '{}'", argv.front()), server.error);
   return ServerProcess(server.pid, std::move(server.handle));
 }
@@ -238,6 +215,20 @@ bool ServerProcess::works_before(Deadline deadline) const {
 bool ServerProcess::runs_replaced_program() const {
   std::error_code unknown;
   return fs::read_symlink(fmt::format("/proc/{}/exe", pid_), unknown).string().ends_with(deleted_mark);
+}
+
+Result<bool> ServerProcess::has_options_of_agent() const {
+  const auto line = file_of_process(pid_, "cmdline");
+  return line ? Result<bool>(line->find(fmt::format("-timeout={}", commit_wait_ms)) != std::string::npos)
+              : line.error();
+}
+
+std::string ServerProcess::unit_summary() const {
+  const auto environment = file_of_process(pid_, "environ");
+  const std::string prefix = fmt::format("{}=", summary_variable);
+  for (const std::string& each : split(environment ? *environment : "", '\0'))
+    if (each.starts_with(prefix)) return each.substr(prefix.size());
+  return {};
 }
 
 std::string ServerProcess::halted() const {

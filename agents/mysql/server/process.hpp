@@ -18,6 +18,8 @@
 
 namespace systole::mysql {
 
+struct ServerContext;
+
 struct ServerPlace {
   std::string binary, datadir, pid_file;  // an empty datadir matches every server
   std::string user = {};                  // that the server runs as
@@ -28,10 +30,9 @@ class ServerProcess {
   /// Errc::not_found: no server runs on this datadir. After any other error, that is unknown; see is_absent().
   static Result<ServerProcess> find(const ServerPlace& place);
 
-  /// Starts the server as `user` in a session of its own, so that it outlives the caller. It inherits only `log`, as
-  /// stdout and stderr, and an environment without the agent's parameters. It must not start as root, because it would
-  /// follow links that its user has made.
-  static Result<ServerProcess> spawn(const std::vector<std::string>& argv, const Fd& log, const ProcessUser& user);
+  /// Starts the server in a session of its own, so that it outlives the caller. It inherits only `log`, as stdout and
+  /// stderr. It must not start as root, because it would follow links that its user has made.
+  static Result<ServerProcess> spawn(const std::vector<std::string>& argv, const Fd& log, const ServerContext& context);
 
   pid_t pid() const { return pid_; }
   /// Waits until the process has ended, and reaps it if it is a child. Returns false if the deadline passes, or if
@@ -48,6 +49,10 @@ class ServerProcess {
   bool works_before(Deadline deadline) const;
   /// Returns whether the server's program file was replaced or removed after its start; false if that is unknown.
   bool runs_replaced_program() const;
+  /// Returns false if something else has started the server, and so without the options that a primary needs.
+  Result<bool> has_options_of_agent() const;
+  /// Returns the text of the UnitSummary that the server was started with; "": unknown.
+  std::string unit_summary() const;
 
  private:
   ServerProcess(pid_t pid, Fd pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}

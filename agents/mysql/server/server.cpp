@@ -11,6 +11,7 @@
 #include <filesystem>
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -125,7 +126,7 @@ namespace {
 std::vector<sql::Account> accounts_of(const Settings& settings) {
   std::vector<sql::Account> all{settings.control};
   if (settings.user != settings.control.user)
-    if (const auto owner = user_by_name(settings.user))
+    if (const auto owner = Owner(settings).user())
       all.push_back({.user = settings.user, .password = {}, .system_user = *owner});
   if (settings.replication.user != settings.control.user) all.push_back(settings.replication);
   return all;

@@ -83,6 +83,10 @@ std::vector<Param> control_params() {
        .brief = "Password of test_user",
        .about = "Password of test_user. Everyone who can read the cluster's configuration can read it. test_user=root "
                 "with the plugin unix_socket needs no password, and the parameter credentials keeps it on the node."},
+      {.name = "unit",
+       .brief = "systemd unit whose settings the server gets",
+       .about = "For example mariadb.service. The agent starts the server itself, but with the environment, the limits "
+                "and the file system sandbox of this unit and its drop-ins."},
       {.name = "credentials",
        .brief = "File with users and passwords",
        .about = "Option file on this node with the sections [systole-control] (replaces test_user and test_passwd) and "
@@ -462,6 +466,7 @@ Settings settings_from(const agents::Values& values) {
   for (const auto& [name, target] : texts) *target = values.text(name);
   // The server adds this extension to a name without one.
   if (settings.log.find('.', settings.log.rfind('/') + 1) == std::string::npos) settings.log += ".err";
+  settings.unit = values.text("unit");
   settings.additional = words(values.text("additional_parameters"));
   std::vector<std::string> launch;
   for (const char* const name : launch_parameter_names) launch.push_back(join(words(values.text(name)), " "));
@@ -516,6 +521,8 @@ std::vector<std::string> value_faults(const Settings& settings, const agents::Va
   check_path("pid", settings.pid, all);
   for (const std::string_view name : {"binary", "user", "group", "credentials", "additional_parameters"})
     check_text(name, values.text(name), all);
+  if (!settings.unit.empty() && (!settings.unit.ends_with(".service") || last_part(settings.unit) != settings.unit))
+    all.emplace_back("parameter 'unit' must name a service, as in mariadb.service");
   if (settings.extra_port == settings.replication_port)
     all.emplace_back("parameter 'extra_port' must differ from replication_port");
   if (!is_table_name(settings.test_table))

@@ -22,7 +22,7 @@ namespace systole::mysql {
 const agents::About& about_mysql();
 
 /// The reloadable parameters that take effect only when the server is launched.
-inline constexpr std::array launch_parameter_names{"log", "additional_parameters"};
+inline constexpr std::array launch_parameter_names{"log", "unit", "additional_parameters"};
 
 struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;
@@ -55,6 +55,7 @@ struct Settings {
   bool evict_outdated = false;                  // the monitor of a replica that is too far behind fails
   std::optional<Error> credentials_fault = {};  // why the file of the parameter credentials is ignored
   bool awaits_join = false;                     // that file is missing because 'systole mysql join' has not run here
+  std::string unit = {};                        // see unit.hpp; "": none
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
   std::string launch_parameters = {};           // a digest of their values, which may contain secrets
 

@@ -79,8 +79,10 @@ StateFile::StateFile(const agents::Paths& paths, std::string_view resource)
 
 Result<State> StateFile::read() const {
   const auto text = read_file(beside("state"));
-  if (text) return parse_state(*text);
-  return text.error().code == Errc::not_found ? Result<State>(State{}) : text.error();
+  if (!text) return text.error().code == Errc::not_found ? Result<State>(State{}) : text.error();
+  thread_local std::pair<std::string, State> last;  // the helper reads the same text many times a second
+  if (last.first != *text) last = {*text, parse_state(*text)};
+  return last.second;
 }
 
 State StateFile::read_or_empty() const {

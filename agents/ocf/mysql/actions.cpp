@@ -122,8 +122,16 @@ OcfCode MysqlAgent::stop(Call& call) {
 
 OcfCode MysqlAgent::promote(Call& call) {
   const Settings settings = settings_of(call);
-  if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
+  const auto process = find_server(settings, program_);
+  if (!process) return without_server(call, process);
   LocalInstance local(call, settings, program_);
+  const auto is_own = process->has_options_of_agent();
+  if (!is_own) return call.explain(OcfCode::error, is_own.error().what);
+  if (!*is_own && !local.cluster.was_promoted(*process)) {
+    // With on-fail=demote, the manager starts the server again only if it has ended.
+    local.ports().warn_unless(local.server.shut_down(false, call.deadline()), "the server");
+    return call.explain(OcfCode::error, "the server is restarted first, because the cluster has not started it");
+  }
   const Instance& instance = local.ports();
   const Request request = local.request();
   const LongStart start(call);

@@ -3,25 +3,28 @@
 """A server with years of settings gets a freshly installed partner. Its application must see the same server after the
 setup, a power-off, a new copy, a backup and `leave`.
 
-usage: old_servers_test.py BUILD_FOLDER SERVER_FILE"""
-import os
+usage: old_servers_test.py BUILD_FOLDER SERVER_FILE; exits with 77 if there is no mirror."""
 import pathlib
 import re
 import sys
 import tomllib
 import unittest
 
-from harness.cluster import VIP
-from harness.debian import BareMachines
-from harness.mariadb import MARIADB
+from harness import mysql
 from harness.programs import build_folder
+from harness.system.mysql_package import install_mysql
+from harness.system.packages import INSTALL, make_packages
+from harness.system.shop import ADDRESS
+from harness.system.shop_case import ShopCase
 from harness.waiting import wait_until
 
 BUILD = build_folder()
 FILE = pathlib.Path(sys.argv.pop(1))
 SERVER = tomllib.loads(FILE.read_text())
 PATIENCE = 180  # s
-NODES = ("n1", "n2")
+NODES = ("db1", "db2")
+PRODUCT = SERVER["product"]
+DROP_INS = f"/etc/systemd/system/{PRODUCT}.service.d"
 SHOP = """/*M! SET old_passwords = 0 */; CREATE DATABASE shop; CREATE USER app@'%' IDENTIFIED BY 'app';
 GRANT ALL ON shop.* TO app@'%'; GRANT ALL ON scratch.* TO app@'%';
 CREATE TABLE shop.goods (id INT PRIMARY KEY, name TEXT, FULLTEXT (name));
@@ -47,82 +50,94 @@ CREATE TRIGGER scratch.upper BEFORE INSERT ON scratch.t FOR EACH ROW SET NEW.wor
 CREATE FUNCTION scratch.one() RETURNS INT RETURN 1;
 DROP DATABASE scratch;
 """
+# What the unit does to the server's process.
+PROCESS = r"""pid=$(cat /run/mysqld/mysqld.pid); cd /proc/$pid
+grep -E 'open files|locked memory|core file' limits; grep -E '^(Umask|NoNewPrivs|CapAmb|CapEff|Groups)' status
+cat oom_score_adj; cut -d' ' -f19 stat; grep -zE '^(SHOP_|LD_|MALLOC_)' environ | sort -z | tr '\0' '\n'
+for folder in /etc /usr /home /srv /var /tmp; do
+  install -m 666 /dev/null $folder/probe
+  nsenter -m -t $pid -S 1 -G 1 sh -c "cat $folder/probe && echo >$folder/probe && echo $folder is open" 2>&1
+done; true"""
 
 
-class Shop(BareMachines):
-    product = SERVER["product"]
-
-
-class OldServer(unittest.TestCase):
+class OldServer(ShopCase):
     maxDiff = None
 
     def setUp(self):
-        self.shop = shop = Shop(BUILD, f"os{os.getpid() % 10000}", BUILD / f"old-{FILE.stem}", nodes=3, deadtime=5000)
-        self.addCleanup(shop.stop)
-        shop.lay_out("", "")
-        shop.rig.disk("n1", "etc/mysql/mariadb.conf.d/60-shop.cnf").write_text("[mysqld]\n" + SERVER["cnf"])
-        for node in shop.names:
-            shop.rig.poweron(node)
+        prefix = mysql.prefix() if PRODUCT == "mysql" else None
+        self.open_shop(make_packages("deb", BUILD), shared=prefix)
+        for node in NODES:
+            if prefix:
+                install_mysql(self.shop.machine(node), prefix)
             if SERVER.get("has_linked_datadir"):
-                shop.at(node, "sh", "-ec", "cd /var/lib; mkdir -p mysql disk; mv mysql disk; ln -s disk/mysql")
-        shop.at_once(lambda node: node in NODES and shop.install(node))
-        shop.at("n1", *MARIADB, data=SHOP + SERVER.get("sql", ""))
-
-    def systole(self, node, *words):
-        done = self.shop.at(node, "timeout", PATIENCE, "systole", *words, check=False)
-        self.assertEqual(done.returncode, 0, f"{node}# systole {' '.join(words)}\n{done.stdout}{done.stderr}")
-        return done.stdout
+                self.at(node, f"set -e; systemctl stop {PRODUCT}; cd /var/lib; mkdir disk; mv mysql disk; "
+                              f"ln -s disk/mysql; systemctl start {PRODUCT}")
+        for node in (*NODES, "mon"):
+            self.at(node, f"{INSTALL} --no-install-recommends /packages/*.deb")
+        self.at("db1", f"set -e; systemctl stop {PRODUCT}; mkdir -p {DROP_INS}; {SERVER.get('shell', '')}")
+        self.shop.machine("db1").write(f"/etc/mysql/{PRODUCT}.conf.d/shop.cnf", "[mysqld]\n" + SERVER["cnf"])
+        self.shop.machine("db1").write(f"{DROP_INS}/override.conf", "[Service]\n" + SERVER["unit"])
+        if not prefix:  # some settings need a new database
+            self.at("db1", "rm -r /var/lib/mysql/* && mariadb-install-db --user=mysql --skip-test-db")
+        self.at("db1", f"sync; systemctl daemon-reload; systemctl start {PRODUCT}")
+        self.sql("db1", SHOP + SERVER.get("sql", ""))
 
     def view(self, node, address):
-        done = self.shop.at(node, "mariadb", "--no-defaults", "--force", "-h", address, "-uapp", "-papp",
-                            "--default-character-set=utf8mb4", data=VIEW, check=False)
-        return done.stdout + done.stderr
+        """The server at the address runs on the node."""
+        machine = self.shop.machine(node)
+        done = machine.run("mariadb", "--no-defaults", "--force", "-h", address, "-uapp", "-papp",
+                           "--default-character-set=utf8mb4", data=VIEW, check=False, timeout=PATIENCE)
+        return done.stdout + done.stderr + machine.run("bash", "-c", PROCESS, timeout=PATIENCE).stdout
 
-    def until_well(self):
+    def until_equal(self):
         def status():
             for node in NODES:  # the canary's last write may have stayed on a former primary
-                self.shop.at(node, "systole", "mysql", "archives", check=False)
-            return self.shop.at("n2", "systole", "status", check=False).stdout
+                self.shop.machine(node).run("systole", "mysql", "archives", check=False)
+            return self.shop.machine("db2").run("systole", "status", check=False).stdout
         wait_until(lambda: "All is well." in status(), PATIENCE, "all to be well", 0.5, status)
-        self.assertNotIn("differently", self.systole("n2", "mysql", "check"))
+        self.assertNotRegex(self.at("db2", "systole mysql check"), "differently|units differ")
 
     def assert_quiet_and_lasting(self):
-        logs = self.shop.at("n1", "sh", "-c", "cat /var/lib/mysql/*slow.log", check=False).stdout
+        logs = self.at("db1", "cat /var/lib/mysql/*slow.log; true")
         self.assertNotRegex(logs, "(?i)systole[._]|processlist|performance_schema")
-        (host,), = self.shop.sql("n1", "SELECT Host FROM mysql.user WHERE User = 'systole_replication'", PATIENCE)
-        account = self.shop.sql("n1", f"SHOW CREATE USER systole_replication@'{host}'", PATIENCE)
-        self.assertIn("PASSWORD EXPIRE NEVER", str(account))
-        self.assertNotEqual(self.shop.sql("n2", "SELECT @@binlog_expire_logs_seconds", PATIENCE), [["0"]])
+        host = self.sql("db1", "SELECT Host FROM mysql.user WHERE User = 'systole_replication'")
+        self.assertIn("PASSWORD EXPIRE NEVER", self.sql("db1", f"SHOW CREATE USER systole_replication@'{host}'"))
+        self.assertNotEqual(self.sql("db2", "SELECT @@binlog_expire_logs_seconds"), "0")
+
+    def assert_edited_unit_is_named(self):
+        self.shop.machine("db2").write(f"{DROP_INS}/later.conf", "[Service]\nEnvironment=ODBCINI=/etc/other.ini\n")
+        self.at("db2", "systole standby db2; systole unstandby db2; true")
+        self.until_status("db1", 0, "2 usable copies", "ODBCINI is '/etc/other.ini' on db2 and not set on the primary")
 
     def test_the_application_always_sees_the_same_server(self):
-        known = self.view("n1", "127.0.0.1")
-        self.assertIn("logged in", known)
+        known = self.view("db1", "127.0.0.1")
+        self.assertRegex(known, "(?s)logged in.*Umask")
 
-        said = self.systole("n1", "init", "--database", f"{VIP}/24", "--deadtime", "5000")
-        for node, command in zip(("n2", "n3"), re.findall(r"systole (join (?:--witness )?\S+)", said)):
-            said += self.systole(node, *command.split())
-        print(*re.findall(r"(?m)^.*(?:gets these settings| = ).*$", said), sep="\n")
-        self.until_well()
-        self.assertEqual(self.view("cl", VIP), known, "after the setup")
+        said = self.at("db1", f"systole init --database {ADDRESS}/24 --deadtime 5000")
+        for node, command in zip(("db2", "mon"), re.findall(r"systole join (?:--witness )?\S+", said)):
+            said += self.at(node, command)
+        print(*re.findall(r"(?m)^.*(?:gets these settings|sandbox|^ {7}\w+ ?=).*$", said), sep="\n")
+        self.assertEqual(re.findall("EXCEPT for (.*)", said), re.findall(r"Restrict\w+", SERVER["unit"]))
+        self.until_equal()
+        self.assertEqual(self.view("db1", ADDRESS), known, "after the setup")
         self.assert_quiet_and_lasting()
 
-        self.shop.rig.poweroff("n1")
-        wait_until(lambda: self.shop.primary() == "n2", PATIENCE, "a failover")
-        self.assertEqual(self.view("cl", VIP), known, "after a power-off")
-        self.shop.rig.poweron("n1")
-        self.shop.at("n1", "/etc/init.d/systole", "start")
-        self.until_well()
+        self.shop.machine("db1").pull_plug()
+        self.until_status("db2", 1, "Promoted db2", "Started db2")
+        self.assertEqual(self.view("db2", ADDRESS), known, "after a power-off")
+        self.shop.plug_in(["db1"])
+        self.until_equal()
 
-        self.systole("n1", "mysql", "password", "--yes")
-        self.systole("n1", "mysql", "reseed", "--yes")
-        self.until_well()
-        self.systole("n1", "mysql", "backup", "--to", "/var/lib/backups")
-        self.systole("n1", "mysql", "switch")
-        self.until_well()
-        self.assertEqual(self.view("cl", VIP), known, "on a new copy")
+        self.at("db1", "systole mysql password --yes && systole mysql reseed --yes")
+        self.until_equal()
+        self.at("db1", "systole mysql backup --to /var/lib/backups && systole mysql switch")
+        self.until_equal()
+        self.assertEqual(self.view("db1", ADDRESS), known, "on a new copy")
+        if SERVER.get("has_edited_unit"):
+            self.assert_edited_unit_is_named()
 
         for node in reversed(NODES):
-            self.systole(node, "mysql", "leave", "--yes")
+            self.at(node, "systole mysql leave --yes")
             self.assertEqual(self.view(node, "127.0.0.1"), known, f"after {node} has left")
 
 

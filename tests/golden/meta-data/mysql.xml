@@ -70,6 +70,11 @@
 <shortdesc lang="en">Password of test_user</shortdesc>
 <content type="string"/>
 </parameter>
+<parameter name="unit" unique="0" required="0" reloadable="1">
+<longdesc lang="en">For example mariadb.service. The agent starts the server itself, but with the environment, the limits and the file system sandbox of this unit and its drop-ins.</longdesc>
+<shortdesc lang="en">systemd unit whose settings the server gets</shortdesc>
+<content type="string"/>
+</parameter>
 <parameter name="credentials" unique="0" required="0" reloadable="1">
 <longdesc lang="en">Option file on this node with the sections [systole-control] (replaces test_user and test_passwd) and [systole-replication] (replaces replication_user and replication_passwd), each with user= and password=, so that the passwords are not in the cluster's configuration. Its values take precedence over those parameters. It must belong to root, and no other user may have access to it (chmod 600).</longdesc>
 <shortdesc lang="en">File with users and passwords</shortdesc>

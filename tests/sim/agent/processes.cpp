@@ -154,7 +154,7 @@ Result<ServerProcess> ServerProcess::find(const ServerPlace&) {
   return ServerProcess(pid_of_server(), {});
 }
 
-Result<ServerProcess> ServerProcess::spawn(const std::vector<std::string>& argv, const Fd&, const ProcessUser&) {
+Result<ServerProcess> ServerProcess::spawn(const std::vector<std::string>& argv, const Fd&, const ServerContext&) {
   sim_database::AgentWorld& world = current->world();
   sim_database::Machine& machine = current->machine();
   sim_database::Server& server = current->database();
@@ -204,6 +204,14 @@ bool ServerProcess::works_before(Deadline deadline) const {
   while (!ended_by(deadline.within(50ms)) && !deadline.over())
     if (!server.frozen && (server.applying || current->now() < current->machine().server.answers_from)) return true;
   return false;
+}
+
+Result<bool> ServerProcess::has_options_of_agent() const {
+  return true;
+}
+
+std::string ServerProcess::unit_summary() const {
+  return {};
 }
 
 bool ServerProcess::runs_replaced_program() const {

@@ -4,7 +4,7 @@ systole_test(mysql_rules_test
           news_test.cpp requests_test.cpp record_test.cpp promotion_test.cpp identity_test.cpp sync_coordinator_test.cpp sync_proof_test.cpp sync_release_test.cpp fencing_test.cpp comparison_test.cpp server_log_test.cpp takeover_test.cpp working_set_test.cpp
   USES mysql_server)
 systole_test(mysql_settings_test SOURCES settings_test.cpp tls_test.cpp same_data_test.cpp credentials_test.cpp copy_test.cpp
-  copy_places_test.cpp labels_test.cpp USES agent_mysql)
+  copy_places_test.cpp labels_test.cpp unit_test.cpp USES agent_mysql)
 systole_test(mysql_record_test SOURCES connection_test.cpp cluster_manager_test.cpp stores_test.cpp USES mysql_store mysql_server mysql_sql)
 systole_test(mysql_durability_test SOURCES durability_test.cpp disk_check_test.cpp USES agent_mysql)
 systole_test(mysql_checks_test SOURCES checks_test.cpp USES agent_mysql)

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a node publishes about the systemd unit whose settings its server has got (ADR 79). Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agents/mysql/protocol/findings.hpp"
+
+namespace systole::mysql {
+
+/// `patterns` are those of the shell, separated by blanks.
+bool matches_one_of(std::string_view patterns, const std::string& name);
+
+/// What administrators have set, by "$VARIABLE" or by the name of the directive. "$TZ" is always there, and defaults to
+/// the machine's time zone; so an empty summary is an unknown one.
+using UnitSummary = std::map<std::string, std::string>;
+/// Stands for a value that may be secret, or that is too long.
+inline constexpr std::string_view unpublished_value = "(not shown)";
+
+/// The text has a line for each entry. Parsing leaves out lines with an invalid name or with control characters.
+std::string summary_text(const UnitSummary& summary);
+UnitSummary parse_summary(std::string_view text);
+
+/// Returns a serious finding for environment variables, and a note for those that only tune the server and for
+/// directives. The time zone is left to compare_profiles(), which knows its effect.
+std::vector<Finding> compare_units(const UnitSummary& replica, const UnitSummary& primary, std::string_view node);
+
+/// Returns the lines of a drop-in that give a new server what it lacks of the primary's settings. Grants of access to
+/// this machine, such as groups and capabilities, are left out.
+std::vector<std::string> lines_to_adopt(const UnitSummary& own, const UnitSummary& primary);
+
+}  // namespace systole::mysql

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The agent starts the server itself, but with the environment, the limits and the sandbox of its systemd unit. It
+// reads the unit's files, so that no start waits for systemd (ADR 79). Sources: systemd.unit(5), systemd.exec(5).
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "agents/mysql/protocol/unit_summary.hpp"
+#include "agents/mysql/server/settings.hpp"
+#include "common/base/result.hpp"
+#include "common/os/exec_context.hpp"
+#include "common/os/launch.hpp"
+
+namespace systole::mysql {
+
+struct ServerUnit {
+  std::map<std::string, std::string> environment = {};
+  std::vector<std::string> groups = {};
+  ExecContext context = {};
+  bool has_private_tmp = false;
+  UnitSummary summary = {};
+  std::vector<std::string> ignored = {};  // the directives that have an effect only under systemd
+};
+/// Reads Settings::unit and its drop-ins. Without one, the result has the defaults. Like systemd, this skips invalid
+/// lines, and fails if a required EnvironmentFile cannot be read. `root` precedes the paths in tests.
+Result<ServerUnit> read_unit(const Settings& settings, const std::string& root = "");
+
+/// All that a server's process gets, besides its arguments.
+struct ServerContext {
+  ProcessUser user = {};
+  std::vector<std::string> environment = {};  // NAME=value; without the agent's parameters, which include passwords
+  ExecContext exec = {};
+};
+/// The variable in which a running server keeps the summary of its unit, as it was at the start.
+inline constexpr std::string_view summary_variable = "SYSTOLE_UNIT";
+/// Also creates the folders that the sandbox needs.
+Result<ServerContext> prepare_context(const Settings& settings);
+
+}  // namespace systole::mysql
