@@ -323,7 +323,8 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
     call_.log().info("the server, pid {}, has exited", process->pid());
   }
   // The server is off, even if the cluster manager does not answer what follows.
-  agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
+  if (call_.action() == "stop")
+    agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
   for (const std::string& file : {settings_.pid, settings_.socket})
     if (const auto gone = Owner(settings_).remove_file(file); !gone) call_.log().info("{}", gone.error().what);
   if (const auto ended = end_proxy(call_); !ended) call_.log().info("{}", ended.error().what);

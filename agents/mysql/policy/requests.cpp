@@ -191,9 +191,13 @@ class RequestSteps {
     if (const std::string why = needs_restart(facts_.self) ? objection_of_clients() : ""; !why.empty())
       return fail(why);
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
-    if (const auto target = switch_target(database_, "", ""); !target) return wait(target.error().what);
-    for (const auto& [node, report] : database_.reports)
-      if (report.kind == Report::Kind::replica && needs_restart(node)) return restart(node);
+    const auto target = switch_target(database_, "", "");
+    for (const auto& [node, report] : database_.reports) {
+      // Its old options may be what keeps it from getting in sync.
+      const bool may_be_stuck = record_.in_sync.empty() && report.streams && report.tasks.awaits_restart;
+      if (report.kind == Report::Kind::replica && needs_restart(node) && (target || may_be_stuck)) return restart(node);
+    }
+    if (!target) return wait(target.error().what);
     return needs_restart(facts_.self) ? restart_primary() : enter(Stage::done);
   }
 

@@ -19,6 +19,7 @@ struct Request {
   std::vector<std::string> promoted = {};  // their instance is promoted, and is neither being demoted nor stopped
   std::string primary = {};                // it is promoted and not being demoted, or this transition promotes it
   bool continues = false;                  // the last call of start() has returned Reply::continues
+  bool needs_restart = false;  // promote(): something else has started the server, without the agent's options
 };
 
 /// What makes a server that may have diverged follow its primary.

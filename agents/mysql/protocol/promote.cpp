@@ -69,6 +69,7 @@ class Promotion {
     const auto position = drain(*lock, grant->facts.operator_confirmed);
     if (!position && position.error().code == Errc::timeout) return postpone(position.error().what);
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
+    if (request_.needs_restart) return end_for_restart();
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
     instance_.state.clear_override();
     if (Reply settled = settle_with_replica(*position, next); !settled.is_ok()) return settled;
@@ -80,6 +81,13 @@ class Promotion {
     instance_.warn_unless(instance_.manifest.mark_complete(), "the promoted database is complete by definition, but");
     set_scores(record_of(grant->facts).primary);
     return {};
+  }
+
+  /// A restart may forget the relay log, so this follows the drain. With on-fail=demote, the manager starts the server
+  /// again only if it has ended.
+  Reply end_for_restart() {
+    instance_.warn_unless(instance_.server.shut_down(false, deadline_), "the server");
+    return failure("the server is restarted first, because the cluster has not started it");
   }
 
   /// Reads the facts until `judge` grants the promotion, or refuses it for a reason that does not pass by itself.

@@ -127,13 +127,9 @@ OcfCode MysqlAgent::promote(Call& call) {
   LocalInstance local(call, settings, program_);
   const auto is_own = process->has_options_of_agent();
   if (!is_own) return call.explain(OcfCode::error, is_own.error().what);
-  if (!*is_own && !local.cluster.was_promoted(*process)) {
-    // With on-fail=demote, the manager starts the server again only if it has ended.
-    local.ports().warn_unless(local.server.shut_down(false, call.deadline()), "the server");
-    return call.explain(OcfCode::error, "the server is restarted first, because the cluster has not started it");
-  }
   const Instance& instance = local.ports();
-  const Request request = local.request();
+  Request request = local.request();
+  request.needs_restart = !*is_own && !local.cluster.was_promoted(*process);
   const LongStart start(call);
   for (const Time end = instance.within(instance.left_until(request.deadline) / 2); start.runs();)
     if (!pause_for(20ms, end))

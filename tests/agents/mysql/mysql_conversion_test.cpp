@@ -46,6 +46,13 @@ class ByFileAndPosition : public ::testing::Test {
     ASSERT_EQ(rig.slave("n2", "Using_Gtid"), "No");
   }
 
+  void expect_restart_instead_of_promotion() {
+    EXPECT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 1);
+    EXPECT_EQ(rig.call("n2", "demote").code, 7);
+    EXPECT_EQ(rig.call("n2", "stop").code, 0);
+    EXPECT_EQ(rig.call("n2", "start").code, 0);
+  }
+
   /// Probes, monitors and restarts as a manager would, until n2 is in sync. Returns the number of restarts.
   int take_over() {
     const pid_t primary = rig.server("n1")->pid();
@@ -68,12 +75,13 @@ class ByFileAndPosition : public ::testing::Test {
     return restarts;
   }
 
-  void expect_lossless_failover(Writer& writer) {
+  void expect_lossless_failover(Writer& writer, bool needs_restart = false) {
     const int before = writer.count();
     ASSERT_TRUE(rig.has_in_sync("n2"));
     ASSERT_TRUE(eventually([&] { return writer.count() > before + 20; })) << "the client was never interrupted";
     rig.kill_server("n1");
     writer.stop();
+    if (needs_restart) expect_restart_instead_of_promotion();
     const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
     ASSERT_EQ(promoted.code, 0) << promoted.err;
     EXPECT_EQ(rig.sql("n2", fmt::format("SELECT COUNT(*) FROM d.t WHERE k <= {}", *writer.acknowledged().rbegin())),
@@ -88,7 +96,7 @@ TEST_F(ByFileAndPosition, is_converted_without_a_restart_while_a_client_writes) 
   ASSERT_NO_FATAL_FAILURE(make_pair("--log-slave-updates", unlogged_dump));
   Writer writer(rig, "n1", 10);
   EXPECT_EQ(take_over(), 0);
-  expect_lossless_failover(writer);
+  expect_lossless_failover(writer, true);
 }
 
 /// Its gtid_slave_pos would make it fetch the primary's whole log again.
@@ -127,6 +135,7 @@ TEST_F(ByFileAndPosition, that_is_promoted_before_its_conversion_applies_everyth
   ASSERT_TRUE(eventually(
       [&] { return rig.slave("n2", "Read_Master_Log_Pos") == words(rig.sql("n1", "SHOW MASTER STATUS")).at(1); }));
   rig.kill_server("n1");
+  expect_restart_instead_of_promotion();
   const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
   ASSERT_EQ(promoted.code, 0) << promoted.err;
   EXPECT_EQ(rig.sql("n2", "SELECT k FROM d.t ORDER BY k"), "1 3 4");

@@ -106,7 +106,7 @@ class OldServer(ShopCase):
 
     def assert_edited_unit_is_named(self):
         self.shop.machine("db2").write(f"{DROP_INS}/later.conf", "[Service]\nEnvironment=ODBCINI=/etc/other.ini\n")
-        self.at("db2", "systole standby db2; systole unstandby db2; true")
+        self.at("db2", "systole standby db2; systole standby --off db2; true")
         self.until_status("db1", 0, "2 usable copies", "ODBCINI is '/etc/other.ini' on db2 and not set on the primary")
 
     def test_the_application_always_sees_the_same_server(self):

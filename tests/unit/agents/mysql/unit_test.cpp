@@ -55,7 +55,7 @@ class UnitFiles : public testing::Test {
   Settings settings_;
 };
 
-TEST_F(UnitFiles, drop_ins_override_the_package_in_the_order_of_their_names) {
+TEST_F(UnitFiles, drop_ins_override_the_package_in_order) {
   put("/lib/systemd/system/mariadb.service",
       "[Unit]\nNice=1\n[Service]\nProtectHome=true\nLimitNOFILE=10\nEnvironment=A=1\nExecStartPre=/x\nUMask=007\n");
   put("/lib/systemd/system/mariadb.service.d/override.conf", "[Service]\nNice=2\n");
