@@ -684,6 +684,9 @@ Prints one value, or exits with status 105 if it is not set.
 Shows what would change, and what the resources would do. An empty value removes a setting. For a word of _cluster.conf_, all members must
 be online, and the cluster finishes the change if the command is interrupted.
 
+_DATABASE_.server._VARIABLE_ is a variable of all servers of a database, and overrides their _my.cnf_. This node's server checks the value first.
+A dynamic variable changes at once; for any other, the servers restart in turn. Two single quotes stand for an empty text.
+
 *--yes*
 	Make the change.
 

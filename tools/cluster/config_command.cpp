@@ -9,9 +9,11 @@
 #include <array>
 #include <cstdlib>
 #include <iostream>
+#include <map>
 
 #include "agents/mysql/policy/overview.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "cib/model/options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
@@ -26,6 +28,7 @@
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
 #include "tools/cluster/change_settings.hpp"
+#include "tools/mysql/variable_check.hpp"
 
 namespace systole::tools {
 namespace {
@@ -35,17 +38,21 @@ using cib::Pairs;
 /// The last change on this node: [name, value before, value after] for each setting.
 constexpr const char* last_change_file = "/var/lib/systole/last-change.json";
 constexpr std::string_view hidden_value = "********";
+/// The setting DATABASE.server.NAME is one variable in the parameter server_variables.
+constexpr const char* variable_infix = ".server.";
+constexpr const char* empty_text = "''";  // as a value of a variable, because an empty value removes a setting
 
 struct RunningServer {
   std::string resource, node;
   int pid = 0;
 };
 
-/// Returns the database servers that use one of these settings only after a restart.
+/// Returns the database servers that may need a restart for one of these settings.
 std::vector<RunningServer> servers_to_restart(const health::Situation& now, const std::vector<CibSetting>& changed) {
   std::vector<RunningServer> all;
   for (const auto& [id, facts] : now.databases) {
-    const auto needs_restart = [prefix = id + "."](const CibSetting& each) {
+    const auto needs_restart = [prefix = id + ".", variables = id + variable_infix](const CibSetting& each) {
+      if (each.name.starts_with(variables)) return true;
       return each.name.starts_with(prefix) &&
              std::ranges::count(mysql::launch_parameter_names, each.name.substr(prefix.size())) > 0;
     };
@@ -76,7 +83,8 @@ std::string for_display(const std::string& name, const std::string& value) {
   const auto is_in_name = [&](std::string_view part) {
     return lower(name).find(part, name.rfind('.') + 1) != std::string::npos;
   };
-  const bool is_secret = std::ranges::any_of(std::array{"passw", "secret", "token"}, is_in_name);
+  const bool is_secret = name.find(variable_infix) == std::string::npos &&
+                         std::ranges::any_of(std::array{"passw", "secret", "token"}, is_in_name);
   return is_secret && !value.empty() ? std::string(hidden_value) : without_controls(value);
 }
 
@@ -110,6 +118,16 @@ Result<void> check_option(cib::Option::Scope scope, const std::string& name, con
   const std::string meant = nearest(name, known);
   return Error{Errc::not_found,
                fmt::format("there is no setting '{}'{}", name, meant.empty() ? "" : "; did you mean " + meant + "?")};
+}
+
+/// Returns the variables that the cluster sets, by the id of each database.
+std::map<std::string, mysql::VariableValues> variables_in(const cib::Configuration& configuration) {
+  std::map<std::string, mysql::VariableValues> all;
+  for (const cib::Primitive* const each : cib::primitives_of(configuration))
+    if (each->provider == "systole" && each->type == "mysql")
+      all[each->id.value] =
+          mysql::parse_variables(value_in(cib::all_values(each->instance), mysql::variables_parameter));
+  return all;
 }
 
 Result<AgentRequest> validation_of(const cib::Primitive& resource) {
@@ -179,11 +197,40 @@ class Settings {
         if (!has({"dc-version", "cluster-infrastructure", "last-lrm-refresh"}, option.name))
           read.values.emplace(option.name, *value);
     for (const cib::Resource& resource : configuration->resources) read.add(resource);
+    for (const auto& [id, variables] : variables_in(*configuration)) {
+      read.values.erase(id + "." + mysql::variables_parameter);
+      for (const auto& [name, value] : variables)
+        read.values[id + variable_infix + name] = value.empty() ? empty_text : value;
+    }
     return read;
   }
 
   /// Returns the document with this setting of the CIB.
   Result<std::string> with(const std::string& before, const std::string& name, const std::string& value) const {
+    const auto configuration = cib::parse_configuration(before);
+    if (!configuration) return configuration.error();
+    for (auto& [id, variables] : variables_in(*configuration)) {
+      const std::string parameter = id + "." + mysql::variables_parameter, prefix = id + variable_infix;
+      if (name == parameter) return Error{Errc::invalid, fmt::format("set each variable as {}NAME=VALUE", prefix)};
+      if (!name.starts_with(prefix)) continue;
+      const std::string variable = name.substr(prefix.size());
+      variables.erase(variable);
+      if (!value.empty()) {
+        if (const auto settable = mysql::check_settable(variable, value); !settable) return settable.error();
+        variables[variable] = value == empty_text ? "" : value;
+      }
+      return with_pair(before, parameter, mysql::variables_text(variables));
+    }
+    return with_pair(before, name, value);
+  }
+
+  const cib::Configuration& configuration() const { return configuration_; }
+
+  Pairs values;
+  std::string document;
+
+ private:
+  Result<std::string> with_pair(const std::string& before, const std::string& name, const std::string& value) const {
     const Place place = place_of(name);
     const auto literal = xpath_literal(place.name);
     const std::string pairs = fmt::format("{}/nvpair[@name={}]", place.sets, literal.value_or("''"));
@@ -207,12 +254,6 @@ class Settings {
     return changed->document;
   }
 
-  const cib::Configuration& configuration() const { return configuration_; }
-
-  Pairs values;
-  std::string document;
-
- private:
   /// Where a setting is in the CIB.
   struct Place {
     std::string name, resource;
@@ -373,8 +414,26 @@ class ConfigCommand {
     return wanted;
   }
 
+  Result<void> preview_variables(const std::string& document, bool is_undo) const {
+    const auto configuration = cib::parse_configuration(document);
+    if (!configuration) return configuration.error();
+    for (const auto& [id, after] : variables_in(*configuration)) {
+      VariableChange change{id, variables_in(now_.configuration())[id], after, {}, is_undo};
+      if (change.before == after) continue;
+      auto situation = control::gather_situation(daemon_);
+      if (!situation) return situation.error();
+      for (const auto& [node, report] : situation->databases[id].reports)
+        if (mysql::has_server(report)) change.nodes.push_back(node);
+      const auto effect = check_variables(change);
+      if (!effect) return effect.error();
+      tell_(*effect);
+    }
+    return {};
+  }
+
   /// Prints what the resources would do.
-  Result<void> preview(const std::string& document) const {
+  Result<void> preview(const std::string& document, bool is_undo) const {
+    if (const auto valid = preview_variables(document, is_undo); !valid) return valid;
     const auto warnings = check_with_agents(now_.configuration(), document);
     if (!warnings) return warnings.error();
     tell_(*warnings);
@@ -396,6 +455,11 @@ class ConfigCommand {
   }
 
   Result<void> commit(const std::string& document, const config::Words& shared, const Json& record) const {
+    // The variables share one parameter, so this change would take another one back.
+    const auto latest = Settings::read(daemon_);
+    if (!latest) return latest.error();
+    if (variables_in(latest->configuration()) != variables_in(now_.configuration()))
+      return Error{Errc::refused, "another command has changed the servers' variables meanwhile: run this one again"};
     if (const auto kept = record.empty() ? Result<void>() : write_file(last_change_file, printed(record), true, 0600);
         !kept)
       return kept;
@@ -487,7 +551,8 @@ class ConfigCommand {
     const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, {}, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
-    if (const auto seen = *document == now_.document ? Result<void>() : preview(*document); !seen) return seen.error();
+    if (const auto seen = *document == now_.document ? Result<void>() : preview(*document, verb == "undo"); !seen)
+      return seen.error();
     const bool changes = *concerns_members || !record.empty(), applies = changes && is_confirmed(verb);
     if (const auto done = applies ? commit(*document, shared, record) : Result<void>(); !done) return done.error();
     tell_(!changes  ? "Nothing had to be changed.\n"

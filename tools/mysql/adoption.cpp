@@ -6,15 +6,14 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <set>
 
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
-#include "common/os/folders.hpp"
-#include "common/os/subprocess.hpp"
+#include "common/os/clock.hpp"
 #include "tools/mysql/check.hpp"
 
 namespace systole::tools {
@@ -24,34 +23,6 @@ using Values = mysql::Profile::Values;
 
 bool is_plain_word(std::string_view text) {
   return !text.empty() && lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_.-") == std::string::npos;
-}
-
-std::string option_of_variable(const std::string& name) {
-  if (name == "time_zone") return "default_time_zone";
-  return name.starts_with("tx_") ? "transaction_" + name.substr(3) : name;
-}
-
-/// The help and SHOW VARIABLES spell some values differently.
-std::string canonical_value(const std::string& option, std::string value) {
-  if (value == "TRUE" || value == "FALSE") return value == "TRUE" ? "ON" : "OFF";
-  if (value == "(No default value)")
-    return option == "default_time_zone" ? "SYSTEM" : option == "ft_stopword_file" ? "(built-in)" : "";
-  if (option == "lower_case_table_names" && value == "2") return "0";  // the help has not looked at the file system
-  // In lists, the help leaves out the flags that are off, and the built-in character_set_collations.
-  std::vector<std::string> flags = split(value, ',');
-  std::erase_if(flags, [&](const std::string& each) {
-    return each.ends_with("=off") || (option == "character_set_collations" && each.ends_with("uca1400_ai_ci"));
-  });
-  value = join(flags, ",");
-  return value.starts_with("utf8mb3") ? value.erase(4, 3) : value;
-}
-
-bool is_same_value(const std::string& option, const std::string& printed, const std::string& running) {
-  const auto rounded = [](const std::string& text) { return fmt::format("{:g}", std::strtod(text.c_str(), nullptr)); };
-  const bool is_fraction =
-      std::ranges::count(running, '.') == 1 && running.find_first_not_of("0123456789.") == std::string::npos;
-  return is_fraction ? rounded(printed) == rounded(running)
-                     : canonical_value(option, printed) == canonical_value(option, running);
 }
 
 /// The help has no line for a plugin that cannot be turned off.
@@ -74,53 +45,130 @@ std::string quoted_for_option_file(const std::string& value) {
   return '"' + text + '"';
 }
 
-/// For its help, the server loads plugins, also those that a file in its data directory names. So it gets none.
-Result<Values> configured_values(const OwnServer& server, const std::vector<std::string>& more) {
-  const auto user = mysql::Owner(server.settings).user();
-  if (!user) return user.error();
-  Command help{.argv = {server.settings.binary, "--defaults-file=" + server.settings.config}, .as = *user};
-  help.argv.insert(help.argv.end(), more.begin(), more.end());
-  help.argv.insert(help.argv.end(), {"--datadir=/nonexistent", "--verbose", "--help"});
-  const auto printed = run_child(help, boot_time() + tool_timeout);
-  if (!printed) return printed.error();
-  Values all = printed_values(printed->out);
-  if (all.contains("plugin_dir")) return all;
-  return Error{Errc::invalid, fmt::format("'{}' does not show its settings: {}", shown(help.argv), trim(printed->err))};
-}
-
-/// MySQL's help shows neither the defaults of components nor what SET PERSIST has stored on this machine.
+/// MySQL's help does not show the defaults of components.
 Result<mysql::Profile> profile_to_adopt(const OwnServer& server, const MysqlClient& model) {
   auto profile = mysql::read_profile(checked_server(server, model));
-  if (!profile || !server.traits().has_set_persist) return profile;
+  if (!profile || !server.traits().has_components) return profile;
   const auto needless = model.ask(
-      fmt::format("SELECT VARIABLE_NAME FROM performance_schema.variables_info WHERE VARIABLE_SOURCE = 'COMPILED' AND "
-                  "VARIABLE_NAME LIKE '%.%'; SELECT VARIABLE_NAME FROM performance_schema.persisted_variables WHERE {}",
-                  model.is_local()),
+      "SELECT VARIABLE_NAME FROM performance_schema.variables_info WHERE VARIABLE_SOURCE = 'COMPILED' AND "
+      "VARIABLE_NAME LIKE '%.%'",
       tool_timeout);
   if (!needless) return needless.error();
   for (const auto& row : *needless) profile->variables.erase(row.front());
   return profile;
 }
 
-bool exceeds_memory(const ServerOption& option) {
-  const auto memory = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
-  return option.name.find("buffer") != std::string::npos && option.name.ends_with("_size") &&
-         parse_int<std::uint64_t>(option.value) > memory / 100 * 85;
+/// Returns the library of each of the model's plugins that this machine's configuration does not load.
+Result<Values> unloaded_plugins(const OwnServer& server, const mysql::Profile& model, const Values& configured) {
+  Values all;
+  for (const auto& [name, library] : model.plugins) {
+    if (library.empty() || configured.contains(name) || is_loaded_by(server.options, library)) continue;
+    if (!is_plain_word(name) || !is_plain_word(library)) return Error{Errc::invalid, "a plugin has an invalid name"};
+    all[name] = library;
+  }
+  return all;
+}
+
+Result<void> check_readable(const OwnServer& server, std::set<std::string> files) {
+  const auto rights = mysql::Owner(server.settings).rights();
+  if (!rights) return rights.error();
+  std::erase_if(files, [](const std::string& path) { return ::eaccess(path.c_str(), R_OK) == 0; });
+  if (files.empty()) return {};
+  return Error{Errc::not_found, fmt::format("they need files that are missing here, or that the server cannot read: {}",
+                                            without_controls(join(std::vector(files.begin(), files.end()), ", ")))};
+}
+
+/// Returns the options that load the model's plugins, apart from those that a copy of its data loads.
+Result<Adoption> loading_plugins(const OwnServer& server, const MysqlClient& model, const mysql::Profile& profile,
+                                 const std::vector<std::string>& given) {
+  const auto installed = model.ask("SELECT LOWER(name), dl FROM mysql.plugin", tool_timeout);
+  if (!installed) return installed.error();
+  const auto help = mysql::ask_help(server.settings, given, Deadline::in(tool_timeout));
+  const auto unloaded = help ? unloaded_plugins(server, profile, help->values) : help.error();
+  if (!unloaded) return unloaded.error();
+  const std::filesystem::path folder = help->values.at("plugin_dir");
+  Adoption options;
+  std::set<std::string> files;
+  for (const auto& [name, library] : *unloaded) {
+    files.insert(folder / library);
+    if (std::ranges::count(*installed, std::vector{name, library}) == 0)
+      options.push_back({name.starts_with("keyring_") ? "early_plugin_load" : "plugin_load_add", name + "=" + library});
+  }
+  constexpr std::string_view component = "file://";
+  for (const auto& [name, library] : profile.plugins)
+    if (name.starts_with(component)) files.insert(folder / (name.substr(component.size()) + ".so"));
+  if (server.traits().has_components && !model.is_local()) {  // only a manifest beside the program loads a keyring
+    const auto keyring = model.ask("SELECT 1 FROM performance_schema.keyring_component_status", tool_timeout);
+    if (!keyring) return keyring.error();
+    if (std::error_code none; !keyring->empty())
+      files.insert(std::filesystem::canonical(server.settings.binary, none).string() + ".my");
+  }
+  if (const auto readable = check_readable(server, files); !readable) return readable.error();
+  return options;
+}
+
+/// With the prefix loose_, a key cache would get another name.
+std::string spelled_name(const ServerOption& option) {
+  return (option.name.find(".key_") == std::string::npos ? "loose_" : "") + option.name;
+}
+
+/// Returns all of the model's hidden options unless this server has the same, because their order matters.
+Adoption missing_hidden_options(const std::vector<std::string>& of_model, const std::vector<std::string>& own) {
+  const std::vector<std::string> wanted = mysql::hidden_options(of_model);
+  Adoption options;
+  if (wanted == mysql::hidden_options(own)) return options;
+  for (const std::string& each : wanted) {
+    const std::size_t equals = each.find('=');
+    const bool is_bare = equals == std::string::npos;
+    options.push_back({each.substr(0, equals), is_bare ? "" : each.substr(equals + 1), is_bare});
+  }
+  return options;
 }
 
 }  // namespace
 
-Values printed_values(std::string_view help) {
+Result<Values> persisted_variables(const OwnServer& server, const MysqlClient& client) {
   Values all;
-  const std::size_t table = help.find("\n-----");
-  if (table == std::string_view::npos) return all;
-  for (const std::string& line : split(help.substr(table), '\n')) {
-    std::string name = line.substr(0, line.find(' '));
-    if (name.starts_with('-') || !is_plain_word(name) || name != lower(name)) continue;
-    std::ranges::replace(name, '-', '_');
-    all.try_emplace(name, trim(std::string_view(line).substr(name.size())));
-  }
+  if (!server.traits().has_set_persist) return all;
+  const auto rows =
+      client.ask("SELECT VARIABLE_NAME, VARIABLE_VALUE FROM performance_schema.persisted_variables", tool_timeout);
+  if (!rows) return rows.error();
+  for (const auto& row : *rows) all[row.front()] = row.back();
   return all;
+}
+
+Result<Values> values_with(const OwnServer& server, const mysql::Profile& model, std::vector<std::string> given,
+                           const std::vector<std::string>& added) {
+  const auto ask = [&] { return mysql::ask_help(server.settings, given, Deadline::in(tool_timeout)); };
+  auto before = ask();
+  const auto unloaded = before ? unloaded_plugins(server, model, before->values) : before.error();
+  if (!unloaded) return unloaded.error();
+  for (const auto& [name, library] : *unloaded) given.push_back(fmt::format("--plugin-load-add={}={}", name, library));
+  if (!unloaded->empty()) before = ask();
+  given.insert(given.end(), added.begin(), added.end());
+  const auto after = before && !added.empty() ? ask() : before;
+  if (!after) return after.error();
+  for (const std::string& error : after->errors)
+    if (!has(before->errors, error)) return Error{Errc::invalid, "the server would not start: " + error};
+  return after->values;
+}
+
+Result<Adoption> plugin_modes(const Rows& plugins, const Values& configured, const std::vector<std::string>& options) {
+  Adoption modes;
+  for (const auto& row : plugins) {
+    if (row.size() != 3) return Error{Errc::invalid, "the server's answer is not valid"};
+    const std::string &name = row[0], &type = row[1], &mode = row[2];
+    if (mysql::kind_of_variable(name) == mysql::VariableKind::local) continue;
+    const auto own = configured.find(name);
+    if (own != configured.end() && has({"ON", "OFF"}, own->second) && has({"FORCE", "FORCE_PLUS_PERMANENT"}, mode))
+      modes.push_back({name, mode});
+    const bool is_forced_here = mysql::sets_option(options, name) || mysql::sets_option(options, "plugin-" + name);
+    if (type == "STORAGE ENGINE" && own == configured.end() && !is_forced_here)
+      return Error{Errc::not_found, fmt::format("this server lacks the storage engine {}, so replication would stop at "
+                                                "such a table. Install the same build",
+                                                without_controls(name))};
+  }
+  return modes;
 }
 
 Adoption missing_options(const mysql::Profile& model, const Values& configured) {
@@ -131,56 +179,66 @@ Adoption missing_options(const mysql::Profile& model, const Values& configured) 
       all[name] = "ON";
   for (const auto& [name, value] : model.variables) {
     if (!is_plain_word(name) || mysql::kind_of_variable(name) == mysql::VariableKind::local) continue;
-    const std::string option = option_of_variable(name);
+    const std::string option = mysql::option_of_variable(name);
     const auto own = configured.find(option);
     // The help lacks the variables of MySQL's components, such as validate_password.length.
     const bool is_of_component = name.find('.') != std::string::npos;
-    if (own == configured.end() ? is_of_component : !is_same_value(option, own->second, value)) all[option] = value;
+    if (own == configured.end() ? is_of_component : !mysql::is_same_value(option, own->second, value))
+      all[option] = value;
   }
   Adoption options;
   for (const auto& [name, value] : all) options.push_back({name, value});
   return options;
 }
 
-Result<Adoption> plan_adoption(const OwnServer& server, const MysqlClient& model,
-                               const std::vector<std::string>& given) {
-  const auto profile = profile_to_adopt(server, model);
-  if (!profile) return profile.error();
-  const auto installed = model.ask("SELECT LOWER(name), dl FROM mysql.plugin", tool_timeout);  // a copy has these, too
-  if (!installed) return installed.error();
-  auto configured = configured_values(server, given);
+Result<AdoptionPlan> plan_adoption(const OwnServer& server, const MysqlClient& model, AdoptionFacts facts) {
+  auto profile = profile_to_adopt(server, model);
+  const auto persisted = profile ? persisted_variables(server, model) : profile.error();
+  const auto loading = persisted ? loading_plugins(server, model, *profile, facts.given) : persisted.error();
+  if (!loading) return loading.error();
+  const Values of_cluster = mysql::usable_variables(facts.variables);
+  const auto configured = values_with(server, *profile, facts.given, mysql::with_variables({}, of_cluster));
   if (!configured) return configured.error();
+  const auto plugins = model.ask(
+      "SELECT LOWER(PLUGIN_NAME), IF(PLUGIN_LIBRARY IS NULL, PLUGIN_TYPE, ''), LOAD_OPTION FROM "
+      "information_schema.PLUGINS WHERE PLUGIN_STATUS = 'ACTIVE' AND (PLUGIN_LIBRARY > '' OR LOAD_OPTION = 'ON')",
+      tool_timeout);
+  const auto modes = plugins ? plugin_modes(*plugins, *configured, server.options) : plugins.error();
+  if (!modes) return modes.error();
 
-  Adoption options;
+  AdoptionPlan plan{*loading};
+  for (const auto& [name, value] : of_cluster) profile->variables.erase(name);
+  for (const auto& [name, value] : *persisted) {
+    if (!model.is_local())
+      facts.hidden.push_back(name + "=" + value);
+    else if (const auto running = profile->variables.extract(name);  // no option file can override it
+             running && !mysql::is_same_value(name, lower(value), lower(running.mapped())))
+      plan.exceptions.push_back(
+          fmt::format("{} changes from {} to {}, which SET PERSIST has stored", name, running.mapped(), value));
+  }
+  std::vector<std::string> own = server.options;
+  own.insert(own.end(), facts.given.begin(), facts.given.end());
   std::set<std::string> files;
-  std::vector<std::string> with_plugins = given;
-  for (const auto& [name, library] : profile->plugins) {
-    if (library.empty() || configured->contains(name) || is_loaded_by(server.options, library)) continue;
-    if (!is_plain_word(name) || !is_plain_word(library)) return Error{Errc::invalid, "a plugin has an invalid name"};
-    files.insert(std::filesystem::path(configured->at("plugin_dir")) / library);
-    with_plugins.push_back(fmt::format("--plugin-load-add={}={}", name, library));
-    if (std::ranges::count(*installed, std::vector{name, library}) == 0)
-      options.push_back({name.starts_with("keyring_") ? "early_plugin_load" : "plugin_load_add", name + "=" + library});
-  }
-  if (with_plugins != given && std::ranges::all_of(files, may_exist))
-    configured = configured_values(server, with_plugins);
-  if (!configured) return configured.error();
-  for (ServerOption& each : missing_options(*profile, *configured)) {
-    const std::string path = each.value.substr(each.value.starts_with("FILE:") ? 5 : 0);
-    if (path.starts_with('/') && !path.starts_with("/*")) files.insert(path);
-    if (!exceeds_memory(each)) options.push_back(std::move(each));
-  }
-  const auto rights = mysql::Owner(server.settings).rights();
-  if (!rights) return rights.error();
-  std::erase_if(files, [](const std::string& path) { return ::eaccess(path.c_str(), R_OK) == 0; });
-  if (files.empty()) return options;
-  return Error{Errc::not_found, fmt::format("they need files that are missing here, or that the server cannot read: {}",
-                                            without_controls(join(std::vector(files.begin(), files.end()), ", ")))};
+  for (const Adoption& part :
+       {missing_options(*profile, *configured), *modes, missing_hidden_options(facts.hidden, own)})
+    for (const ServerOption& each : part) {
+      const std::string path = each.value.substr(each.value.starts_with("FILE:") ? 5 : 0);
+      if (path.starts_with('/') && !path.starts_with("/*")) files.insert(path);
+      if (model.is_local() || !mysql::exceeds_memory(each.name, each.value))
+        plan.options.push_back(each);
+      else
+        plan.exceptions.push_back(fmt::format(
+            "{} = {} is left out, because it is more than 85 % of this machine's memory. Set a value that fits",
+            each.name, each.value));
+    }
+  if (const auto readable = check_readable(server, files); !readable) return readable.error();
+  return plan;
 }
 
 std::string option_lines(const Adoption& options) {
   std::string text;
-  for (const auto& [name, value] : options) text += fmt::format("loose_{} = {}\n", name, quoted_for_option_file(value));
+  for (const ServerOption& each : options)
+    text += spelled_name(each) + (each.is_bare ? "" : " = " + quoted_for_option_file(each.value)) + "\n";
   return text;
 }
 

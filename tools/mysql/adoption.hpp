@@ -14,19 +14,37 @@ namespace systole::tools {
 
 struct ServerOption {
   std::string name, value;
+  bool is_bare = false;  // it has no value, not even an empty one
   bool operator==(const ServerOption&) const = default;
 };
 using Adoption = std::vector<ServerOption>;
 
-/// Returns the options that the configuration of `server` lacks to behave like `model`. `given` are further options
-/// with which it will start. Errc::not_found: they need files that this machine does not have.
-Result<Adoption> plan_adoption(const OwnServer& server, const MysqlClient& model,
-                               const std::vector<std::string>& given);
+struct AdoptionFacts {
+  std::vector<std::string> given = {};   // further options with which the server will start
+  std::string variables = {};            // the parameter server_variables; they stay out of the file
+  std::vector<std::string> hidden = {};  // the model's hidden_options()
+};
+struct AdoptionPlan {
+  Adoption options;
+  std::vector<std::string> exceptions = {};  // a sentence for each setting that is not taken over
+};
+/// Returns the options that the configuration of `server` lacks to behave like `model`. Errc::not_found: they need
+/// files or a storage engine that this machine does not have.
+Result<AdoptionPlan> plan_adoption(const OwnServer& server, const MysqlClient& model, AdoptionFacts facts);
+
+/// Returns the value of each option if `server` starts with the model's plugins, `given` and `added`. Fails if it
+/// objects to `added`.
+Result<mysql::Profile::Values> values_with(const OwnServer& server, const mysql::Profile& model,
+                                           std::vector<std::string> given, const std::vector<std::string>& added);
+/// Returns what MySQL's SET PERSIST has stored.
+Result<mysql::Profile::Values> persisted_variables(const OwnServer& server, const MysqlClient& client);
 
 // The rules, which are pure.
 
-/// Parses the table at the end of `mariadbd --verbose --help`: the value of each option, by a name with underscores.
-mysql::Profile::Values printed_values(std::string_view help);
+/// Takes name, type (if it is built in) and load option of the model's optional plugins, and returns options such as
+/// server_audit=FORCE_PLUS_PERMANENT. Fails if this server lacks a storage engine.
+Result<Adoption> plugin_modes(const Rows& plugins, const mysql::Profile::Values& configured,
+                              const std::vector<std::string>& options);
 /// Leaves out local variables, and those for which the server has no option.
 Adoption missing_options(const mysql::Profile& model, const mysql::Profile::Values& configured);
 /// Returns lines for an option file.

@@ -17,7 +17,7 @@ std::string sql_literal(std::string_view text) {
   return literal + "'";
 }
 
-Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) const {
+sql::Reply MysqlClient::reply(std::string_view statements, Duration timeout) const {
   sql::Endpoint endpoint = login_.endpoint();
   // The server's user decides where the path leads. The relay connects only to that user's processes.
   std::optional<mysql::LoginRelay> relay;
@@ -38,7 +38,11 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) con
     return error;
   }
   const auto named = connection->query("SET NAMES utf8mb4", deadline);
-  const auto table = named ? connection->script(std::string(statements), deadline) : named;
+  return named ? connection->script(std::string(statements), deadline) : named;
+}
+
+Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) const {
+  const auto table = reply(statements, timeout);
   if (!table) return Error(table.error());
   Rows rows;
   for (const auto& row : table->rows) {

@@ -22,6 +22,8 @@ class MysqlClient {
 
   /// Returns the rows of all statements, with "NULL" for NULL. The errors are those of sql::Connection.
   Result<Rows> ask(std::string_view statements, Duration timeout) const;
+  /// The same, with the server's number of an error.
+  sql::Reply reply(std::string_view statements, Duration timeout) const;
   /// Returns the first column of the first row, or "".
   Result<std::string> value(std::string_view statement, Duration timeout) const;
   Result<void> run(std::string_view statements, Duration timeout) const;

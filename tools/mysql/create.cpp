@@ -325,6 +325,7 @@ std::vector<std::string> plan_of(const Creation& it) {
   plan.push_back(fmt::format("{}, which only root can read, gets its password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
   if (!it.adoption.empty()) plan.push_back(adoption_plan(it, running_server));
+  plan.insert(plan.end(), it.not_adopted.begin(), it.not_adopted.end());
   if (!it.unit.plan.empty()) plan.push_back(it.unit.plan);
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(

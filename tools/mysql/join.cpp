@@ -11,6 +11,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -177,6 +178,21 @@ void check_control_account(Joining& it, const std::string& node) {
                   control.user, node, it.names.credentials_file()));
 }
 
+void check_settings_of(Joining& it, const std::string& node) {
+  const OwnServer resource = server_of(it.names.resource);
+  if (!resource.layout_known) return it.faults.push_back(join(resource.faults, "; "));
+  const Environment env = process_environment();
+  auto hidden =
+      agents::Attributes(env).everywhere(mysql::options_attribute(it.names.resource), boot_time() + tool_timeout);
+  if (!hidden && hidden.error().code != Errc::not_found) return it.faults.push_back(hidden.error().what);
+  AdoptionFacts facts{resource.settings.additional, resource.settings.variables,
+                      split(hidden ? (*hidden)[node] : "", ';')};
+  if (!it.server.names_needed) facts.given.emplace_back("--skip-name-resolve");
+  it.server.settings.unit = resource.settings.unit;
+  check_unit(it, node);
+  check_adoption(it, MysqlClient(it.primary), node, facts);
+}
+
 void check_primary(Joining& it) {
   log_in(it);
   if (it.primary_version.empty()) return;
@@ -194,11 +210,7 @@ void check_primary(Joining& it) {
     it.faults.push_back(std::move(why));
   const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", tool_timeout);
   it.server.names_needed = !names || *names != "1";
-  std::vector<std::string> given = server_of(it.names.resource).settings.additional;
-  if (!it.server.names_needed) given.emplace_back("--skip-name-resolve");
-  it.server.settings.unit = server_of(it.names.resource).settings.unit;
-  check_unit(it, node);
-  if (same) check_adoption(it, MysqlClient(it.primary), node, given);
+  if (same) check_settings_of(it, node);
   const auto size =
       MysqlClient(it.primary)
           .value("SELECT COALESCE(SUM(DATA_LENGTH + INDEX_LENGTH), 0) FROM information_schema.TABLES", 60s);
@@ -267,6 +279,7 @@ std::vector<std::string> plan_of(const Joining& it) {
       fmt::format("{}, which only root can read, gets the replication password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
   if (!it.adoption.empty()) plan.push_back(adoption_plan(it, primary));
+  plan.insert(plan.end(), it.not_adopted.begin(), it.not_adopted.end());
   if (!it.unit.plan.empty()) plan.push_back(it.unit.plan);
   if (const std::string names = names_of(it.services); !names.empty())
     plan.push_back(fmt::format("{}: stopped and disabled", names));

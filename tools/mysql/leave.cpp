@@ -13,6 +13,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
@@ -29,6 +30,7 @@
 #include "tools/mysql/request.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
+#include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 namespace {
@@ -133,6 +135,19 @@ void check_others(Leaving& it) {
           node, it.cluster.crmd ? "systole node remove" : "crm_node --remove"));
 }
 
+/// The server keeps the variables that the cluster has set.
+void read_variables(Leaving& it) {
+  const OwnServer resource = server_of(it.names.resource);
+  if (!resource.layout_known && it.faults.empty()) it.faults = resource.faults;
+  for (const auto& [name, value] : mysql::usable_variables(resource.settings.variables))
+    it.adoption.push_back({mysql::option_of_variable(name), value});
+}
+
+Result<void> keep_variables(const Leaving& it) {
+  Undo unused(complain);
+  return SetupSteps(it.names, it.server, unused).adopt_settings(it.drop_in, it.adoption, "the cluster");
+}
+
 Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   Leaving it{check_setup(options, log)};
   it.listed = has(it.cluster.cib.databases, it.cluster.self);
@@ -142,6 +157,7 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
                                        std::string(mysql::replication_properties), boot_time() + tool_timeout);
   const bool may_be_on = events ? *events == "on" : events.error().code != Errc::not_found;
   it.events = may_be_on || mysql::is_switched_on(it.server.options, "event-scheduler");
+  if (it.cluster.cib.resource) read_variables(it);
   if (!it.faults.empty() || options.finishes) return it;
   if (!it.listed && !it.drop_in.ours)
     it.faults.push_back(
@@ -167,6 +183,7 @@ std::vector<std::string> plan_of(const Leaving& it) {
   plan.push_back(
       fmt::format("the server's replication settings, its accounts '{}' and the cluster's records of it are removed",
                   replication_user));
+  if (!it.adoption.empty()) plan.push_back(adoption_plan(it, "the cluster"));
   plan.push_back(fmt::format("{} and {} are removed", it.drop_in.path, it.names.credentials_file()));
   const std::string services = names_of(it.drop_in.services);
   plan.push_back(
@@ -267,6 +284,7 @@ Result<void> stay_if_promoted(const Leaving& it, Log& log) {
 }
 
 Result<void> act(const Leaving& it, Log& log) {
+  if (const auto kept = keep_variables(it); !kept) return kept;  // first, because they end with the resource
   if (it.last) {
     if (const auto done = dissolve(it.names, it.cluster.crmd, it.server.settings.place(), ""); !done) return done;
     say(fmt::format("  - the cluster no longer has '{}'\n", it.names.clone()));

@@ -17,6 +17,7 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/unit.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -77,22 +78,27 @@ Result<void> put_file(const std::string& path, std::string_view text, int mode, 
   return {};
 }
 
-Result<void> check_obeyed(const OwnServer& server, const std::string& file, std::string option,
+Error overridden(const OwnServer& server, const std::string& file, const std::string& option, const std::string& value,
+                 const std::string& found) {
+  return {Errc::refused, without_controls(fmt::format(
+                             "the server uses {}={} instead of {} from '{}': remove the line that it reads later, "
+                             "at the end of '{}' or in a file that is included there",
+                             option, found, value, file, server.settings.config))};
+}
+
+Result<void> check_obeyed(const OwnServer& server, const std::string& file, const std::string& option,
                           const std::string& value) {
-  std::ranges::replace(option, '_', '-');
   const auto all = mysql::configured_options(server.settings, process_environment(), Deadline::in(tool_timeout));
   if (!all) return all.error();
   const auto found = mysql::option_value(*all, option);
   if (found == value) return {};
-  return Error{Errc::refused,
-               fmt::format("the server uses {}={} instead of {} from '{}': remove the line that it reads later, "
-                           "at the end of '{}' or in a file that is included there",
-                           option, found.value_or(""), value, file, server.settings.config)};
+  return overridden(server, file, option, value, found.value_or(""));
 }
 
 std::string listed_options(const Adoption& options) {
   std::string text;
-  for (const auto& [name, value] : options) text += fmt::format("\n       {} = {}", name, without_controls(value));
+  for (const auto& [name, value, is_bare] : options)
+    text += fmt::format("\n       {}{}{}", name, is_bare ? "" : " = ", without_controls(value));
   return text;
 }
 
@@ -255,12 +261,12 @@ void check_unit(SetupState& it, const std::string& primary) {
           fmt::format("\n     {} is set on {}, and NOT copied: see 'systemctl cat {}' there", setting, primary, name);
 }
 
-void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin,
-                    const std::vector<std::string>& given) {
-  const auto options = plan_adoption(it.server, model, given);
-  if (!options)
-    return it.faults.push_back(fmt::format("cannot take over the settings of {}: {}", origin, options.error().what));
-  for (const ServerOption& each : *options) {
+void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin, const AdoptionFacts& facts) {
+  const auto plan = plan_adoption(it.server, model, facts);
+  if (!plan)
+    return it.faults.push_back(fmt::format("cannot take over the settings of {}: {}", origin, plan.error().what));
+  for (const std::string& each : plan->exceptions) it.not_adopted.push_back(without_controls(each));
+  for (const ServerOption& each : plan->options) {
     const bool is_of_log =
         each.name.starts_with("binlog_") || each.name.starts_with("log_bin_") || each.name == "expire_logs_days";
     (is_of_log && !it.server.has_log() ? it.log_options : it.adoption).push_back(each);
@@ -349,12 +355,20 @@ Result<void> SetupSteps::adopt_settings(const DropInSeen& seen, const Adoption& 
   const std::string path = seen.settings_path();
   const auto before = read_file(path);
   if (is_unknown(before)) return before.error();
-  const std::string text = (before ? *before + "\n" : "") + adoption_text(options, origin);
+  const std::string added = adoption_text(options, origin);
+  const std::string text = !before ? added : before->ends_with(added) ? *before : *before + "\n" + added;
   if (const auto done = put_file(path, text, public_mode, undo_); !done) return done;
-  // No server could use the data with another value of these. Any other difference becomes a finding.
-  for (const auto& [name, value] : options)
-    if (name == "lower_case_table_names" || name == "innodb_page_size")
-      if (const auto used = check_obeyed(server_, path, name, value); !used) return used;
+  // With another value of these, the server could not use the data or follow the primary. Any other difference becomes
+  // a finding.
+  const auto used = mysql::ask_help(server_.settings, {}, Deadline::in(tool_timeout));
+  if (!used) return used.error();
+  for (const ServerOption& each : options) {
+    const auto found = used->values.find(each.name);
+    if (found == used->values.end() || mysql::is_same_value(each.name, found->second, each.value)) continue;
+    const bool is_plugin_off = found->second == "OFF" && each.value == "ON";
+    if (is_plugin_off || mysql::must_be_equal(each.name))
+      return overridden(server_, path, each.name, each.value, found->second);
+  }
   say(fmt::format("  - {}: {} of {}\n", path, plural(options.size(), "setting"), origin));
   return {};
 }

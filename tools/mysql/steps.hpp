@@ -40,7 +40,8 @@ struct SetupState {
   DropInSeen drop_in = {};
   std::vector<OwnService> services = {}, before = {};  // now, and before the first run; see check_services()
   Adoption adoption = {};
-  Adoption log_options = {};  // for a binary log that the drop-in file turns on; they end with it
+  std::vector<std::string> not_adopted = {};  // lines of the plan
+  Adoption log_options = {};                  // for a binary log that the drop-in file turns on; they end with it
   UnitAdoption unit = {};
   std::vector<std::string> faults = {};
 };
@@ -53,10 +54,9 @@ void check_started_by_service(SetupState& it);
 
 /// Sets `unit`, or adds a fault. `primary` is the node whose settings it is to get; "": none.
 void check_unit(SetupState& it, const std::string& primary);
-/// Sets `adoption` and `log_options`, or adds a fault. `origin` names the model in messages; see plan_adoption() for
-/// the rest.
-void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin,
-                    const std::vector<std::string>& given = {});
+/// Sets `adoption`, `not_adopted` and `log_options`, or adds a fault. `origin` names the model in messages; see
+/// plan_adoption() for the rest.
+void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin, const AdoptionFacts& facts = {});
 
 /// Return the lines of the plan for SetupSteps::write_drop_in() and adopt_settings().
 std::string drop_in_plan(const SetupState& it);
@@ -80,7 +80,7 @@ class SetupSteps {
   /// Also checks that the server uses the options.
   Result<void> write_drop_in(const DropInSeen& seen, unsigned server_id, const std::vector<OwnService>& before,
                              const Adoption& log_options);
-  /// Adds the options to DropInSeen::settings_path().
+  /// Adds the options to DropInSeen::settings_path(), unless it ends with them.
   Result<void> adopt_settings(const DropInSeen& seen, const Adoption& options, std::string_view origin);
   Result<void> adopt_unit(const UnitAdoption& unit);
   /// Stops, disables and locks what starts the server, and waits for its end. Call write_drop_in() first.

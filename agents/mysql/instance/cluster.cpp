@@ -7,6 +7,7 @@
 #include <string>
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/handles.hpp"
@@ -131,7 +132,17 @@ void Cluster::publish_primary() {
   }
 }
 
+void Cluster::publish_options() {
+  if (last_known_.options.empty()) return;
+  if (const auto sent = attributes_.set_private(options_attribute(resource_), last_known_.options, {}, tool_deadline());
+      !sent)
+    call_.log().warning("a server that joins would lack the options {}: {}", last_known_.options, sent.error().what);
+}
+
 void Cluster::withdraw() {
+  if (!last_known_.options.empty())
+    if (const auto gone = attributes_.delete_transient(options_attribute(resource_), {}, tool_deadline()); !gone)
+      call_.log().info("{}", gone.error().what);
   if (last_known_.readable == "1") publish_readable(false);
   remember([](LastKnown& last_known) { last_known = {.copies = last_known.copies}; });  // each copy stops the server
 }

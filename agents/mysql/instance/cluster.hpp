@@ -39,9 +39,10 @@ class Cluster {
   /// server's role.
   bool was_promoted(const ServerProcess& process) const;
 
-  /// Whether the server is known to have been launched with other parameters than the present ones.
+  /// Whether the server is known to run with other parameters than the present ones.
   bool has_old_parameters() const {
-    return !last_known_.parameters.empty() && last_known_.parameters != settings_.launch_parameters;
+    return !last_known_.parameters.empty() &&
+           (last_known_.parameters != settings_.launch_parameters || last_known_.variables != settings_.variables);
   }
 
   void note_primary(const std::string& node, const std::string& host);
@@ -49,7 +50,9 @@ class Cluster {
   void publish_readable(bool may_read, bool insist = false);
   /// Publishes this node's address as that of the primary, for the shell agents.
   void publish_primary();
-  /// Withdraws the reader attribute of a stopped server, and clears LastKnown.
+  /// Publishes LastKnown::options, if there are any, for a server that joins.
+  void publish_options();
+  /// Withdraws the attributes of a stopped server, and clears LastKnown.
   void withdraw();
   /// Publishes how this node's server proves its identity to the others, see peer_tls.hpp.
   Result<void> publish_tls(const TlsOffer& offer);

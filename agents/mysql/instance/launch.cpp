@@ -18,7 +18,9 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/unit.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
@@ -216,6 +218,8 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     last_known = {
         .readable = last_known.readable,
         .parameters = settings_.launch_parameters,
+        .variables = settings_.variables,
+        .options = settings_.promotable ? join(hidden_options(program_.options), ";") : "",
         .copies = old->empty() ? last_known.copies : after_copy(last_known.copies, boot_seconds(), record.epoch)};
   });
   return {};
@@ -237,7 +241,7 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
       .log = settings_.log,
       .pid = settings_.pid,
       .socket = settings_.socket,
-      .additional = settings_.additional,
+      .additional = with_variables(settings_.additional, usable_variables(settings_.variables)),
       .hidden_folders = CopyPlaces(settings_).hidden_folders(),
       .role = launch.cuts_tail ? Role::replica : Role::primary,
       .log_bin_configured = !settings_.promotable || sets_option(configured, "log-bin"),

@@ -263,11 +263,13 @@ const Traits& traits_of(Product product) {
                                      .logs_by_default = false,
                                      .counts_only_users_rows = true,
                                      .has_set_persist = false,
+                                     .has_components = false,
                                      .oldest_for_setup = {10, 11, 0},
                                      .client_package = "mariadb-client",
                                      .decoder_option = "--skip-annotate-row-events",
                                      .encrypts_log = "encrypt-binlog",
                                      .sealing_option = "--innodb-read-only=ON",  // read_only does not apply to root
+                                     .trial_option = "--bootstrap",
                                      .side_options = "",
                                      .logging_lines =
                                          "# Transactions that no replica received can be rolled back only from "
@@ -280,11 +282,13 @@ const Traits& traits_of(Product product) {
       .logs_by_default = true,
       .counts_only_users_rows = false,
       .has_set_persist = true,
+      .has_components = true,
       .oldest_for_setup = oldest_mysql,
       .client_package = "mysql-client",
       .decoder_option = "",
       .encrypts_log = "binlog-encryption",
       .sealing_option = "--super-read-only=ON",
+      .trial_option = "--initialize-insecure",
       .side_options =
           "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF --innodb-doublewrite-dir=./ "
           "--innodb-temp-tablespaces-dir=./ --innodb-directories=",

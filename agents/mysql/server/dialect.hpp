@@ -26,12 +26,13 @@ struct Traits {
   bool has_extra_port;
   bool logs_by_default;         // to a binary log
   bool counts_only_users_rows;  // Handler_write leaves out internal temporary tables
-  bool has_set_persist;
+  bool has_set_persist, has_components;
   Version oldest_for_setup;  // that `systole mysql create` and `join` accept
   std::string_view client_package;
   std::string_view decoder_option;  // keeps the decoder of binary logs from printing statements twice; "": none
   std::string_view encrypts_log;    // the name of that option
   std::string_view sealing_option;  // keeps all accounts from writing
+  std::string_view trial_option;    // makes a server create an empty database and exit
   std::string_view side_options;    // of a second server on the same machine, separated by blanks
   std::string_view logging_lines, standalone_lines;  // of the drop-in file
 };

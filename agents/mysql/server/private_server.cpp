@@ -10,6 +10,7 @@
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/unit.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -90,6 +91,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
                 {"--skip-replica-start", "--super-read-only=OFF", "--loose-mysqlx-socket=" + wanted.folder + "/x"});
   else
     argv.emplace_back("--skip-slave-start");
+  argv = with_variables(std::move(argv), usable_variables(settings.variables));
   argv.insert(argv.end(), wanted.options.begin(), wanted.options.end());
   if (user->user == 0) argv.emplace_back("--user=root");  // required if the server runs as root
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));

@@ -68,6 +68,12 @@ std::vector<Param> server_params() {
                 "data (read-only at start, skip-slave-start, gtid-strict-mode, log-slave-updates, sync-binlog, the "
                 "semi-sync options). After a change of this parameter or of log, the servers are restarted one after "
                 "the other."},
+      {.name = "server_variables",
+       .brief = "Variables of all servers",
+       .about = "NAME=VALUE, separated by semicolons. They override the configuration file and additional_parameters. "
+                "A change is made by SET GLOBAL or, if that fails, by restarting one server after the other. Variables "
+                "that belong to a machine or to the agent are ignored. 'systole config set RESOURCE.server.NAME=VALUE' "
+                "changes one of them, and has the server check it first."},
   };
 }
 
@@ -468,6 +474,7 @@ Settings settings_from(const agents::Values& values) {
   if (settings.log.find('.', settings.log.rfind('/') + 1) == std::string::npos) settings.log += ".err";
   settings.unit = values.text("unit");
   settings.additional = words(values.text("additional_parameters"));
+  settings.variables = values.text("server_variables");
   std::vector<std::string> launch;
   for (const char* const name : launch_parameter_names) launch.push_back(join(words(values.text(name)), " "));
   settings.launch_parameters = std::to_string(std::hash<std::string>{}(join(launch, " ")));

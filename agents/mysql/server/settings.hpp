@@ -28,6 +28,7 @@ struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;
   Product product = Product::mariadb;  // by the real name of the binary, which is mariadbd in each MariaDB
   std::vector<std::string> additional;
+  std::string variables = {};         // the parameter server_variables, see variables.hpp
   sql::Account control;               // test_user: for local statements
   sql::Account replication;           // replication_user: the replicas' account on the primary
   PasswordRound password_round = {};  // of that account

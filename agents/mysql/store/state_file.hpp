@@ -29,6 +29,8 @@ struct LastKnown {
   std::string writable = {};                    // identity of the server process last seen as writable; "": none
   std::string events = {};      // whether events run, since the promotion: "on", "off", or "" if unknown
   std::string parameters = {};  // Settings::launch_parameters when the server was launched; "": unknown
+  std::string variables = {};   // Settings::variables, as far as the server has them
+  std::string options = {};     // the value of options_attribute() for this server
   CopySeries copies = {};
 };
 

@@ -5,6 +5,7 @@
 #include "agents/mysql/helper/instance.hpp"
 #include "agents/mysql/helper/long_start.hpp"
 #include "agents/mysql/helper/watches.hpp"
+#include "agents/mysql/instance/apply_variables.hpp"
 #include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/lock.hpp"
@@ -57,6 +58,7 @@ void after_start(LocalInstance& local, Deadline deadline) {
   Facts facts{gather(local.settings, deadline, &server)};
   facts.why_incomplete = IncompleteMark(local.settings).note("");
   local.cluster.publish_readable(judge(facts, {.max_slave_lag_s = local.settings.max_slave_lag_s}).readable, true);
+  local.cluster.publish_options();
   if (server) warn_of_dangers(*server, local.settings, local.call, deadline);
 }
 
@@ -190,6 +192,8 @@ OcfCode MysqlAgent::reload(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   LocalInstance local(call, settings, program_);
+  if (const auto applied = apply_variables(call, settings, local.cluster); !applied)
+    call.log().notice("the server needs a restart for its new variables: {}", applied.error().what);
   if (!settings.promotable) return OcfCode::ok;
   const auto start = local.jobs.status(Job::start);
   if (!start) return call.explain(OcfCode::error, start.error().what);

@@ -296,6 +296,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   if (facts.is_read_only() && facts.variables->events) end_events(*server, deadline, call.log());
   const bool due = cluster.is_time_to_repeat();
   cluster.publish_readable(verdict.readable, call.is_probe());
+  if (call.is_probe()) cluster.publish_options();
   if (server && (due || call.is_probe()))
     if (const auto reported = announce_tls(settings, *server, cluster, deadline); !reported)
       call.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);

@@ -13,6 +13,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -94,6 +95,13 @@ OcfCode MysqlAgent::validate(Call& call) {
   if (const ValidationFault fault = first_fault(settings, starts); fault.code != OcfCode::ok)
     return call.explain(fault.code, fault.what);
   if (!starts) return OcfCode::ok;
+  for (const auto& [name, value] : parse_variables(settings.variables)) {
+    const auto settable = check_settable(name, value);
+    if (!settable && call.action() == "validate-all")
+      return call.explain(OcfCode::not_configured, settable.error().what);
+    if (!settable) call.log().warning("ignored: {}", settable.error().what);
+    if (exceeds_memory(name, value)) call.log().warning("ignored: {} exceeds this machine's memory", name);
+  }
   // The following faults concern only this machine: `configured` would make the manager stop the healthy instances
   // elsewhere.
   const auto dialect = dialect_of_program(settings, call.environment(), Deadline(call.deadline()).within(5s));

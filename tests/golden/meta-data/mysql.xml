@@ -60,6 +60,11 @@
 <shortdesc lang="en">Additional options of the server</shortdesc>
 <content type="string"/>
 </parameter>
+<parameter name="server_variables" unique="0" required="0" reloadable="1">
+<longdesc lang="en">NAME=VALUE, separated by semicolons. They override the configuration file and additional_parameters. A change is made by SET GLOBAL or, if that fails, by restarting one server after the other. Variables that belong to a machine or to the agent are ignored. 'systole config set RESOURCE.server.NAME=VALUE' changes one of them, and has the server check it first.</longdesc>
+<shortdesc lang="en">Variables of all servers</shortdesc>
+<content type="string"/>
+</parameter>
 <parameter name="test_user" unique="0" required="0" reloadable="1">
 <longdesc lang="en">User with which the agent connects to its own server over the unix socket. It needs the same privileges as root; with the authentication plugin unix_socket it needs no password. If the server refuses it, the agent tries replication_user.</longdesc>
 <shortdesc lang="en">User of local statements</shortdesc>

@@ -12,6 +12,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/sessions.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -47,11 +48,12 @@ Result<void> clean_persisted(const Preparation& what, Log& log) {
   const Owner owner(what.settings);
   auto text = owner.read_file(path);
   if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
-  const auto removed = remove_persisted(*text, fixed_options_of_mysql(what.options));
+  std::vector<std::string> options = fixed_options_of_mysql(what.options);
+  for (const auto& [name, value] : usable_variables(what.settings.variables)) options.push_back(name);
+  const auto removed = remove_persisted(*text, options);
   if (!removed) return Error{Errc::corrupt, fmt::format("'{}': {}", path, removed.error().what)};
   if (removed->empty()) return {};
-  log.warning("SET PERSIST would overrule settings that the cluster depends on; removed from '{}': {}", path,
-              join(*removed, ", "));
+  log.warning("SET PERSIST would overrule the cluster's settings; removed from '{}': {}", path, join(*removed, ", "));
   const auto rights = owner.rights();
   return rights ? write_file(path, *text, true, 0640) : rights.error();
 }

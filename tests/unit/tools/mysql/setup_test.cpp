@@ -9,6 +9,7 @@
 
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
@@ -300,7 +301,7 @@ TEST(MysqlDataDir, is_fresh_only_with_the_folders_of_packages_in_it) {
 }
 
 TEST(MysqlAdoption, takes_what_differs_but_nothing_of_the_machine) {
-  const auto configured = printed_values(
+  const auto configured = mysql::printed_values(
       "  --port=#  text\n------ ---\nautocommit  TRUE\ncharacter-set-server  utf8\ndefault-time-zone  (No default "
       "value)\n"
       "long-query-time  10\nmax-connections  151\noptimizer-switch  a=on\nport  3306\nuser  mysql\nfeedback  OFF\n");
@@ -328,6 +329,14 @@ TEST(MysqlAdoption, knows_how_the_help_spells_defaults) {
   EXPECT_EQ(missing_options(model, configured), Adoption{});
   model.variables["ft_stopword_file"] = "";
   EXPECT_EQ(missing_options(model, configured), (Adoption{{"ft_stopword_file", ""}}));
+}
+
+TEST(MysqlAdoption, forces_the_same_plugins_and_needs_the_same_engines) {
+  const Rows plugins{{"server_audit", "AUDIT", "FORCE_PLUS_PERMANENT"}, {"archive", "STORAGE ENGINE", "ON"}};
+  EXPECT_EQ(plugin_modes(plugins, {{"server_audit", "ON"}, {"archive", "ON"}}, {}).value(),
+            (Adoption{{"server_audit", "FORCE_PLUS_PERMANENT"}}));
+  EXPECT_EQ(plugin_modes(plugins, {}, {"--archive=FORCE"}).value(), Adoption{});
+  EXPECT_FALSE(plugin_modes(plugins, {{"server_audit", "ON"}}, {}));
 }
 
 TEST(MysqlAdoption, lets_no_value_add_an_option) {
