@@ -83,4 +83,19 @@ std::string unstopped_attribute(const ResourceId& resource) {
   return "unstopped-" + resource.value;
 }
 
+std::map<ResourceId, Duration> stop_timeouts(const Configuration& configuration) {
+  std::map<ResourceId, Duration> timeouts;
+  for (const Primitive* primitive : primitives_of(configuration)) {
+    auto text = value_of(configuration.operation_defaults, "timeout");
+    for (const Operation& operation : primitive->operations) {
+      if (operation.name != "stop") continue;
+      if (auto in_meta = value_of(operation.meta, "timeout")) text = std::move(in_meta);
+      if (operation.attributes.contains("timeout")) text = operation.attributes.at("timeout");
+    }
+    if (const auto timeout = parse_duration(text.value_or("")); timeout && *timeout > Duration{})
+      timeouts[primitive->id] = *timeout;
+  }
+  return timeouts;
+}
+
 }  // namespace systole::cib

@@ -3,6 +3,7 @@
 // not a mount, a route or a virtual machine. An agent that is not known to need nothing else counts as lasting.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,5 +32,8 @@ std::vector<Lasting> lasting_resources(const Configuration& configuration);
 /// Names an attribute of an absent node in the scheduler's input: the resource may still be active there. The value is
 /// the highest role that it may have, "Started" or "Promoted".
 std::string unstopped_attribute(const ResourceId& resource);
+
+/// Returns the timeout of the stop operation for each primitive that has one configured.
+std::map<ResourceId, Duration> stop_timeouts(const Configuration& configuration);
 
 }  // namespace systole::cib

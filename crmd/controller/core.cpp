@@ -34,21 +34,6 @@ constexpr Duration departing_timeout = 2s;
 /// A router may ignore some pings.
 constexpr Duration silent_target_after = 5s;
 
-std::map<ResourceId, Duration> stop_timeouts(const cib::Configuration& configuration) {
-  std::map<ResourceId, Duration> timeouts;
-  for (const cib::Primitive* primitive : cib::primitives_of(configuration)) {
-    auto text = cib::value_of(configuration.operation_defaults, "timeout");
-    for (const cib::Operation& operation : primitive->operations) {
-      if (operation.name != "stop") continue;
-      if (auto in_meta = cib::value_of(operation.meta, "timeout")) text = std::move(in_meta);
-      if (operation.attributes.contains("timeout")) text = operation.attributes.at("timeout");
-    }
-    if (const auto timeout = parse_duration(text.value_or("")); timeout && *timeout > Duration{})
-      timeouts[primitive->id] = *timeout;
-  }
-  return timeouts;
-}
-
 }  // namespace
 
 struct Core::Impl {
@@ -992,7 +977,7 @@ bool Core::Impl::needs_stop_after_teardown(const std::string& agent) const {
 void Core::Impl::stop_in_turn(Now now, const std::vector<executor::ActiveResource>& resources) {
   const auto configuration = rules.parse(documents.head().document);
   take(runner.stop_in_turn(now, resources,
-                           configuration ? stop_timeouts(*configuration) : std::map<ResourceId, Duration>{}));
+                           configuration ? cib::stop_timeouts(*configuration) : std::map<ResourceId, Duration>{}));
 }
 
 /// A daemon that has started after a teardown does not know what the previous one had left.

@@ -149,15 +149,26 @@ std::string objection(const cib::Resource& top, const std::string& name) {
   return fmt::format("{} is a database: run 'systole mysql leave' on each of its nodes instead", name);
 }
 
-/// Returns whether the resource follows another one that does not wait for its stop, and nothing depends on it.
-bool only_follows(const cib::Configuration& configuration, const ResourceId& id) {
-  return std::ranges::any_of(configuration.orders,
-                             [&](const cib::Order& each) { return each.then == id && !each.symmetrical; }) &&
-         std::ranges::count(configuration.orders, id, &cib::Order::first) == 0 &&
-         std::ranges::count(configuration.colocations, id, &cib::Colocation::with) == 0;
+int erase_ids(ToolContext& here, std::vector<std::string> ids) {
+  if (ids.empty()) return exit_code::ok;
+  for (std::string& each : ids) each = fmt::format("@id='{}'", each);
+  return change_resources(here, {.kind = cib::ChangeKind::erase,
+                                 .xpath = fmt::format("//configuration//*[{}]", join(ids, " or ")),
+                                 .all_matches = true});
 }
 
-/// Stops the resource by a ban with this id. While a deleted resource stops, the cluster recovers no other (ADR 61).
+/// Returns the ids of the constraints by which other resources would stop with this one.
+std::vector<std::string> dependencies_on(const cib::Configuration& configuration, const ResourceId& id) {
+  std::vector<std::string> ids;
+  for (const cib::Order& each : configuration.orders)
+    if (each.first == id) ids.push_back(each.id);
+  for (const cib::Colocation& each : configuration.colocations)
+    if (each.with == id) ids.push_back(each.id);
+  return ids;
+}
+
+/// Stops the resource by a ban with this id. A deleted resource would get only the default timeout, and while it stops,
+/// the cluster recovers no other (ADR 61).
 int stop_before_removal(ToolContext& here, const ResourceId& id, const std::string& ban, Duration timeout,
                         const control::Pause& pause) {
   const int changed = change_resources(
@@ -276,16 +287,15 @@ int remove_resource(ToolContext& here, const std::string& name, Duration timeout
   auto ids = constraints_of(situation->configuration, id);
   if (!ids) return fail(here, add_tool, ids.error());
   const std::string constraints = join(*ids, ", ");
-  if (only_follows(situation->configuration, id)) {
-    ids->push_back(id.value + "-is-being-removed");
-    if (const int code = stop_before_removal(here, id, ids->back(), timeout, pause); code != exit_code::ok) return code;
-  }
-  ids->push_back(id.value);
-  for (std::string& each : *ids) each = fmt::format("@id='{}'", each);
-  const int changed = change_resources(here, {.kind = cib::ChangeKind::erase,
-                                              .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
-                                              .all_matches = true});
-  if (changed != exit_code::ok) return changed;
+  Duration stop_time{};
+  for (const auto& [primitive, each] : cib::stop_timeouts(situation->configuration))
+    if (cib::find_top(situation->configuration, primitive) == top) stop_time += each;
+  const std::string ban = id.value + "-is-being-removed";
+  ids->insert(ids->end(), {ban, id.value});
+  int code = erase_ids(here, dependencies_on(situation->configuration, id));
+  if (code == exit_code::ok) code = stop_before_removal(here, id, ban, timeout + stop_time, pause);
+  if (code == exit_code::ok) code = erase_ids(here, *ids);
+  if (code != exit_code::ok) return code;
   here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
                           constraints.empty() ? "" : "; its constraints went with it: ", constraints);
   return control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });

@@ -40,11 +40,14 @@ struct Add : ::testing::Test, test::Shop {
 
   void perform(const scheduler::Action& action) {
     if (action.kind != scheduler::ActionKind::operation) return;
+    if (action.operation == "stop") stops[action.resource.value] = action.timeout;
     done(action.node.value, action.resource.value, action.operation, action.expected_rc, "", action.interval);
     cib::ResourceHistory& history = daemon.status.nodes[action.node].history[action.resource];
     std::tie(history.standard, history.provider, history.type) =
         std::tie(action.standard, action.provider, action.type);
   }
+
+  std::map<std::string, Duration> stops;  // with their timeouts
 };
 
 TEST_F(Add, an_address_follows_the_primary) {
@@ -133,6 +136,16 @@ TEST_F(Add, invalid_agents_and_parameters_change_nothing) {
   for (const char* const parameter : {"ip", "=1", "a\"b=1"})
     EXPECT_NE(add_agent(here, {.what = "a:b", .parameters = {parameter}}, without_pause), 0) << parameter;
   EXPECT_EQ(daemon.document, before);
+}
+
+TEST_F(Add, remove_stops_only_the_resource_with_its_own_timeout) {
+  follow_plans();
+  ASSERT_EQ(add_service(here, {.what = "web"}, without_pause), 0) << here.err;
+  ASSERT_EQ(add_service(here, {.what = "cache", .with = "web"}, without_pause), 0) << here.err;
+  stops.clear();
+  EXPECT_EQ(remove_resource(here, "web", 1s, without_pause), 0) << here.err;
+  EXPECT_EQ(stops["web"], 100s);
+  EXPECT_FALSE(stops.contains("cache"));
 }
 
 TEST_F(Add, what_is_removed_leaves_nothing_behind) {
