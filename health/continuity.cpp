@@ -137,6 +137,8 @@ std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) 
 
 /// Returns what helps if the resource fails again and again, the most probable cure first.
 std::vector<std::string> cures_of(const Situation& now, const Failure& failure) {
+  if (failure.cause == Cause::disk_missing)
+    return {fmt::format("on {}, mount the disk; the cluster then starts {}", failure.node, failure.resource)};
   if (failure.cause == Cause::disk_full)
     return {fmt::format("on {}, make room on the disk (df -h), then run 'systole cleanup {}'", failure.node,
                         failure.resource)};

@@ -18,6 +18,7 @@ enum class Cause {
   postponed,        // a database is promoted as soon as its server is ready
   not_joined,       // `systole mysql join` has not been run on the node
   disk_full,
+  disk_missing,
   refused_to_start,  // a database server gave up, for example because of an invalid option
   damaged,           // the same, because of its files
 };

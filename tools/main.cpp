@@ -249,6 +249,7 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
                       "also start the cluster, hand this machine's database over to it with this address for clients "
                       "(ADDRESS/PREFIX, or 'none'), and invite the other machines");
   database->excludes("--config", "--state-dir");
+  init.add_flag("--fix", setup.fix, "apply the cures of 'systole mysql check' without asking")->needs(database);
   join.add_flag("--witness", setup.witness, "join as a witness, which votes but runs no resources");
   join.add_flag("--discard-data", setup.discard_data, "move a datadir that contains databases aside");
   join.add_flag("--later", setup.later)->group("");

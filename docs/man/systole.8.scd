@@ -310,7 +310,7 @@ Adds a resource of the OCF agent _TYPE_, such as _ocf:heartbeat:awsvip_, with th
 Stops a resource and removes it from the configuration, together with its constraints. To remove a database, use *systole mysql leave*.
 
 *--timeout* _SECONDS_
-	How long to wait until the resource has stopped. Default: 120.
+	How long to wait until the resource has stopped, in addition to the timeout of its stop operation. Default: 120.
 
 ## systole cleanup [RESOURCE]
 
@@ -391,9 +391,16 @@ accepts writes, or if that is unknown, as on a node that is cut off from the clu
 
 Names what will slow down a failover or cost data, and prints the statements that cure it: large tables without a primary key, tables
 outside InnoDB, a replica that is much weaker than the primary, binary logs that expire too soon or lack complete rows, and unsafe accounts.
-It checks the server on this node, also before *create*, and changes nothing. *systole status* shows the serious findings by itself.
+It checks the server on this node, also before *create*, and changes nothing without *--fix*. *systole status* shows the serious findings by itself.
 
 Exit status: 0 if no finding is serious. 1 if one is. 2 if something could not be checked.
+
+*--fix*
+	On the primary: say what each cure for keys, engines, privileges and the expiry of logs costs, and ask whether to apply it. Without a
+	terminal, this is a dry run. A cure that fails does not stop the others, and makes the exit status at least 1.
+
+*--yes*
+	With *--fix*: apply the cures without asking.
 
 *--json*
 	Print JSON: a list _findings_, each with _check_, _severity_ (_serious_, _note_ or _unknown_), _text_, _subjects_ and _statements_.
@@ -611,6 +618,9 @@ files.
 *--database* _ADDRESS_/_PREFIX_ | *none*
 	Also start the cluster, hand this machine's database over to it, and print the commands for the other server and the witness. Clients
 	will connect to _ADDRESS_. The command can be repeated, and does only what is missing.
+
+*--fix*
+	With *--database*: apply the cures of *systole mysql check*. Without this option, the command asks for each if it has a terminal.
 
 *--secret* _SECRET_, *--json*
 	With *--database*: as for *systole node add*.

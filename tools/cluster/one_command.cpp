@@ -19,7 +19,9 @@
 #include "services/control/commands.hpp"
 #include "tools/cluster/members.hpp"
 #include "tools/cluster/standing_invitation.hpp"
+#include "tools/mysql/fix.hpp"
 #include "tools/mysql/setup.hpp"
+#include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 namespace {
@@ -174,6 +176,10 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   setup.yes = setup.is_one_step = true;
   std::string applications;
   if (const int code = creates ? mysql_create(setup, &applications) : exit_code::ok; code != exit_code::ok) return code;
+  // Before the invitation, so that the other server copies the cured tables. A failed cure does not fail the setup.
+  const Consent consent = more.fix ? Consent::all : more.json ? Consent::none : Consent::ask;
+  const bool has_cured =
+      (creates || more.fix) && offer_cures(server_of(setup.resource), setup.resource, consent).applied > 0;
   const bool lacks_node = before->cib.databases.size() < 2,
              lacks_witness = own->conf.nodes.size() < 3 && !own->conf.has_witness();
   const bool invites = lacks_node || lacks_witness;
@@ -185,7 +191,7 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   if (lacks_node) console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
   if (invites) print_commands(console, *tokens, lacks_node, lacks_witness);
   console.out(applications);
-  return outcome.end(is_new || *started || creates, *tokens);
+  return outcome.end(is_new || *started || creates || has_cured, *tokens);
 }
 
 int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more) {

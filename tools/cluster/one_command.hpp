@@ -12,6 +12,7 @@ namespace systole::tools {
 struct OneCommandOptions {
   std::string database;       // init: the clients' ADDRESS[/PREFIX], or "none"
   std::string secret;         // init, node add: made in advance; "-" reads it from standard input
+  bool fix = false;           // init: apply the cures without asking
   bool witness = false;       // join
   bool discard_data = false;  // join: an existing datadir may be moved aside
   bool later = false;         // join: this is the background process of a witness that has come too early

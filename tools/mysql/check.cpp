@@ -10,6 +10,7 @@
 #include "agents/mysql/server/profile.hpp"
 #include "common/base/text.hpp"
 #include "common/client/json.hpp"
+#include "tools/mysql/fix.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/versions.hpp"
 
@@ -59,7 +60,7 @@ mysql::CheckedServer checked_server(const OwnServer& server, const MysqlClient& 
                                                                                      Deadline deadline) {
     return client.ask(fmt::format("{};\n{}", prepare, query), deadline.left());
   };
-  return {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max};
+  return {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max, true};
 }
 
 std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which) {
@@ -85,6 +86,8 @@ std::string findings_text(const std::vector<mysql::Finding>& findings) {
         return (each.check == mysql::Check::keys || each.check == mysql::Check::engines) && !each.statements.empty();
       }))
     text += "\nRun ALTER TABLE on the primary, at a quiet time: it rebuilds the table, and writes to it wait.\n";
+  if (std::ranges::any_of(findings, [](const mysql::Finding& each) { return !each.cures.empty(); }))
+    text += "'systole mysql check --fix' says what each cure costs, and offers to apply it.\n";
   return text;
 }
 
@@ -102,7 +105,7 @@ int findings_code(const std::vector<mysql::Finding>& findings) {
   return has_severity(findings, Severity::unknown) ? 2 : has_severity(findings, Severity::serious) ? 1 : 0;
 }
 
-int mysql_check(ToolContext& here, const Result<std::string>& resource, bool json) {
+int mysql_check(ToolContext& here, const Result<std::string>& resource, const MysqlOptions& options) {
   constexpr std::string_view tool = "systole mysql";
   if (!resource && resource.error().code == Errc::invalid) return fail(here, tool, resource.error());
   const OwnServer server =
@@ -111,10 +114,15 @@ int mysql_check(ToolContext& here, const Result<std::string>& resource, bool jso
     here.err += fmt::format("{}: the server could not be checked: {}\n", tool, join(server.faults, "; "));
     return 2;
   }
+  const CureCounts cures =
+      options.fix ? offer_cures(server, resource ? *resource : "", options.yes ? Consent::all : Consent::ask)
+                  : CureCounts{};
+  if (cures.declined > 0 && cures.applied + cures.failed == 0) return end_dry_run("check");
+  if (options.fix) here.out += "\n";
   std::vector<mysql::Finding> findings = check_own_server(server, mysql::Checks::all);
   for (mysql::Finding& each : check_other_nodes(server, resource)) findings.push_back(std::move(each));
-  here.out += json ? findings_json(findings) : findings_text(findings);
-  return findings_code(findings);
+  here.out += options.json ? findings_json(findings) : findings_text(findings);
+  return std::max(findings_code(findings), cures.failed > 0 ? 1 : 0);
 }
 
 }  // namespace systole::tools

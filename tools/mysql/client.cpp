@@ -8,14 +8,6 @@
 #include "common/os/process.hpp"
 
 namespace systole::tools {
-std::string sql_literal(std::string_view text) {
-  std::string literal = "'";
-  for (const char c : text) {
-    if (c == '\'' || c == '\\') literal += c;
-    literal += c;
-  }
-  return literal + "'";
-}
 
 sql::Reply MysqlClient::reply(std::string_view statements, Duration timeout) const {
   sql::Endpoint endpoint = login_.endpoint();

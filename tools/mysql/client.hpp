@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "agents/mysql/jobs/client_program.hpp"
+#include "agents/mysql/server/account.hpp"
 
 namespace systole::tools {
 
 using mysql::Login;
-
-std::string sql_literal(std::string_view text);
+using mysql::sql_literal;
 
 using Rows = std::vector<std::vector<std::string>>;
 

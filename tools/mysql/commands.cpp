@@ -347,6 +347,8 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
                                            "name what will slow down a failover or cost data, and print the cure "
                                            "(exit 1: serious findings, 2: not everything was checked)");
   check->add_flag("--json", options.json, "print JSON");
+  check->add_flag("--fix", options.fix, "say what each cure costs, and offer to apply it")->excludes("--json");
+  check->add_flag("--yes", options.yes, "apply the cures without asking")->needs("--fix");
   auto* const force = verb->add_subcommand(
       "force", "let a node continue without the other one, which is gone for good (may lose writes)");
   force->add_option("--node", options.node, "the node that continues (default: this one)");
@@ -412,7 +414,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     return 0;
   }
   const auto resource = resource_of(options);
-  if (name == "check") return mysql_check(here, resource, options.json);
+  if (name == "check") return mysql_check(here, resource, options);
   if (!resource) return fail(here, mysql_tool, resource.error());
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});

@@ -57,6 +57,7 @@ struct MysqlOptions {
   std::string node;      // reseed, force: "" is this node
   bool yes = false;
   bool json = false;      // check
+  bool fix = false;       // check
   bool begin = false;     // upgrade: take this node out of service although no node has a newer series
   bool restored = false;  // force: accept a database that is not the recorded one
   SetupOptions setup;

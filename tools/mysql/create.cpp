@@ -7,6 +7,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/result.hpp"
@@ -258,6 +259,8 @@ void prepare_for_new_log(Creation& it) {
 
 void check_data(Creation& it) {
   const std::string& datadir = it.server.settings.datadir;
+  if (const auto there = mysql::check_mounted(datadir, it.server.options); !there)
+    return it.faults.push_back(there.error().what);
   const DataDir data = check_datadir(it.server.settings);
   using State = DataDir::State;
   if (data.state == State::missing || data.state == State::strange)
@@ -320,8 +323,9 @@ std::vector<std::string> plan_of(const Creation& it) {
       plan.push_back(fmt::format("the primary returns to {} whenever the server there is in sync", home));
     return plan;
   }
-  plan.push_back(
-      fmt::format("the account '{}'@'{}' is created in the database, for the replica", replication_user, it.pattern));
+  plan.push_back(fmt::format(
+      "the account '{}'@'{}' is created in the database, for the replica; password policies do not apply to it",
+      replication_user, it.pattern));
   plan.push_back(fmt::format("{}, which only root can read, gets its password", it.names.credentials_file()));
   plan.push_back(drop_in_plan(it));
   if (!it.adoption.empty()) plan.push_back(adoption_plan(it, running_server));
@@ -343,7 +347,9 @@ std::vector<std::string> plan_of(const Creation& it) {
 
 Result<void> make_account(const Creation& it, Undo& undo) {
   const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(it.pattern));
-  const std::string statements = account_statements(account, it.passwords.front(), it.server);
+  const auto make = [&](const MysqlClient& client) {
+    return provide_account(client, it.server, {std::string(replication_user), it.passwords.front()}, it.pattern);
+  };
   const auto known =
       fmt::format("SELECT COUNT(*) FROM {} WHERE User = {} AND Host = {}", it.server.dialect[mysql::Phrase::accounts],
                   sql_literal(replication_user), sql_literal(it.pattern));
@@ -358,9 +364,8 @@ Result<void> make_account(const Creation& it, Undo& undo) {
     if (before && *before == "0")
       undo.add(fmt::format("drop the account {}", account),
                [client, account] { return client.run("DROP USER IF EXISTS " + account, tool_timeout); });
-    if (const auto done = client.run(statements, tool_timeout); !done) return done;
+    if (const auto done = make(client); !done) return done;
   } else {
-    const auto make = [&](const MysqlClient& client) { return client.run(statements, tool_timeout); };
     if (const auto done = ask_privately(it.server, make); !done)
       return Error{done.error().code,
                    fmt::format("cannot create the account '{}': {}", replication_user, done.error().what)};

@@ -110,12 +110,6 @@ Result<void> move_logs_back(const std::string& log, const std::string& time) {
   return rename_all(files.first, fmt::format("before-systole-{}.{}", time, files.second), files.second);
 }
 
-std::string real_datadir(const std::string& path) {
-  std::error_code none;
-  const fs::path real = fs::canonical(path, none);
-  return real.empty() ? path : real.string();
-}
-
 std::vector<std::string> old_databases(const std::string& datadir) {
   mysql::Settings settings;
   settings.datadir = datadir;

@@ -34,9 +34,6 @@ Result<std::vector<std::string>> old_logs(const std::vector<std::string>& option
 Result<void> move_logs_aside(const std::string& log, const std::string& time);
 Result<void> move_logs_back(const std::string& log, const std::string& time);
 
-/// Resolves a symbolic link.
-std::string real_datadir(const std::string& path);
-
 /// Returns databases that were replaced. Only the administrator deletes them.
 std::vector<std::string> old_databases(const std::string& datadir);
 

@@ -3,8 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "agents/mysql/server/options.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::tools {
 namespace {
@@ -85,6 +89,30 @@ std::string last_included_folder(std::string_view configuration) {
     while (last.size() > 1 && last.back() == '/') last.pop_back();
   }
   return last;
+}
+
+std::string place_of_option(const std::string& file, std::string name, std::string_view value, int depth) {
+  const auto text = read_file(file);
+  if (!text || depth > 10) return {};  // the server has the same limit
+  std::ranges::replace(name, '_', '-');
+  std::string place;
+  const auto search = [&](const std::string& other) {
+    if (std::string found = place_of_option(other, name, value, depth + 1); !found.empty()) place = std::move(found);
+  };
+  int number = 0;
+  for (std::string line : split(*text, '\n')) {
+    ++number;
+    const std::vector<std::string> parts = words(line);
+    if (parts.size() == 2 && parts[0] == "!include") search(parts[1]);
+    if (parts.size() == 2 && parts[0] == "!includedir")
+      if (const auto names = list_folder(parts[1]))
+        for (const std::string& each : *names)
+          if (each.ends_with(".cnf")) search(parts[1] + (parts[1].ends_with('/') ? "" : "/") + each);
+    std::erase_if(line, [](char c) { return std::string_view(" \t\r'\"").find(c) != std::string_view::npos; });
+    if (mysql::option_value({"--" + line.substr(0, line.find('#'))}, name) == value)
+      place = fmt::format("line {} of '{}'", number, file);
+  }
+  return place;
 }
 
 }  // namespace systole::tools

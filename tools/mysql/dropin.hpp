@@ -39,4 +39,8 @@ std::vector<std::string> files_elsewhere(const std::vector<std::string>& options
 /// Returns the directory of the last !includedir line; "" if there is none.
 std::string last_included_folder(std::string_view configuration);
 
+/// Returns the last place at which the option file, or one that it includes, gives the option this value, as "line 7 of
+/// '/etc/my.cnf'"; "" if none is found.
+std::string place_of_option(const std::string& file, std::string name, std::string_view value, int depth = 0);
+
 }  // namespace systole::tools

@@ -11,6 +11,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "agents/mysql/store/own_copy.hpp"
@@ -242,6 +243,8 @@ void check_other_files(Joining& it) {
 
 void check_data(Joining& it) {
   const std::string& datadir = it.server.settings.datadir;
+  if (const auto there = mysql::check_mounted(datadir, it.server.options); !there)
+    return it.faults.push_back(there.error().what);
   it.data = check_datadir(it.server.settings);
   if (!it.needs_copy()) return;
   check_other_files(it);
@@ -342,7 +345,7 @@ Result<void> put_back(const Joining& it, const std::string& old) {
 Result<void> provide_datadir(const mysql::Settings& settings) {
   struct stat present {};
   const mode_t mode = ::stat(settings.datadir.c_str(), &present) == 0 ? present.st_mode & 07777U : 0700U;
-  return mysql::Owner(settings).provide_folder(real_datadir(settings.datadir), mode);
+  return mysql::Owner(settings).provide_folder(mysql::real_path(settings.datadir), mode);
 }
 
 /// Replaces the database by a copy, and sets `old` to where it is afterwards.

@@ -275,12 +275,9 @@ class RestoreRun {
       present = Rows{};  // the server may be damaged
     if (!hosts || !present) return (hosts ? present : hosts).error();
     hosts->insert(hosts->end(), present->begin(), present->end());
-    std::string statements;
-    for (const auto& row : *hosts) {
-      const std::string name = fmt::format("{}@{}", sql_literal(account.user), sql_literal(row.front()));
-      statements += account_statements(name, account.password, server_);
-    }
-    return statements.empty() ? Result<void>() : restored.run(statements, 6 * tool_timeout);
+    for (const auto& row : *hosts)
+      if (auto done = provide_account(restored, server_, account, row.front()); !done) return done;
+    return {};
   }
 
   Result<void> await_stopped() {

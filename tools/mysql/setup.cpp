@@ -143,14 +143,22 @@ Result<Login> replication_login_at(const std::string& node, const SetupNames& na
   return login;
 }
 
-std::string account_statements(std::string_view account, std::string_view password, const OwnServer& server) {
+Result<void> provide_account(const MysqlClient& client, const OwnServer& server, const sql::Account& login,
+                             const std::string& host) {
   // The agent creates a certificate, unless the administrator has configured TLS.
-  return fmt::format(
-      "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\n"
-      "ALTER USER {0} {5};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3};\nDROP TABLE IF EXISTS {4};\n",
-      account, sql_literal(password), mysql::configures_tls(server.options) ? "" : " REQUIRE SSL",
-      join(mysql::replication_rights(account, server.dialect), ";\n"), mysql::password_table,
-      server.dialect[mysql::Phrase::lasting_password]);
+  const mysql::WantedAccount account{login.user, host, {login.password}, true, !mysql::configures_tls(server.options)};
+  const auto statements = mysql::password_statements(
+      account, server.dialect, [&](const std::string& query) -> Result<std::vector<std::string>> {
+        const auto rows = client.ask(query, tool_timeout);
+        if (!rows) return rows.error();
+        return rows->empty() ? std::vector<std::string>{} : rows->front();
+      });
+  if (!statements) return statements.error();
+  return client.run(
+      fmt::format("{};\nALTER USER {} {};\n{};\nDROP TABLE IF EXISTS {}", join(*statements, ";\n"), account.name(),
+                  server.dialect[mysql::Phrase::lasting_password],
+                  join(mysql::replication_rights(account.name(), server.dialect), ";\n"), mysql::password_table),
+      6 * tool_timeout);
 }
 
 Result<LockFile> lock_command(std::string_view name, std::string_view description) {

@@ -57,8 +57,9 @@ void say(std::string_view text);
 void complain(std::string_view text);
 
 inline constexpr std::string_view replication_user = "systole_replication";
-/// Returns the statements that create or update such an account, which is quoted as 'user'@'host'.
-std::string account_statements(std::string_view account, std::string_view password, const OwnServer& server);
+/// Creates or updates such an account, with its privileges.
+Result<void> provide_account(const MysqlClient& client, const OwnServer& server, const sql::Account& login,
+                             const std::string& host);
 
 /// The local node, its cluster and the database in it.
 struct ClusterSeen {

@@ -80,10 +80,10 @@ Result<void> put_file(const std::string& path, std::string_view text, int mode, 
 
 Error overridden(const OwnServer& server, const std::string& file, const std::string& option, const std::string& value,
                  const std::string& found) {
-  return {Errc::refused, without_controls(fmt::format(
-                             "the server uses {}={} instead of {} from '{}': remove the line that it reads later, "
-                             "at the end of '{}' or in a file that is included there",
-                             option, found, value, file, server.settings.config))};
+  const std::string place = place_of_option(server.settings.config, option, found);
+  return {Errc::refused,
+          without_controls(fmt::format("the server uses {}={} instead of {} from '{}': remove {}", option, found, value,
+                                       file, place.empty() ? "the line that it reads later" : place))};
 }
 
 Result<void> check_obeyed(const OwnServer& server, const std::string& file, const std::string& option,

@@ -8,6 +8,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/policy/upgrade_plan.hpp"
 #include "agents/mysql/server/data_version.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -119,7 +120,7 @@ class Upgrade {
   Result<void> retire_services() const {
     const OwnServer stock = check_server("");
     // A service whose configuration cannot be read might start on the cluster's data once that is corrected.
-    if (stock.layout_known && real_datadir(stock.settings.datadir) != real_datadir(server_.settings.datadir))
+    if (stock.layout_known && mysql::real_path(stock.settings.datadir) != mysql::real_path(server_.settings.datadir))
       return {};  // it is another server
     const auto services = find_services();
     if (!services) return services.error();

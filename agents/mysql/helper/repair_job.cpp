@@ -58,10 +58,10 @@ CopyFacts LocalRepairPort::copy_facts() {
 }
 
 Result<void> LocalRepairPort::check_room() {
+  if (auto possible = CopyPlaces(settings_).check_replaceable(); !possible) return possible;
   if (!is_folder(settings_.datadir))
     return Error{Errc::not_found, fmt::format("'{}' does not exist: mount it, or create it for the user {}",
                                               settings_.datadir, settings_.user)};
-  if (auto possible = CopyPlaces(settings_).check_replaceable(); !possible) return possible;
   const auto bytes = size_of_database(settings_);
   return bytes ? mysql::check_room(*bytes, settings_.datadir) : bytes.error();
 }

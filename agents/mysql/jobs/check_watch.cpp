@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <sched.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -83,6 +84,8 @@ void CheckWatch::measure(const ServerProcess& process) {
                                             read_kernel_file(fmt::format("/proc/{}/cgroup", process.pid()))));
     capacity_.millicores = std::min(static_cast<std::uint64_t>(CPU_COUNT(&allowed)) * 1000, quota.value_or(UINT64_MAX));
   }
+  if (struct statvfs disk{}; ::statvfs(settings_.datadir.c_str(), &disk) == 0)
+    capacity_.disk_gib = (std::uint64_t{disk.f_blocks} * disk.f_frsize + (1U << 30) - 1) >> 30;
   const Deadline deadline = Deadline::in(settings_.ack_timeout);
   LocalServer* const server = sampler_.server(deadline);
   if (server == nullptr) return;

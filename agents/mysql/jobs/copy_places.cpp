@@ -15,6 +15,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -117,14 +118,13 @@ Result<void> keep_persisted(const Settings& settings, const std::string& databas
 }
 
 CopyPlaces::CopyPlaces(const Settings& settings) : settings_(settings), datadir_(settings.datadir) {
-  std::error_code failed;
-  const fs::path real = fs::canonical(datadir_, failed);
-  if (failed == std::errc::no_such_file_or_directory) return;
-  if (failed) {
-    located_ = errno_error(fmt::format("examining '{}'", datadir_), failed.value());
+  const auto real = resolve_path(datadir_);
+  if (!real) {
+    located_ = real.error();
     return;
   }
-  datadir_ = real.string();
+  datadir_ = *real;
+  if (!may_exist(datadir_)) return;
   if (const auto mounted = is_mounted(datadir_))
     mounted_ = *mounted;
   else
@@ -209,6 +209,7 @@ Result<void> CopyPlaces::check_movable(const std::string& database) const {
 
 Result<void> CopyPlaces::check_replaceable() const {
   if (!located_) return located_;
+  if (auto there = check_mounted(settings_.datadir); !there) return there;
   if (const auto name = free_name(); !name) return name.error();
   // A workspace inherits the quota and the encryption of its parent, and so does a datadir that is yet to be created.
   return may_exist(datadir_) ? check_movable(folder_of(incoming())) : Result<void>();

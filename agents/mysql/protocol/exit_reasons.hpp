@@ -18,6 +18,8 @@ inline constexpr std::string_view not_joined = "this node has not joined the dat
 inline constexpr std::string_view server_disk_full = "the disk of the server is full";
 /// The agent mysql-replication reports the same with this condition, which begins its reason.
 inline constexpr std::string_view no_space_condition = "no space";
+/// A file system with the server's data or logs is not mounted.
+inline constexpr std::string_view server_disk_missing = "a disk of the server is missing";
 /// The server exited by itself, for example because of an invalid option.
 inline constexpr std::string_view ended_while_starting = "the server ended while starting";
 /// The server exited because a storage engine could not use its files. This extends the previous prefix.

@@ -46,6 +46,13 @@ void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::
           fmt::format("buffer pool: {} MiB instead of {} MiB", own.buffer_pool_mib, other.buffer_pool_mib),
           fmt::format("If {} has the memory, raise innodb_buffer_pool_size there, also in its configuration", node),
           {fmt::format("SET GLOBAL innodb_buffer_pool_size = {}", other.buffer_pool_mib << 20)});
+  if (own.disk_gib != 0 && own.disk_gib * 5 < other.disk_gib * 4)
+    all.push_back({Check::replica,
+                   Severity::note,
+                   fmt::format("the disk of {} has {} GiB, and that of {} has {} GiB. The smaller one limits the "
+                               "database, and a new copy needs room for it twice",
+                               node, own.disk_gib, primary, other.disk_gib),
+                   {node}});
   const auto is_known = [](const Capacity& of) { return of.millicores != 0 && of.buffer_pool_mib != 0; };
   if (!is_known(own) || !is_known(other))
     all.push_back(could_not_check(Check::replica, fmt::format("{} has not reported its processors and buffer pool",

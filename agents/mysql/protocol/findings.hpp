@@ -31,18 +31,29 @@ std::string_view to_string(Check check);
 enum class Severity { note, serious, unknown };
 std::string_view to_string(Severity severity);
 
+/// A change that `systole mysql check --fix` can make.
+struct Cure {
+  std::string what;                     // "give shop.log a primary key"
+  std::string cost;                     // whole sentences
+  std::vector<std::string> statements;  // for one session
+  std::string schema = {}, table = {};  // that they rebuild
+  std::string cleanup = {};             // removes what they may leave behind if they fail
+};
+
 struct Finding {
   Check check;
   Severity severity;
   std::string text;
   std::vector<std::string> subjects = {};    // the tables, accounts or nodes
   std::vector<std::string> statements = {};  // that cure it, in this order; none if SQL cannot
+  std::vector<Cure> cures = {};
 };
 Finding could_not_check(Check check, std::string_view why);
 
 /// What a server has to work with. 0 means unknown.
 struct Capacity {
   std::uint64_t millicores = 0, buffer_pool_mib = 0;
+  std::uint64_t disk_gib = 0;  // the size of the datadir's file system, rounded up
   bool operator==(const Capacity&) const = default;
 };
 

@@ -51,6 +51,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("settings", report.checks.other_settings);
   field("cpu", report.checks.capacity.millicores);
   field("pool", report.checks.capacity.buffer_pool_mib);
+  field("disk-size", report.checks.capacity.disk_gib);
   field("clients", report.checks.clients.list);
   field("more-clients", report.checks.clients.has_more);
   field("clients-address", report.checks.clients.address);

@@ -1,10 +1,10 @@
 # Does not connect to a server, so that programs that use it do not need the client library.
 systole_library(mysql_server KIND outer
-  SOURCES checks.cpp credentials.cpp data_version.cpp datadir_mark.cpp dialect.cpp
+  SOURCES checks.cpp credentials.cpp data_version.cpp paths.cpp datadir_mark.cpp dialect.cpp
           options.cpp owner.cpp peer_tls.cpp private_server.cpp process.cpp profile.cpp proxy_route.cpp same_data.cpp
           server_config.cpp settings.cpp unit.cpp variables.cpp
   USES mysql_policy kit net)
-systole_library(mysql_account KIND outer SOURCES account.cpp USES mysql_server config)
+systole_library(mysql_account KIND outer SOURCES account.cpp USES mysql_server config libsodium)
 systole_library(mysql_sql KIND outer SOURCES connection.cpp table.cpp USES kit base libmariadb openssl Threads::Threads)
 systole_library(mysql_replication KIND outer
   SOURCES account_change.cpp events.cpp lost_tables.cpp archive_folder.cpp replication.cpp sampler.cpp server.cpp sessions.cpp

@@ -2,8 +2,10 @@
 #include "agents/mysql/server/account.hpp"
 
 #include <fmt/format.h>
+#include <sodium.h>
 
 #include <algorithm>
+#include <array>
 
 #include "common/base/text.hpp"
 #include "common/config/cluster_conf.hpp"
@@ -46,7 +48,112 @@ Result<std::vector<std::string>> derived_passwords(const std::string& purpose, b
   return all;
 }
 
+std::string sha256_of(std::string_view text) {
+  std::array<unsigned char, crypto_hash_sha256_BYTES> digest{};
+  crypto_hash_sha256(digest.data(), reinterpret_cast<const unsigned char*>(text.data()), text.size());
+  return {digest.begin(), digest.end()};
+}
+
+std::string repeated_to(std::size_t size, std::string_view text) {
+  std::string all;
+  while (all.size() < size) all += text.substr(0, size - all.size());
+  return all;
+}
+
+std::vector<std::string> identifying(const WantedAccount& account, const std::string& method) {
+  const std::string rest =
+      fmt::format("{} IDENTIFIED {}{}", account.name(), method, account.requires_tls ? " REQUIRE SSL" : "");
+  if (!account.may_be_missing) return {"ALTER USER " + rest};
+  return {"CREATE USER IF NOT EXISTS " + rest, "ALTER USER " + rest};
+}
+
+Result<std::vector<std::string>> password_statements_of_mysql(const WantedAccount& account) {
+  std::vector<std::string> methods;
+  for (const std::string& password : account.passwords) {
+    const auto random = config::random_key();
+    if (!random) return random.error();
+    std::string salt;
+    for (std::size_t i = 0; i < 10; ++i) salt += fmt::format("{:02x}", random->data()[i]);
+    methods.push_back("WITH caching_sha2_password AS " + sql_literal(sha2_password_hash(password, salt)));
+  }
+  std::vector<std::string> all = identifying(account, methods.front());
+  if (methods.size() > 1)
+    all.push_back(fmt::format("ALTER USER {} IDENTIFIED {} RETAIN CURRENT PASSWORD", account.name(), methods.back()));
+  return all;
+}
+
+/// Has the effect of identifying(), by MariaDB's table of accounts. In auth_or, {} stands for the account's main
+/// method.
+std::vector<std::string> storing_hashes(const WantedAccount& account, const std::vector<std::string>& hashes) {
+  const auto method = [](const std::string& hash) {
+    return "'plugin', 'mysql_native_password', 'authentication_string', " + hash;
+  };
+  const std::string patch = fmt::format(
+      "JSON_OBJECT({}, 'password_last_changed', UNIX_TIMESTAMP(), 'auth_or', {}{})", method(hashes.front()),
+      hashes.size() > 1 ? fmt::format("JSON_ARRAY(JSON_OBJECT(), JSON_OBJECT({}))", method(hashes.back())) : "NULL",
+      account.requires_tls ? ", 'ssl_type', 1" : "");
+  return {
+      fmt::format("INSERT INTO mysql.global_priv (Host, User, Priv) VALUES ({0}, {1}, JSON_MERGE_PATCH('{{}}', {2})) "
+                  "ON DUPLICATE KEY UPDATE Priv = JSON_MERGE_PATCH(Priv, {2})",
+                  sql_literal(lower(account.host)), sql_literal(account.user), patch),
+      "FLUSH PRIVILEGES"};
+}
+
 }  // namespace
+
+std::string sql_literal(std::string_view text) {
+  std::string literal = "'";
+  for (const char c : text) {
+    if (c == '\'' || c == '\\') literal += c;
+    literal += c;
+  }
+  return literal + "'";
+}
+
+/// libcrypt would cut the salt to 16 bytes.
+std::string sha2_password_hash(std::string_view password, std::string_view salt) {
+  const std::size_t size = password.size();
+  const std::string alternate = sha256_of(fmt::format("{0}{1}{0}", password, salt));
+  std::string first = fmt::format("{}{}{}", password, salt, repeated_to(size, alternate));
+  for (std::size_t bits = size; bits > 0; bits /= 2) first += bits % 2 == 1 ? std::string_view(alternate) : password;
+  std::string digest = sha256_of(first);
+  const auto byte = [&](std::size_t at) -> unsigned { return static_cast<unsigned char>(digest[at]); };
+  const std::string of_password = repeated_to(size, sha256_of(repeated_to(size * size, password))),
+                    of_salt = repeated_to(salt.size(), sha256_of(repeated_to((16 + byte(0)) * salt.size(), salt)));
+  for (int round = 0; round < 5000; ++round)
+    digest = sha256_of((round % 2 == 1 ? of_password : digest) + (round % 3 == 0 ? "" : of_salt) +
+                       (round % 7 == 0 ? "" : of_password) + (round % 2 == 1 ? digest : of_password));
+
+  std::string hash = fmt::format("$A$005${}", salt);
+  const auto encode = [&](unsigned bits, int digits) {
+    for (; digits > 0; --digits, bits /= 64)
+      hash += "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"[bits % 64];
+  };
+  for (std::size_t at = 0; at < 210; at += 21)
+    encode(byte(at % 30) << 16 | byte((at + 10) % 30) << 8 | byte((at + 20) % 30), 4);
+  encode(byte(31) << 8 | byte(30), 3);
+  return hash;
+}
+
+Result<std::vector<std::string>> password_statements(const WantedAccount& account, const Dialect& dialect,
+                                                     const RowReader& read_row) {
+  if (dialect.is_mysql()) return password_statements_of_mysql(account);
+  std::vector<std::string> hashes;
+  bool refuses_hashes = false;
+  for (const std::string& password : account.passwords) {
+    const auto row = read_row(fmt::format(
+        "SELECT PASSWORD({}) AS hashed, (SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_TYPE = "
+        "'PASSWORD VALIDATION' AND @@global.strict_password_validation) AS policies",
+        sql_literal(password)));
+    if (!row) return row.error();
+    if (row->size() != 2 || row->front().empty())
+      return Error{Errc::invalid, "the server returned no hash for the password"};
+    hashes.push_back(sql_literal(row->front()));
+    refuses_hashes = row->back() != "0";
+  }
+  if (refuses_hashes) return storing_hashes(account, hashes);
+  return identifying(account, "VIA mysql_native_password USING " + join(hashes, " OR mysql_native_password USING "));
+}
 
 Result<std::vector<std::string>> possible_passwords(const std::string& resource, const PasswordRound& round, bool crmd,
                                                     Product product) {
@@ -55,7 +162,7 @@ Result<std::vector<std::string>> possible_passwords(const std::string& resource,
       fmt::format("systole mysql replication {}{}{}", resource, round.number == 0 ? "" : " ", to_string(round));
   auto all = is_derived ? derived_passwords(purpose, crmd) : password_in(round.file);
   if (!all || product != Product::mysql) return all;
-  // MySQL's replication allows no longer one, and its default policy wants all kinds of characters.
+  // MySQL's replication allows no longer one.
   constexpr std::size_t bytes_max = 32;
   if (!is_derived && all->front().size() > bytes_max)
     return Error{
@@ -63,7 +170,7 @@ Result<std::vector<std::string>> possible_passwords(const std::string& resource,
         fmt::format("the password in '{}' has more than {} characters, which MySQL does not allow for replication",
                     round.file, bytes_max)};
   if (is_derived)
-    for (std::string& password : *all) password = ("Sy5-" + password).substr(0, bytes_max);
+    for (std::string& password : *all) password.resize(bytes_max);
   return all;
 }
 

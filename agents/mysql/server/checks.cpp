@@ -21,7 +21,7 @@ using Findings = std::vector<Finding>;
 
 constexpr std::string_view of_users =
     "TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
-constexpr std::uint64_t day_s = 86'400, expiry_min_s = 3 * day_s, expiry_advised_s = 7 * day_s;
+constexpr std::uint64_t day_s = 86'400, expiry_min_s = 3 * day_s;
 constexpr std::size_t counted_max = 10'000, counted_at_once = 25;
 
 std::string hex_literal(std::string_view text) {
@@ -57,9 +57,10 @@ Result<Rows> select_from_catalog(const CheckedServer& server, const std::string&
   return select_rows(server, fmt::format("{} LIMIT {}", query, counted_max + 1), width);
 }
 
-void add_subject(Finding& finding, std::string_view subject, const std::vector<std::string>& statements) {
+void add_subject(Finding& finding, std::string_view subject, const Cure& cure) {
   finding.subjects.push_back(without_controls(subject));
-  for (const std::string& statement : statements)
+  if (!cure.statements.empty()) finding.cures.push_back(cure);
+  for (const std::string& statement : cure.statements)
     for (std::string& each : safe_to_paste(statement)) finding.statements.push_back(std::move(each));
 }
 
@@ -96,12 +97,17 @@ Result<void> check_privileged_accounts(const CheckedServer& server, Findings& al
   const auto accounts = privileged_accounts(server);
   if (!accounts) return accounts.error();
   Finding finding{Check::privileged_accounts, Severity::serious, ""};
-  for (const PrivilegedAccount& each : *accounts)
-    if (finding.subjects.size() < server.subjects_max)
-      add_subject(
-          finding,
-          each.is_role() ? fmt::format("the role '{}'", each.user) : fmt::format("'{}'@'{}'", each.user, each.host),
-          {each.cure});
+  for (const PrivilegedAccount& each : *accounts) {
+    if (finding.subjects.size() == server.subjects_max) break;
+    const std::string name =
+        each.is_role() ? fmt::format("the role '{}'", each.user) : fmt::format("'{}'@'{}'", each.user, each.host);
+    add_subject(finding, name,
+                {fmt::format("keep {} from writing to a replica", name),
+                 fmt::format("No client waits. Its new sessions can no longer write to a read-only server{}, or grant "
+                             "ALL PRIVILEGES on *.*.",
+                             super_is_free(server.dialect.version()) ? ", use SUPER" : ""),
+                 {each.cure}});
+  }
   finding.text = fmt::format("{}. Revoke READ_ONLY ADMIN{}, which ALL PRIVILEGES on *.* includes",
                              privileged_words(named(finding.subjects)),
                              super_is_free(server.dialect.version()) ? " and SUPER" : "");
@@ -140,8 +146,12 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
   for (const auto& row : *rows) {
     const std::string name = row[0] + "." + row[1];
     // InnoDB refuses the row formats of other engines. The engine of a system-versioned table cannot be changed.
-    const std::vector cure{
-        fmt::format("ALTER TABLE {} ENGINE=InnoDB ROW_FORMAT=DYNAMIC", quoted_table(row[0], row[1]))};
+    const Cure cure{
+        fmt::format("convert {} to InnoDB", name),
+        "Writes to the table wait while it is rebuilt. Afterwards, ROLLBACK undoes them, and COUNT(*) must scan it.",
+        {fmt::format("ALTER TABLE {} ENGINE=InnoDB ROW_FORMAT=DYNAMIC", quoted_table(row[0], row[1]))},
+        row[0],
+        row[1]};
     if (row[2].empty())
       unreadable.push_back(name);
     else if (finding.subjects.size() < server.subjects_max && row[3] == "SYSTEM VERSIONED")
@@ -167,14 +177,17 @@ Result<TableDefinition> read_definition(const CheckedServer& server, const std::
   if (!kind) return kind.error();
   const auto columns = select_rows(
       server,
-      fmt::format("SELECT COLUMN_NAME, COLUMN_KEY = 'PRI', EXTRA LIKE '%auto_increment%', EXTRA LIKE '% GENERATED%' "
-                  "FROM information_schema.COLUMNS WHERE {} ORDER BY ORDINAL_POSITION",
-                  where),
-      4);
+      fmt::format(
+          "SELECT COLUMN_NAME, COLUMN_KEY = 'PRI', EXTRA LIKE '%auto_increment%', EXTRA LIKE '% GENERATED%', "
+          "EXTRA LIKE '%INVISIBLE%', COALESCE(NUMERIC_PRECISION, DATETIME_PRECISION) IS NULL AND DATA_TYPE <> 'date' "
+          "FROM information_schema.COLUMNS WHERE {} ORDER BY ORDINAL_POSITION",
+          where),
+      6);
   if (!columns) return columns.error();
   if (columns->empty()) return Error{Errc::not_found, fmt::format("{}.{} has been dropped", schema, name)};
   TableDefinition table{schema, name, {}, (*kind)[0] == "1", (*kind)[1] == "1"};
-  for (const auto& row : *columns) table.columns.push_back({row[0], row[1] == "1", row[2] == "1", row[3] == "1"});
+  for (const auto& row : *columns)
+    table.columns.push_back({row[0], row[1] == "1", row[2] == "1", row[3] == "1", row[4] == "1", row[5] == "1"});
   return table;
 }
 
@@ -195,10 +208,10 @@ Result<void> add_large_tables(const CheckedServer& server, std::span<const Rows:
     if ((*is_large)[i] == "0") continue;
     const auto table = read_definition(server, tables[i][0], tables[i][1]);
     if (!table) outcome = table.error();
-    if (const auto cure = table ? cure_for_keyless(*table) : std::nullopt)
+    if (const auto cure = table ? cure_for_keyless(*table, server.dialect) : std::nullopt)
       add_subject(finding,
                   fmt::format("{}.{}{}", table->schema, table->name,
-                              cure->empty() ? " (system-versioned: choose a key from its columns)" : ""),
+                              cure->statements.empty() ? " (system-versioned: choose a key from its columns)" : ""),
                   *cure);
   }
   return outcome;
@@ -209,11 +222,12 @@ Result<void> check_keys(const CheckedServer& server, Findings& all) {
   // binary. COLUMN_KEY is PRI for a unique NOT NULL key, too, if that serves as the primary key.
   const auto tables = select_from_catalog(
       server,
-      fmt::format("SELECT s, t FROM (SELECT {0}, 0 AS keyed FROM information_schema.TABLES WHERE {1} AND ENGINE = "
-                  "'InnoDB' AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') UNION ALL SELECT {0}, 1 FROM "
+      fmt::format("SELECT s, t FROM (SELECT {0}, 0 AS keyed FROM information_schema.TABLES WHERE {1} AND ENGINE IN "
+                  "('InnoDB'{2}) AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') UNION ALL SELECT {0}, 1 FROM "
                   "information_schema.COLUMNS WHERE {1} AND COLUMN_KEY = 'PRI') AS u GROUP BY s, t HAVING MAX(keyed) = "
                   "0 ORDER BY s, t",
-                  "CAST(TABLE_SCHEMA AS BINARY) AS s, CAST(TABLE_NAME AS BINARY) AS t", of_users),
+                  "CAST(TABLE_SCHEMA AS BINARY) AS s, CAST(TABLE_NAME AS BINARY) AS t", of_users,
+                  server.opens_myisam ? ", 'MyISAM', 'Aria'" : ""),
       2);
   if (!tables) return tables.error();
   Finding finding{Check::keys, Severity::serious, ""};
@@ -246,6 +260,52 @@ constexpr std::array listed_checks{
     ListedCheck{.check = Check::engines, .run = check_engines, .is_serious = true},
     ListedCheck{.check = Check::keys, .run = check_keys, .is_serious = true},
 };
+
+// A new key has three steps (ADR 78): a column that orders the rows, their numbers, and the key itself.
+constexpr std::string_view key_column = "systole_id", order_column = "systole_order";
+// It grows with the time, and stays unique across restarts and failovers.
+constexpr std::string_view key_without_counter =
+    "DECIMAL(27) NOT NULL DEFAULT (CAST(UTC_TIMESTAMP() AS DECIMAL(14)) * 10000000000000 + UUID_SHORT() % "
+    "10000000000000) INVISIBLE";
+
+bool is_added_as(const TableDefinition::Column& column, std::string_view stem) {
+  return column.is_invisible && column.name.starts_with(stem) &&
+         column.name.find_first_not_of("_0123456789", stem.size()) == std::string::npos;
+}
+
+std::string free_column_name(const TableDefinition& table, std::string_view stem) {
+  std::string name(stem);
+  const auto has_name = [&](const TableDefinition::Column& each) { return lower(each.name) == name; };
+  for (int number = 2; std::ranges::any_of(table.columns, has_name); ++number)
+    name = fmt::format("{}_{}", stem, number);
+  return name;
+}
+
+/// Each server numbers the rows by itself, and may store them in another order. ORDER BY makes the numbers agree, but
+/// takes only columns, and is ignored together with a primary key.
+void add_numbering(const TableDefinition& table, const std::string& alter, const std::string& id, Cure& cure) {
+  std::vector<std::string> order, hashes;
+  std::string tiebreaker;
+  for (const TableDefinition::Column& column : table.columns) {
+    const std::string name = sql_identifier(column.name);
+    if (column.is_generated && is_added_as(column, order_column)) tiebreaker = column.name;
+    if (!column.is_generated && column.is_text) hashes.push_back(fmt::format("IFNULL(SHA2({}, 256), 0)", name));
+    if (!column.is_generated && !column.is_text) order.push_back(name);
+  }
+  if (tiebreaker.empty() && !hashes.empty()) {
+    tiebreaker = free_column_name(table, order_column);
+    cure.statements.push_back(
+        fmt::format("{} ADD COLUMN {} BINARY(32) AS (UNHEX(SHA2(CONCAT_WS(',', {}), 256))) VIRTUAL INVISIBLE", alter,
+                    tiebreaker, join(hashes, ", ")));
+  }
+  if (!tiebreaker.empty()) {
+    order.push_back(tiebreaker);
+    cure.cleanup = fmt::format("{} DROP COLUMN {}", alter, tiebreaker);
+  }
+  cure.statements.push_back(fmt::format(
+      "{0} ADD COLUMN {1} BIGINT UNSIGNED NOT NULL AUTO_INCREMENT INVISIBLE, ADD KEY {1} ({1}), ORDER BY {2}",
+      tiebreaker.empty() ? alter : cure.cleanup + ",", id, join(order, ", ")));
+}
 
 }  // namespace
 
@@ -332,44 +392,63 @@ std::optional<Finding> judge_row_images(std::string_view format, std::string_vie
 
 std::optional<Finding> judge_log_expiry(std::uint64_t seconds, const Dialect& dialect) {
   if (seconds == 0 || seconds >= expiry_min_s) return std::nullopt;
-  return Finding{Check::log_expiry,
-                 Severity::note,
-                 fmt::format("binary logs expire after {}, so a node that is down for longer needs a new copy. Keep "
-                             "them for a week on each node that has the room, also in its configuration",
-                             seconds < 3600 ? plural(seconds, "second") : plural(seconds / 3600, "hour")),
-                 {},
-                 {fmt::format(fmt::runtime(dialect[Phrase::set_log_expiry]), fmt::arg("days", expiry_advised_s / day_s),
-                              fmt::arg("seconds", expiry_advised_s))}};
+  const std::vector statements{fmt::format(fmt::runtime(dialect[Phrase::set_log_expiry]),
+                                           fmt::arg("days", expiry_advised_s / day_s),
+                                           fmt::arg("seconds", expiry_advised_s))};
+  return Finding{
+      Check::log_expiry,
+      Severity::note,
+      fmt::format("binary logs expire after {}, so a node that is down for longer needs a new copy. Keep "
+                  "them for a week on each node that has the room, also in its configuration",
+                  seconds < 3600 ? plural(seconds, "second") : plural(seconds / 3600, "hour")),
+      {},
+      statements,
+      {{"keep binary logs for a week",
+        fmt::format("No client waits. The logs will need about {} times as much room.", expiry_advised_s / seconds),
+        statements}}};
 }
 
 bool super_is_free(const Version& version) {
   return version < Version{10, 11, 0};
 }
 
-std::optional<std::vector<std::string>> cure_for_keyless(const TableDefinition& table) {
+std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect& dialect) {
   using Column = TableDefinition::Column;
   if (std::ranges::any_of(table.columns, &Column::is_key)) return std::nullopt;
-  // The primary key of a partitioned table must include the partitioning columns, which may be NULL. So the index that
-  // every AUTO_INCREMENT column has must do there.
+  // Other servers ignore the computed default of an invisible column in an INSERT without a list of columns.
+  const bool drops_counter = !dialect.is_mysql() && dialect.version() >= Version{10, 6, 5};
   const auto counter = std::ranges::find_if(table.columns, &Column::is_auto_increment);
-  if (counter != table.columns.end() && table.is_partitioned) return std::nullopt;
-  if (table.is_versioned) return std::vector<std::string>{};
-  const std::string alter = "ALTER TABLE " + quoted_table(table.schema, table.name);
-  if (counter != table.columns.end())
-    return std::vector{fmt::format("{} ADD PRIMARY KEY ({})", alter, sql_identifier(counter->name))};
-  std::vector<std::string> taken, order;
-  for (const Column& column : table.columns) {
-    taken.push_back(lower(column.name));
-    if (!column.is_generated) order.push_back(sql_identifier(column.name));
+  const bool has_counter = counter != table.columns.end(), is_begun = has_counter && is_added_as(*counter, key_column);
+  // The primary key of a partitioned table must include the partitioning columns, which may be NULL. So a plain index
+  // must do there.
+  const bool has_index = has_counter || std::ranges::any_of(table.columns, [](const Column& each) {
+                           return is_added_as(each, key_column);
+                         });
+  if (table.is_partitioned && has_index && !(is_begun && drops_counter)) return std::nullopt;
+  Cure cure{fmt::format("give {}.{} a key", table.schema, table.name), "", {}, table.schema, table.name};
+  if (table.is_versioned) return cure;
+  const std::string name = quoted_table(table.schema, table.name), alter = "ALTER TABLE " + name;
+  if (has_counter && !is_begun) {
+    cure.cost =
+        fmt::format("Writes to the table may wait while it is rebuilt. The values of {} must be unique from then on.",
+                    counter->name);
+    cure.statements = {fmt::format("{} ADD PRIMARY KEY ({})", alter, sql_identifier(counter->name))};
+    return cure;
   }
-  std::string id = "systole_id";
-  for (int number = 2; has(taken, id); ++number) id = fmt::format("systole_id_{}", number);
-  // Each server numbers the rows by itself, and may store them in another order. ORDER BY makes the numbers agree, but
-  // is ignored together with a primary key.
-  std::vector cure{fmt::format(
-      "{0} ADD COLUMN {1} BIGINT UNSIGNED NOT NULL AUTO_INCREMENT INVISIBLE, ADD KEY {1} ({1}), ORDER BY {2}", alter,
-      id, join(order, ", "))};
-  if (!table.is_partitioned) cure.push_back(fmt::format("{0} DROP KEY {1}, ADD PRIMARY KEY ({1})", alter, id));
+  const std::string id = is_begun ? counter->name : free_column_name(table, key_column);
+  if (drops_counter)
+    cure.statements.push_back(fmt::format("LOCK TABLES {} WRITE", name));  // no client meets the counter
+  if (!is_begun) add_numbering(table, alter, id, cure);
+  std::vector<std::string> changes;
+  if (drops_counter) changes.push_back(fmt::format("MODIFY {} {}", id, key_without_counter));
+  if (!table.is_partitioned) changes.push_back(fmt::format("DROP KEY {0}, ADD PRIMARY KEY ({0})", id));
+  if (!changes.empty()) cure.statements.push_back(fmt::format("{} {}", alter, join(changes, ", ")));
+  if (drops_counter) cure.statements.emplace_back("UNLOCK TABLES");
+  cure.cost = fmt::format(
+      "{} the table wait while it is rebuilt twice. The new column is invisible, but a SELECT without ORDER BY may "
+      "return another order{}.",
+      drops_counter ? "Reads and writes of" : "Writes to",
+      drops_counter ? "" : ", and AN INSERT INTO THE TABLE THEN CHANGES LAST_INSERT_ID()");
   return cure;
 }
 

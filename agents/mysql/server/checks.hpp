@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@ struct CheckedServer {
   Deadline deadline;                         // for all checks together
   std::vector<std::string> own_users = {};   // these may write in spite of read_only
   std::size_t subjects_max = named_max + 1;  // a check ends when it has found so many tables or accounts
+  bool opens_myisam = false;                 // also find the MyISAM and Aria tables that will need a key in InnoDB
 };
 std::vector<std::string> own_users(const Settings& settings);
 
@@ -59,6 +61,7 @@ std::string host_names_question();
 
 /// Errant transactions can be rolled back only from complete rows.
 std::optional<Finding> judge_row_images(std::string_view format, std::string_view row_image);
+inline constexpr std::uint64_t expiry_advised_s = 7 * 86'400;
 /// 0 means that binary logs never expire.
 std::optional<Finding> judge_log_expiry(std::uint64_t seconds, const Dialect& dialect);
 /// Whether accounts with SUPER can write in spite of read_only, as before MariaDB 10.11.
@@ -69,14 +72,16 @@ struct TableDefinition {
     std::string name;
     bool is_key = false;  // part of the primary key, or of a unique NOT NULL key that serves as one
     bool is_auto_increment = false, is_generated = false;
+    bool is_invisible = false;
+    bool is_text = false;  // neither a number nor a time, so that different values can sort as equal
   };
   std::string schema, name;
   std::vector<Column> columns = {};
   bool is_partitioned = false, is_versioned = false;
 };
-/// Returns the statements that give the table a key; nullopt if it needs none. A system-versioned table gets no
-/// statement, because the server cannot number its rows.
-std::optional<std::vector<std::string>> cure_for_keyless(const TableDefinition& table);
+/// Returns nullopt if the table needs no key. A system-versioned table gets no statement, because the server cannot
+/// number its rows. The statements also complete a cure that was interrupted.
+std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect& dialect);
 
 /// Returns statements with the same effect that are safe to show and to paste. Any user of the database can choose a
 /// name with control characters or backslashes, which a terminal or the client would interpret.

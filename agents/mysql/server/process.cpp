@@ -19,6 +19,7 @@
 #include <filesystem>
 
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/unit.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
@@ -56,12 +57,6 @@ Result<std::string> link_of_process(pid_t pid, std::string_view name) {
     return errno_error(fmt::format("reading '{}'", path), failed.value());
   if (target.ends_with(deleted_mark)) target.resize(target.size() - deleted_mark.size());
   return target;
-}
-
-std::string real_path(const std::string& path) {
-  std::error_code none;
-  const fs::path real = fs::canonical(path, none);
-  return real.empty() ? path : real.string();
 }
 
 bool is_server_binary(const std::string& executable, const ServerPlace& place) {

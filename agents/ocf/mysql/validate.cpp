@@ -11,6 +11,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/variables.hpp"
@@ -92,6 +93,8 @@ OcfCode MysqlAgent::validate(Call& call) {
   // A running server may accept the agent's login all the same. If not, the action reports it.
   if (!starts) settings.credentials_fault.reset();
   if (call.action() == "monitor") return before_monitor(settings, call);
+  if (const auto there = starts ? check_mounted(settings.datadir, program_.options) : Result<void>(); !there)
+    return call.explain(OcfCode::not_installed, there.error().what);
   if (const ValidationFault fault = first_fault(settings, starts); fault.code != OcfCode::ok)
     return call.explain(fault.code, fault.what);
   if (!starts) return OcfCode::ok;

@@ -10,6 +10,7 @@
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/check.hpp"
+#include "tools/mysql/fix.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -33,6 +34,7 @@ class Cures : public testing::TestWithParam<Product> {
   tools::OwnServer server(const std::string& node) {
     tools::OwnServer own{.settings = {}};
     own.settings.product = GetParam();
+    own.settings.datadir = rig_->folder(node);
     own.settings.socket = rig_->folder(node) + "/run/socket";
     own.settings.control.user = rig_->environment(node, "").at("OCF_RESKEY_test_user");
     own.settings.user = rig_->environment(node, "").at("OCF_RESKEY_user");
@@ -82,18 +84,19 @@ class Cures : public testing::TestWithParam<Product> {
     make_table(odd_name, "(a INT, `b``c` INT)");
     make_table("old", "(a INT) ENGINE=MyISAM ROW_FORMAT=FIXED", 3);
   }
-  /// The primary stores these rows in the order of their inserts, and the replica in that of their commits.
+  /// The primary stores these rows in the order of their inserts, and the replica in that of their commits. They sort
+  /// as equal.
   void insert_in_different_orders() {
     auto first = sql::Connection::open({.socket = rig_->folder("n1") + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                        {.user = "app", .password = {}}, Deadline::in(1min));
     ASSERT_TRUE(first && first->query("BEGIN", Deadline::in(1min)));
-    ASSERT_TRUE(first->query("INSERT INTO d.log (a) VALUES (-1)", Deadline::in(1min)));
-    run("n1", "INSERT INTO d.log (a) VALUES (-2)");
-    ASSERT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT a FROM d.log WHERE a < 0") == "-2"; }));
+    ASSERT_TRUE(first->query("INSERT INTO d.log (a, Systole_id) VALUES (-1, 'x')", Deadline::in(1min)));
+    run("n1", "INSERT INTO d.log (a, Systole_id) VALUES (-1, 'X')");
+    ASSERT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT Systole_id FROM d.log WHERE a < 0") == "X"; }));
     ASSERT_TRUE(first->query("COMMIT", Deadline::in(1min)));
-    const std::string stored = "SELECT a FROM d.log WHERE a < 0";
-    EXPECT_EQ(rig_->sql("n1", stored), "-1 -2");
-    EXPECT_TRUE(comes_true([&] { return rig_->sql("n2", stored) == "-2 -1"; }));
+    const std::string stored = "SELECT Systole_id FROM d.log WHERE a < 0";
+    EXPECT_EQ(rig_->sql("n1", stored), "x X");
+    EXPECT_TRUE(comes_true([&] { return rig_->sql("n2", stored) == "X x"; }));
   }
 
   std::optional<Rig> rig_;
@@ -123,14 +126,55 @@ TEST_P(Cures, remove_their_findings) {
   cure("n1", findings);
   EXPECT_EQ(tools::findings_text(check()), "No findings.\n");
   EXPECT_TRUE(comes_true([&] { return status().empty(); })) << status();
-  const std::string numbers = "SELECT a, systole_id_2 FROM d.log WHERE a < 0 ORDER BY a";
+  const std::string numbers = "SELECT CONCAT(Systole_id, systole_id_2) FROM d.log WHERE a < 0 ORDER BY systole_id_2";
   EXPECT_EQ(rig_->sql("n2", numbers), rig_->sql("n1", numbers)) << "both servers give a row the same key";
   run("n1", "INSERT INTO d.nullable VALUES (0)");  // the new column is invisible
 
   run("n1", "SET GLOBAL innodb_buffer_pool_size = 268435456");
   ASSERT_TRUE(comes_true([&] { return has_facts(status(), {"n2 is much weaker", "256 MiB"}); })) << status();
+  EXPECT_GT(facts().reports.at("n2").checks.capacity.disk_gib, 0U);
   cure("n2", check_replicas(facts()));
   EXPECT_TRUE(comes_true([&] { return check_replicas(facts()).empty(); })) << status();
+}
+
+TEST_P(Cures, are_applied_one_by_one_and_only_with_consent) {
+  make_tables();
+  make_table("both", "(a INT, b TEXT) ENGINE=MyISAM");
+  make_table("search", "(a INT, b TEXT, FULLTEXT (b)) ENGINE=MyISAM", 1);
+  make_table("void", "(a INT NOT NULL) ENGINE=CSV", 1);
+  make_table("clash", "(a INT, b TEXT, KEY systole_id (a))");  // its second statement fails
+  const std::vector<Finding> findings = check();
+  std::string said;
+  const auto apply = [&](const std::string& node, bool agrees) {
+    said.clear();
+    const auto counts =
+        tools::apply_cures(server(node), findings,
+                           {[&](std::string_view text) { said += text; },
+                            [&] {
+                              EXPECT_TRUE(has_facts(said.substr(said.rfind("Cure: ")), {"wait while", "has about"}));
+                              return agrees;
+                            }});
+    return std::vector{counts.applied, counts.declined, counts.failed, counts.manual};
+  };
+  using Counts = std::vector<std::size_t>;
+  EXPECT_EQ(apply("n1", false), (Counts{0, 9, 0, 2})) << said;
+  EXPECT_EQ(tools::findings_text(check()), tools::findings_text(findings));
+  ASSERT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT MIN(a) FROM d.clash") == "1"; }));
+  EXPECT_EQ(apply("n2", true), (Counts{0, 0, 9, 2})) << said;
+  EXPECT_EQ(apply("n1", true), (Counts{8, 0, 1, 2})) << said;
+  EXPECT_EQ(check().back().subjects, std::vector<std::string>{"d.clash"});
+  run("n1", "ALTER TABLE d.clash DROP b");  // no generated column is left that depends on it
+
+  run("n1",
+      "INSERT INTO d.both VALUES (0, ''), (0, ''); INSERT INTO d.both SELECT * FROM d.both WHERE a = 0; "
+      "PREPARE p FROM 'REPLACE INTO d.both VALUES (0, 0)'; EXECUTE p; EXECUTE p");
+  const auto id = tools::MysqlClient(control_login(server("n1")))
+                      .value("INSERT INTO d.both VALUES (0, ''); SELECT LAST_INSERT_ID()", 1min);
+  EXPECT_EQ(id.value() != "0", is_mysql());
+  EXPECT_EQ(said.find("LAST_INSERT_ID") != std::string::npos, is_mysql());
+  EXPECT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT COUNT(*) FROM d.both WHERE a = 0") == "7"; }));
+  const std::string sum = "SELECT SUM(CRC32(CONCAT(a, ' ', systole_id))) FROM d.both";
+  EXPECT_EQ(rig_->sql("n2", sum), rig_->sql("n1", sum));
 }
 
 TEST_P(Cures, what_cannot_be_read_is_unknown) {

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A large table without a primary key is named by `systole mysql check`, by `create` and by the status, until the
-printed statements have been run.
+"""A large table without a primary key is named by `systole mysql check`, by `create` and by the status, until
+`check --fix` has cured it.
 
 usage: check_test.py BUILD_FOLDER [unittest's arguments]"""
 import json
@@ -28,9 +28,19 @@ class Check(PairTest):
         finding, = json.loads(said)["findings"]
         self.assertEqual([finding[key] for key in ("check", "severity", "subjects")],
                          ["primary_keys", "serious", ["demo.log"]])
-        self.assertIsNotNone(self.pair.sql("n1", ";".join(finding["statements"]), 120))
+        self.assertRegex(self.systole("n1", "check", "--fix")[1], "(?s)give demo.log a key.*has about.*dry run")
+        self.assertIn("run the command on the primary", self.systole("n2", "check", "--fix", "--yes")[1])
+        for answer, outcome in (("n", "Not applied"), ("y", "Done.")):
+            self.assertIn(outcome, self.pair.at("n1", "script", "-qc", "systole mysql check --fix", "/dev/null",
+                                                data=answer + "\n").stdout)
         self.wait_for_cluster(0, "All is well.", 120)
         self.assertEqual(self.systole("n1", "check"), (0, "No findings.\n"))
+
+        self.pair.at("n1", "mariadb", data="SET GLOBAL binlog_expire_logs_seconds = 3600; "
+                     "GRANT ALL ON *.* TO boss IDENTIFIED BY 'boss'")
+        said = self.systole("n1", "check", "--fix", "--yes")[1]
+        self.assertRegex(said, "(?s)for a week.*Done.*boss.*Done.*No findings")
+        self.assertEqual(self.pair.sql("n2", "SELECT @@binlog_expire_logs_seconds", 60), [["604800"]])
 
 
 if __name__ == "__main__":

@@ -9,10 +9,11 @@ foreach(file ${old_servers})
   endif()
 endforeach()
 set_tests_properties(old_server_hosting_panel PROPERTIES LABELS cluster)
-set_tests_properties(old_server_hardened_mysql PROPERTIES LABELS full)
+set_tests_properties(old_server_audited old_server_hardened_mysql PROPERTIES LABELS full)
 
 add_test(NAME started_by_hand COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/started_by_hand_test.py ${product})
-set_tests_properties(started_by_hand PROPERTIES LABELS full TIMEOUT 900)
+add_test(NAME late_disks COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/late_disks_test.py ${product})
+set_tests_properties(late_disks started_by_hand PROPERTIES LABELS full TIMEOUT 900)
 
 set(variables ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/variables_test.py ${product})
 add_test(NAME variables_in_short COMMAND ${variables} OnMariaDB -k status)

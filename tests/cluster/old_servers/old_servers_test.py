@@ -37,6 +37,7 @@ SELECT HEX(AES_ENCRYPT('a', 'key')), LENGTH(REPEAT('x', 3000000));
 SELECT @@max_connections, @@wait_timeout, @@group_concat_max_len, @@tmp_table_size, @@optimizer_switch, @@sql_mode;
 SHOW VARIABLES WHERE Variable_name RLIKE 'isolation|^validate_password|^connection_control|secure_file|local_infile';
 SELECT MIN(id) FROM shop.GOODS;
+INSERT INTO shop.visits VALUES (0, '/'); SELECT *, LAST_INSERT_ID() FROM shop.visits WHERE at = 7;
 INSERT INTO shop.goods SELECT MAX(id) + 1, 'tv set' FROM shop.goods; COMMIT;
 SELECT AVG(MATCH (name) AGAINST ('tv' IN BOOLEAN MODE) > 0) FROM shop.goods;
 CREATE DATABASE scratch;
@@ -113,7 +114,8 @@ class OldServer(ShopCase):
         known = self.view("db1", "127.0.0.1")
         self.assertRegex(known, "(?s)logged in.*Umask")
 
-        said = self.at("db1", f"systole init --database {ADDRESS}/24 --deadtime 5000")
+        said = self.at("db1", f"systole init --database {ADDRESS}/24 --deadtime 5000 --fix")
+        self.assertEqual(said.count("  Done."), SERVER.get("cures", 0), said)
         for node, command in zip(("db2", "mon"), re.findall(r"systole join (?:--witness )?\S+", said)):
             said += self.at(node, command)
         print(*re.findall(r"(?m)^.*(?:gets these settings|sandbox|^ {7}\w+ ?=).*$", said), sep="\n")

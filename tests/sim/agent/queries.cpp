@@ -123,7 +123,7 @@ std::optional<std::string> Session::evaluate(Text expression) {
   if (expression == "1" || expression.starts_with("GET_LOCK(")) return "1";
   if (expression == "@@last_gtid") return to_string(last_commit_);
   if (expression == "UNIX_TIMESTAMP()") return number(process_.now().time_since_epoch() / 1s);
-  if (mentions(expression, "TABLE_NAME = 'events'")) return "0";
+  if (mentions(expression, "TABLE_NAME = 'events'") || mentions(expression, "PASSWORD VALIDATION")) return "0";
   if (expression == "VERSION()") return version();
   if (expression.starts_with("PASSWORD(")) return between(expression, "'", "'");
   if (mentions(expression, "expire_logs_days")) return "864000";

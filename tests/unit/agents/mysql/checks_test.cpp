@@ -4,11 +4,15 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
+#include <cstdlib>
+#include <filesystem>
 
 #include <filesystem>
 #include <fstream>
 
 #include "agents/mysql/jobs/check_watch.hpp"
+#include "agents/mysql/server/account.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "common/base/text.hpp"
 #include "tests/golden/facts.hpp"
 
@@ -39,9 +43,13 @@ TEST(Checks, binary_logs_must_outlast_a_weekend) {
   EXPECT_TRUE(each_has_facts(judge_log_expiry(60, *Dialect::of("8.4.2")).value().statements, {{"seconds = 604800"}}));
 }
 
+std::vector<std::string> key_statements(const TableDefinition& table, const char* version = "8.4.2") {
+  return cure_for_keyless(table, *Dialect::of(version)).value().statements;
+}
+
 TEST(Checks, the_new_key_is_sorted_and_has_a_free_name) {
-  const TableDefinition table{"d", "a`b", {{"SYSTOLE_ID"}, {"x y"}, {.name = "systole_id_2", .is_generated = true}}};
-  const auto cure = cure_for_keyless(table).value();
+  const auto cure =
+      key_statements({"d", "a`b", {{"SYSTOLE_ID"}, {"x y"}, {.name = "systole_id_2", .is_generated = true}}});
   ASSERT_TRUE(
       each_has_facts(cure, {{"`d`.`a``b`", "COLUMN systole_id_3", "INVISIBLE"}, {"PRIMARY KEY (systole_id_3)"}}));
   EXPECT_TRUE(cure[0].ends_with("ORDER BY `SYSTOLE_ID`, `x y`")) << cure[0];
@@ -49,11 +57,23 @@ TEST(Checks, the_new_key_is_sorted_and_has_a_free_name) {
 
 TEST(Checks, the_cure_depends_on_the_kind_of_table) {
   const TableDefinition::Column counter{.name = "n", .is_auto_increment = true};
-  EXPECT_FALSE(cure_for_keyless({"d", "t", {{.name = "a", .is_key = true}}}));
-  EXPECT_TRUE(each_has_facts(cure_for_keyless({"d", "t", {counter}}).value(), {{"ADD PRIMARY KEY (`n`)"}}));
-  EXPECT_TRUE(each_has_facts(cure_for_keyless({"d", "t", {{"a"}}, true}).value(), {{"ADD KEY"}})) << "partitioned";
-  EXPECT_FALSE(cure_for_keyless({"d", "t", {counter}, true}));
-  EXPECT_TRUE(cure_for_keyless({"d", "t", {{"a"}}, false, true}).value().empty()) << "system-versioned";
+  EXPECT_FALSE(cure_for_keyless({"d", "t", {{.name = "a", .is_key = true}}}, Dialect::usual()));
+  EXPECT_TRUE(each_has_facts(key_statements({"d", "t", {counter}}), {{"ADD PRIMARY KEY (`n`)"}}));
+  EXPECT_TRUE(each_has_facts(key_statements({"d", "t", {{"a"}}, true}), {{"ADD KEY"}})) << "partitioned";
+  EXPECT_FALSE(cure_for_keyless({"d", "t", {counter}, true}, Dialect::usual()));
+  EXPECT_TRUE(key_statements({"d", "t", {{"a"}}, false, true}).empty()) << "system-versioned";
+}
+
+TEST(Checks, an_interrupted_cure_is_completed) {
+  const TableDefinition::Column text{.name = "a", .is_text = true},
+      order{.name = "systole_order", .is_generated = true, .is_invisible = true},
+      id{.name = "systole_id", .is_auto_increment = true, .is_invisible = true};
+  std::vector<std::string> rest = key_statements({"d", "t", {text}}, "10.11.6-MariaDB");
+  ASSERT_EQ(rest.size(), 5U);
+  for (const auto& added : {order, id}) {
+    rest.erase(rest.begin() + 1);
+    EXPECT_EQ(key_statements({"d", "t", {text, added}}, "10.11.6-MariaDB"), rest);
+  }
 }
 
 TEST(Checks, statements_show_no_control_character_or_backslash) {
@@ -102,7 +122,7 @@ DatabaseFacts pair_with(const CheckReport& replica) {
     return *parse_report(to_string(Report{.kind = kind, .checks = checks}));
   };
   return {.record = {.primary = "n1", .in_sync = "n2"},
-          .reports = {{"n1", published(Report::Kind::primary, {.capacity = {8000, 4096}})},
+          .reports = {{"n1", published(Report::Kind::primary, {.capacity = {8000, 4096, 100}})},
                       {"n2", published(Report::Kind::replica, replica)}}};
 }
 
@@ -114,6 +134,8 @@ TEST(Checks, a_replica_is_compared_with_its_primary) {
   EXPECT_EQ(findings({2000, 4096}).at(0).severity, Severity::serious);
   EXPECT_TRUE(has_facts(findings({500, 4096}).at(0).text, {"n2", "n1", "0.5 instead of 8"}));
   EXPECT_TRUE(each_has_facts(findings({8000, 128}).at(0).statements, {{"innodb_buffer_pool_size = 4294967296"}}));
+  EXPECT_TRUE(findings({8000, 4096, 90}).empty());
+  EXPECT_TRUE(has_facts(findings({8000, 4096, 40}).at(0).text, {"n2 has 40 GiB", "n1 has 100 GiB"}));
   EXPECT_EQ(findings({}).at(0).severity, Severity::unknown) << "an earlier version of the agent";
   EXPECT_EQ(check_replicas({}).at(0).severity, Severity::unknown);
 }
@@ -150,6 +172,34 @@ TEST(Checks, the_lowest_cpu_quota_of_all_parents_counts) {
   EXPECT_EQ(cpu_quota(folder), 1500U);
   EXPECT_EQ(cpu_quota(root + "/a"), std::nullopt);
   EXPECT_EQ(cpu_quota(""), std::nullopt);
+  std::filesystem::remove_all(root);
+}
+
+TEST(PasswordHash, is_that_of_sha_crypt) {
+  EXPECT_EQ(sha2_password_hash("a password that is longer than one digest", "saltstring"),
+            "$A$005$saltstringasMc6glbBPPhNSogo9y9cFWCwTC62tkCZaEiS/rl/S.");  // openssl passwd -5
+}
+
+TEST(ServerPaths, only_the_nearest_mount_point_counts) {
+  const auto expected = mount_points("# a /old\nUUID=1 / ext4\nb none swap\nc\t/srv/ xfs nofail\nd /srv/my\\040db xfs");
+  EXPECT_EQ(missing_mount("/srv/mysql", expected, {"/"}), "/srv");
+  EXPECT_EQ(missing_mount("/srv/my db", expected, {"/srv"}), "/srv/my db");
+  EXPECT_FALSE(missing_mount("/srv/my db/data", expected, {"/srv/my db"}));
+  for (const char* const path : {"/srv2/mysql", "/old/mysql", ""})
+    EXPECT_FALSE(missing_mount(path, expected, {})) << path;
+}
+
+TEST(ServerPaths, a_dangling_link_is_a_missing_disk) {
+  std::string root = real_path(testing::TempDir()) + "/pathsXXXXXX";
+  ASSERT_NE(::mkdtemp(root.data()), nullptr);
+  std::filesystem::create_directory_symlink("disk", root + "/link");
+  const std::vector options{"--log_bin=" + root + "/link/logs/bin"};
+  EXPECT_TRUE(check_mounted(root + "/new"));
+  EXPECT_FALSE(check_mounted(root + "/link/"));
+  EXPECT_FALSE(check_mounted(root, options));
+  std::filesystem::create_directory(root + "/disk");
+  EXPECT_TRUE(check_mounted(root + "/link/", options));
+  EXPECT_EQ(real_path(root + "/link//new/"), root + "/disk/new");
   std::filesystem::remove_all(root);
 }
 

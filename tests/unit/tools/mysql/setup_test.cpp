@@ -419,5 +419,18 @@ TEST(Undo, stops_when_a_critical_step_fails) {
   EXPECT_TRUE(has_facts(said, {"cluster without it: no", "service runs again"}));
 }
 
+TEST(OptionPlace, is_the_last_line_with_the_value) {
+  std::string root = testing::TempDir() + "optionsXXXXXX";
+  ASSERT_NE(::mkdtemp(root.data()), nullptr);
+  const std::string file = root + "/my";
+  std::ofstream(file) << "!includedir " << root << "/\nbind_address = \"::1\" # panel\n#bind-address=::1\n";
+  std::ofstream(root + "/a.cnf") << "bind-address=::1\nserver-id=7\n";
+  std::ofstream(root + "/b.bak") << "server-id=7\n";
+  EXPECT_EQ(place_of_option(file, "bind-address", "::1"), "line 2 of '" + file + "'");
+  EXPECT_EQ(place_of_option(file, "server_id", "7"), "line 2 of '" + root + "/a.cnf'");
+  EXPECT_EQ(place_of_option(file, "server-id", "8"), "");
+  std::filesystem::remove_all(root);
+}
+
 }  // namespace
 }  // namespace systole::tools
