@@ -108,6 +108,8 @@ void judge_database(const std::string& resource, const mysql::DatabaseFacts& fac
   const std::string &primary = facts.record.primary, &in_sync = facts.record.in_sync;
   for (const std::string& each : mysql::warnings_of(facts, resource))
     findings.add({Kind::database_warning, "", resource, fmt::format("{}: {}", resource, each)});
+  for (const std::string& each : mysql::comparisons_under_way(facts))
+    findings.add({Kind::tables_unproven, "", resource, fmt::format("{}: {}", resource, each)});
   for (const std::string& node : facts.outdated)
     findings.add({Kind::database_warning,
                   node,

@@ -45,6 +45,7 @@ constexpr AboutKind about_kinds[] = {
     {Kind::agent_warning, "agent_warning", Health::problems},
     {Kind::failure_ignored, "failure_ignored", Health::problems},
     {Kind::database_warning, "database_warning", Health::problems},
+    {Kind::tables_unproven, "tables_unproven", Health::problems},
     {Kind::backup_too_old, "backup_too_old", Health::problems},
     {Kind::certificate_expires, "certificate_expires", Health::problems},
     {Kind::web_failed, "web_failed", Health::problems},

@@ -50,6 +50,7 @@ enum class Kind {
   agent_warning,    // a monitor has returned "degraded"
   failure_ignored,  // an operation fails, and on-fail=ignore
   database_warning,
+  tables_unproven,  // they are being compared, so no alert is sent
   backup_too_old,
   certificate_expires,
   web_failed,
@@ -73,6 +74,9 @@ class Findings {
  public:
   /// Returns the new finding, or an earlier one that would read the same. The reference is valid until the next call.
   Finding& add(Finding finding);
+  void remove(Kind kind) {
+    std::erase_if(all_, [&](const Finding& each) { return each.kind == kind; });
+  }
   const std::vector<Finding>& all() const { return all_; }
   std::vector<Finding> of(Health severity) const;
   bool has(Kind kind) const;

@@ -124,8 +124,9 @@ void Reporter::run_programs(const ipc::ClusterInfo& cluster, std::int64_t now_ms
 }
 
 Result<void> Reporter::inform(std::int64_t now_ms) {
-  const auto view = control::gather_status(daemon_);
+  auto view = control::gather_status(daemon_);
   if (!view) return view.error();
+  view->findings.remove(health::Kind::tables_unproven);
   schedule_.observe(condition_of(*view), now_ms);
   // Without a leader, this node does not know whether the others serve the clients.
   const Informed recorded = AlertSchedule::informed(chronicle_.entries, outage_record);

@@ -9,6 +9,7 @@
 #include "agents/mysql/binlog/gtid_set.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
 #include "agents/mysql/instance/cluster.hpp"
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -156,4 +157,10 @@ void fuzz_one(Dice& dice) {
   check_logs(breaker.input(dice));
   static const fuzz::Format shifter(positions(), {":", "-", ",", "|", ".", "0", "9", "Ver ", "a", "\n", "\xff"});
   check_positions(shifter.input(dice));
+  static const std::vector<std::string> statements{"use `s`; ALTER TABLE s.t ADD (a INT DEFAULT 'a'), RENAME TO u",
+                                                   "SET STATEMENT a=1 FOR UPDATE /*!1 t */ SET a = f()"};
+  static const fuzz::Format quoter(statements, {"`", "'", "\"", "\\", "/*", "/*M!", "*/", "-- ", ".", ",", "\xff"});
+  StatementEffects effects;
+  add_effects(effects, quoter.input(dice), {"s.t"}, {"s.f"});
+  for (const std::string& key : effects.tables) ensure(covers(tables_in_report(report_of_tables(effects.tables)), key));
 }

@@ -324,6 +324,7 @@ std::string mysql_status_text(const MysqlView& view) {
                         "archives", view.archives.size(), view.archives.rbegin()->substr(0, 20));
   text += "\n" + health::verdict_on(view).text + "\n";
   for (const std::string& each : mysql::warnings_of(facts_of(view), view.resource)) text += each + "\n";
+  for (const std::string& each : mysql::comparisons_under_way(facts_of(view))) text += each + "\n";
   for (const std::string& each : mysql::uncompared_tables(facts_of(view))) text += each + "\n";
   return text;
 }

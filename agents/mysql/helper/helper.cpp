@@ -119,6 +119,7 @@ class Helper {
       case InstanceState::primary:
         maintain_server(seen);
         send_copies();
+        if (sync_.leads() && !observer_.evidence().cursor.file.empty()) run_comparison({.is_primary = true});
         remove_unused_databases();
         break;
       case InstanceState::replica:
@@ -218,8 +219,18 @@ class Helper {
   }
 
   void compare_with_primary() {
-    if (comparison_.is_due())
-      instance_.ports().warn_unless(handle_comparison(call_, settings_), "the comparison with the primary");
+    const auto primary = sync_.reports().find(sync_.record().primary);
+    const bool has_reported = primary != sync_.reports().end() && primary->second.kind == Report::Kind::primary;
+    if (!has_reported || copied_in_epoch_ == sync_.record().epoch)
+      return run_comparison(role_.is_primary ? ComparisonRole{} : role_);
+    const DataReport& data = primary->second.checks.data;
+    run_comparison({.unproven = data.unproven, .matched_release = data.matched_release});
+  }
+
+  void run_comparison(const ComparisonRole& role) {
+    if (role == role_ && !comparison_.is_due()) return;
+    const bool is_new = std::exchange(role_, role) != role;
+    instance_.ports().warn_unless(handle_comparison(call_, settings_, role, is_new), "the comparison with the primary");
   }
 
   void remove_unused_databases() {
@@ -235,6 +246,9 @@ class Helper {
   Time since_{};
   bool is_new_state_ = false;
   std::uint64_t times_written_to_ = 0;
+  ComparisonRole role_;
+  // What a primary knows about its former partner does not apply to a copy of itself.
+  const std::uint64_t copied_in_epoch_ = instance_.cluster.last_known().copies.epoch;
 
   Supervisor supervisor_;
   const SyncCoordinator& sync_ = supervisor_.sync();

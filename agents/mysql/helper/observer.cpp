@@ -21,8 +21,7 @@ SeenServer Observer::sample(bool is_alive) {
   seen.release = releases_.sample(process_, seen);
   seen.archives = archives_;
   census_.step(seen, sync_);
-  seen.compared = compared_;
-  seen.omitted = omitted_;
+  add_comparison(seen);
   seen.disk_nearly_full = faults_.disk_is_scarce();
   seen.fault = faults_.shown();
   seen.closed_ports = clients_.closed_ports();
@@ -41,12 +40,32 @@ void Observer::read_files(const SeenServer& seen) {
   if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
     archives_ = *unread;
   if (seen.writable || !results_.is_due()) return;
-  const ComparisonState comparison = ComparedMark(settings_).state();
-  if (comparison.finished != compared_) omitted_ = named(comparison.left_out);  // a round adds to it until its end
-  compared_ = comparison.finished;
+  announced_.reset();  // in case that the state file cannot be written
   log_.state.replaced.clear();
   for (const CopyPlaces::Replaced& each : CopyPlaces(settings_).replaced())
     if (!each.kept) log_.state.replaced = each.path;  // an administrator should look at it
+}
+
+void Observer::add_comparison(SeenServer& seen) {
+  if (announced_ != log_.comparison())
+    if (const auto state = ComparedMark(settings_).state()) {
+      announced_ = log_.comparison();
+      if (state->finished != compared_) omitted_ = state->left_out;  // a round adds to it until its end
+      compared_ = state->finished;
+      evidence_ = state->evidence;
+    }
+  seen.compared = compared_;
+  seen.omitted = named(omitted_);
+  if (!evidence_.unread_definitions.empty())
+    seen.omitted += (omitted_.empty() ? "" : ", ") + evidence_.unread_definitions;
+  if (!seen.why_incomplete.empty()) return;
+  seen.checks.data = {.unproven = words_for_report(report_of_tables(evidence_.unproven))};
+  if (sync_.leads()) {
+    seen.checks.data.matched_release = words_for_report(evidence_.matched_release);
+  } else {
+    seen.checks.data.why_unproven = words_for_report(evidence_.why_unproven);
+    seen.checks.data.other_definitions = words_for_report(evidence_.other_definitions);
+  }
 }
 
 void Observer::note(const SeenCluster& cluster) {

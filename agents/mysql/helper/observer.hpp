@@ -13,6 +13,7 @@
 #include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/check_watch.hpp"
 #include "agents/mysql/jobs/profile_watch.hpp"
+#include "agents/mysql/policy/comparison.hpp"
 
 namespace systole::mysql {
 
@@ -33,9 +34,11 @@ class Observer {
   /// See FaultReporter::gives_way().
   std::optional<bool> gives_way() const { return faults_.gives_way(); }
   const std::vector<std::string>& members() const { return members_; }
+  const DataEvidence& evidence() const { return evidence_; }
 
  private:
   void read_files(const SeenServer& seen);
+  void add_comparison(SeenServer& seen);
 
   LocalInstance& instance_;
   agents::Call& call_ = instance_.call;
@@ -63,7 +66,9 @@ class Observer {
   std::vector<std::string> members_;
   Archives archives_ = Archives::none;
   std::int64_t compared_ = 0;
-  std::string omitted_;
+  std::vector<std::string> omitted_;
+  DataEvidence evidence_;
+  std::optional<std::string> announced_;  // HelperLog::comparison() when the manifest was last read
 };
 
 }  // namespace systole::mysql

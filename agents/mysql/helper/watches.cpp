@@ -43,7 +43,10 @@ void HelperLog::store(const SyncCoordinator& sync) {
   state.state = sync.state();
   state.record = sync.record();
   if (reread_.is_due())  // the file may have been removed or damaged
-    if (const auto found = state_file(call_).read()) stored_ = found->helper;
+    if (const auto found = state_file(call_).read()) {
+      stored_ = found->helper;
+      comparison_ = found->comparison;
+    }
   if (stored_ != state && state_file(call_).change([&](State& all) { all.helper = state; })) stored_ = state;
 }
 

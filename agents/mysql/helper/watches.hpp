@@ -43,12 +43,15 @@ class HelperLog {
   void report_undone(const std::string& text);
   /// Writes the state file if it differs.
   void store(const SyncCoordinator& sync);
+  /// State::comparison, when store() last read it.
+  const std::string& comparison() const { return comparison_; }
 
   HelperState state{.version = helper_version};
 
  private:
   agents::Call& call_;
   HelperState stored_;
+  std::string comparison_;
   Interval reread_{1s};
 };
 

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
@@ -96,7 +97,9 @@ Result<History> SqlServer::follow(const Lock&, const std::string& node, const Ma
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
     const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
-    return mysql::follow(server, settings_, {*primary, route, cluster_.archives()}, acknowledges, end, call_.log());
+    return with_log_cursor(server, settings_, end, [&] {
+      return mysql::follow(server, settings_, {*primary, route, cluster_.archives()}, acknowledges, end, call_.log());
+    });
   });
 }
 

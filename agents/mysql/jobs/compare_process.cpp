@@ -6,14 +6,19 @@
 #include "agents/mysql/jobs/compare_process.hpp"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
+#include <ranges>
+#include <utility>
 
 #include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/jobs/statement_log.hpp"
+#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/takeover.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/definitions.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/text.hpp"
@@ -26,35 +31,64 @@ namespace {
 constexpr Duration connect_timeout = 15s, answer_timeout = 30s, nap = 500ms;
 constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
+constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the next process reads again
+constexpr Duration between_reads = 100ms, quiet_log = 5s;
+constexpr unsigned catalog_limit_s = 25, logged_names_max = 100;
 
 class Comparer {
  public:
-  Comparer(agents::Call& call, const Settings& settings)
-      : call_(call), settings_(settings), mark_(settings), comparison_(mark_.state()) {}
+  Comparer(agents::Call& call, const Settings& settings, const ComparisonState& kept)
+      : call_(call), settings_(settings), mark_(settings), round_(kept), evidence_(kept.evidence), kept_(kept) {
+    proof_.add(evidence_.unproven);
+  }
 
-  int run() {
-    ::setpriority(PRIO_PROCESS, 0, 19);
-    for (;;) {
-      const auto done = take_step();
-      if (!done) {
+  int run(const ComparisonRole& role) {
+    for (;; rest()) {
+      if (boot_time() >= next_record_) inherit(role);
+      if (const auto done = take_step(); !done) {
         here_.reset();
         there_.reset();
-        if (done.error().what != comparison_.state().obstacle)
+        if (done.error().what != round_.state().obstacle)
           call_.log().info("the databases cannot be compared now: {}", done.error().what);
-        comparison_.hindered(done.error().what);
+        round_.hindered(done.error().what);
+        next_round_ = boot_time() + round_.pause();
+        next_definitions_ = std::max(next_definitions_, next_round_);
       }
       keep();
-      if (!comparison_.difference().empty()) return report_difference();
-      rest();
+      if (!redefined_.empty()) return report_difference("these definitions differ: " + redefined_, false);
+      for (const Comparison* const each : {proof_.pass(), &round_})
+        if (each != nullptr && !each->difference().empty()) return report_rows(*each);
     }
+  }
+
+  int conclude() {
+    const auto read = read_log(applied_);
+    if (!read) call_.log().info("the statements from before the promotion cannot be read now: {}", read.error().what);
+    keep(read.has_value());
+    return 0;
   }
 
  private:
   static std::int64_t now() { return std::time(nullptr); }
 
-  int report_difference() {
-    std::string difference = comparison_.difference();
-    const bool undecided = !comparison_.primary_is_right();
+  void inherit(const ComparisonRole& role) {
+    const auto record = own_.read();
+    if (!record) return;
+    next_record_ = boot_time() + quiet_log;
+    round_.under(record->epoch);
+    const std::string offer = fmt::format("{} {} {}", record->epoch, role.unproven, role.matched_release);
+    if (round_.primary_is_right() || std::exchange(evidence_.inherited, offer) == offer) return;
+    proof_.add(tables_in_report(role.unproven));
+    if (!role.matched_release.empty()) evidence_.matched_release = role.matched_release;
+  }
+
+  int report_rows(const Comparison& finder) {
+    if (explains(proof_.unproven(), finder.state().table.value_or(ComparedTable{}).key()))
+      return report_difference(finder.difference() + " after a statement that each server has run by itself", false);
+    return report_difference(finder.difference(), !round_.primary_is_right());
+  }
+
+  int report_difference(std::string difference, bool undecided) {
     if (undecided)
       difference =
           fmt::format("{}, because the primary has changed since they were equal: {}", either_may_be_right, difference);
@@ -70,42 +104,209 @@ class Comparer {
     }
   }
 
+  bool is_in_round() const { return !std::holds_alternative<Comparison::Rest>(round_.next(now())); }
+
+  /// Waits for the next task, or for more of the log.
   void rest() {
-    const bool idle = std::holds_alternative<Comparison::Rest>(comparison_.next(now()));
-    if (idle) {  // do not keep connections open for hours
-      here_.reset();
-      there_.reset();
-    }
-    pause_for(idle ? nap * 10 : comparison_.pause(), never);
+    const Time begin = boot_time();
+    Time task = proof_.pass() != nullptr ? next_pass_ : is_in_round() ? next_round_ : never;
+    if (proof_.pass() == nullptr && !proof_.unproven().empty()) task = std::min(task, begin + 1s);
+    if (proof_.pass() == nullptr && are_definitions_due_) task = std::min(task, next_definitions_);
+    if (task > begin + quiet_log * 2) there_.reset();  // do not keep the connection open for hours
+    if (!here_) pause_for(1s, never);
+    if (received_.await_growth(std::min(task, begin + quiet_log))) pause_for(between_reads, task);
   }
 
-  void keep() {
-    const ComparisonState& state = comparison_.state();
-    const bool due = now() >= kept_at_ + keep_every_s || state.finished != kept_.finished;
-    if (!due || state == kept_) return;
-    kept_ = state;
+  void keep(bool is_concluded = false) {
+    evidence_.unproven = proof_.unproven();
+    evidence_.why_unproven = proof_.obstacle();
+    evidence_.cursor = kept_.evidence.cursor;
+    evidence_.received = kept_.evidence.received;
+    ComparisonState state = round_.state();
+    state.evidence = evidence_;
+    const LogCursor cursor = is_concluded ? LogCursor{} : applied_.cursor();
+    const bool is_urgent = state.finished != kept_.finished || evidence_ != kept_.evidence ||
+                           cursor.file != evidence_.cursor.file ||
+                           cursor.position - evidence_.cursor.position > keep_every_bytes;
+    if (!is_urgent && (state == kept_ || now() < kept_at_ + keep_every_s)) return;
+    state.evidence.cursor = cursor;
+    state.evidence.received = is_concluded ? LogCursor{} : received_.cursor();
     kept_at_ = now();
     const std::string text = to_text(state);
-    if (const auto written = mark_.set(text); !written) call_.log().info("{}", written.error().what);
+    const auto written = mark_.set(text);
+    if (written) kept_ = state;
+    if (std::exchange(is_stored_, written.has_value()) && !written) call_.log().info("{}", written.error().what);
     change_state(call_, [&](State& all) { all.comparison = text; });
   }
 
   Result<void> take_step() {
-    if (const auto record = own_.read()) comparison_.under(record->epoch);
-    const Comparison::Task task = comparison_.next(now());
-    if (std::holds_alternative<Comparison::Rest>(task)) return {};
-    if (const auto connected = connect(); !connected) return connected;
-    if (const auto* const range = std::get_if<Comparison::Range>(&task)) return compare(*range);
-    return list();
+    auto done = read_log(received_);
+    if (done && (are_definitions_due_ || !proof_.unproven().empty() || boot_time() >= next_applied_)) {
+      done = read_log(applied_);
+      next_applied_ = boot_time() + quiet_log;
+    }
+    if (done) proof_.advance(boot_time().time_since_epoch() / 1s);
+    Comparison* const pass = proof_.pass();
+    if (done && pass != nullptr) {
+      if (boot_time() < next_pass_) return {};
+      keep();
+      done = advance(*pass);
+      next_pass_ = boot_time() + (done ? pass->pause() : done.error().code == Errc::timeout ? 1s : quiet_log);
+    }
+    proof_.attempted(boot_time().time_since_epoch() / 1s, done);
+    if (!done || pass != nullptr) return done;
+
+    if (boot_time() >= definitions_expire_ && (is_in_round() || !evidence_.other_definitions.empty()))
+      are_definitions_due_ = true;
+    if (are_definitions_due_ && boot_time() >= next_definitions_) return check_definitions();
+    if (!is_in_round() || boot_time() < next_round_) return {};
+    done = advance(round_);
+    next_round_ = boot_time() + round_.pause();
+    return done;
   }
 
-  Result<void> connect() {
-    if (here_ && there_) return {};
+  Result<void> advance(Comparison& comparison) {
+    if (const auto connected = connect_primary(); !connected) return connected;
+    const Comparison::Task task = comparison.next(now());
+    const auto* const range = std::get_if<Comparison::Range>(&task);
+    return range != nullptr ? compare(comparison, *range) : list(comparison);
+  }
+
+  /// Reads the log up to its end.
+  Result<void> read_log(StatementLog& log) {
+    if (const auto connected = connect_here(); !connected) return connected;
+    for (;; keep()) {
+      auto page = log.read(*here_, proof_.unproven(), Deadline::in(answer_timeout));
+      if (!page) return page.error();
+      if (round_.state().finished == 0) page->effects.tables.erase(unread_log);  // no table has been proven yet
+      proof_.add(page->effects.tables);
+      if (page->effects.redefines) {
+        ++redefinitions_;
+        are_definitions_due_ = true;
+        shape_.reset();
+      }
+      if (page->is_last) return {};
+    }
+  }
+
+  /// Returns whether no definition has changed since the log was last read. A statement that has changed one is either
+  /// still running on the primary, or is in the log.
+  Result<bool> were_definitions_steady() {
+    const Deadline deadline = Deadline::in(answer_timeout);
+    const auto running = there_->query(redefining_question(), deadline);
+    if (!running) return running.error();
+    const auto caught_up = running->value() == "0" ? catch_up(deadline) : false;
+    if (!caught_up || !*caught_up) return caught_up;
+    const std::uint64_t before = redefinitions_;
+    if (const auto read = read_log(applied_); !read) return read.error();
+    return redefinitions_ == before;
+  }
+
+  /// Catalogs are read at most 3 % of the time while definitions change, and otherwise 1 %.
+  Result<void> check_definitions() {
+    if (const auto connected = connect_primary(); !connected) return connected;
+    if (const auto reached = require_caught_up(); !reached) return reached;
+    const Time begin = boot_time();
+    auto done = run_on_both(time_limit_statement(catalog_limit_s));
+    if (done) done = compare_definitions();
+    const Duration work = boot_time() - begin;
+    next_definitions_ = boot_time() + std::max<Duration>(1s, definitions_.has_suspicion() && done ? work : work * 30);
+    definitions_expire_ = boot_time() + std::max<Duration>(25s, work * 99);
+    return done ? run_on_both(time_limit_statement()) : done;
+  }
+
+  Result<void> compare_definitions() {
+    const auto own = running_version(here_->connection(), Deadline::in(answer_timeout));
+    const auto other = own ? running_version(*there_, Deadline::in(answer_timeout)) : own;
+    if (!other) return other.error();
+    if (*own != *other) {  // each release prints definitions in its own way
+      evidence_.matched_release = evidence_.other_definitions = "";
+      evidence_.unread_definitions = "definitions (the releases differ)";
+      are_definitions_due_ = false;
+      return {};
+    }
+
+    const Product product = here_->dialect().product();
+    const std::string question = definitions_question(product, own_users(settings_));
+    DefinitionCheck::Differences found;
+    const auto guarded = add_differences(guarded_definitions_question(product), true, found);
+    const auto plain = guarded ? add_differences(question, false, found) : guarded;
+    if (!plain) return plain.error();
+    evidence_.unread_definitions = !plain->empty() ? fmt::format("definitions ({})", *plain)
+                                   : !guarded->empty()
+                                       ? fmt::format("views, triggers, events and constraints ({})", *guarded)
+                                       : "";
+    const auto steady = found.empty() ? true : were_definitions_steady();
+    if (!steady) return steady.error();
+    const auto names = *steady ? definitions_.judge(found) : std::nullopt;
+    if (!names) return {};
+    are_definitions_due_ = false;
+    if (names->empty() && !plain->empty()) return {};
+    if (names->empty()) evidence_.matched_release = to_string(*own);
+    if (named(*names) != evidence_.other_definitions)
+      for (const std::string& name : *names | std::views::take(logged_names_max))
+        call_.log().notice("this definition differs from the primary's: {}", name);
+    // A difference that has always been there may be intended, or may return with each copy.
+    evidence_.other_definitions.clear();
+    (evidence_.matched_release == to_string(*own) ? redefined_ : evidence_.other_definitions) = named(*names);
+    return {};
+  }
+
+  /// Returns why a server does not answer this question; "" if both do. The replica never calls the procedure itself,
+  /// because a client could have replaced it to get the rights of the agent.
+  Result<std::string> add_differences(const std::string& question, bool is_guarded,
+                                      DefinitionCheck::Differences& found) {
+    constexpr unsigned no_procedure = 1305, not_executable = 1370, no_definer = 1449;
+    const std::string outdated = "systole mysql password gives access to them";
+    const Deadline deadline = Deadline::in(answer_timeout);
+    const auto there = is_guarded ? there_->script(fmt::format("CALL {}()", definitions_procedure), deadline)
+                                  : there_->query(question, deadline);
+    if (const auto reached = there ? require_caught_up() : Result<void>(); !reached) return reached.error();
+    const auto here = there ? here_->ask(question, Deadline::in(answer_timeout)) : there;
+    if (!here) {
+      const unsigned number = here.error().number;
+      if (number == 0 || there_->is_broken() || here_->connection().is_broken()) return here.error();
+      if (evidence_.unread_definitions.empty())
+        call_.log().info("some definitions are not compared: {}", here.error().what);
+      return number == no_procedure || number == not_executable || number == no_definer
+                 ? outdated
+                 : fmt::format("error {}", number);
+    }
+    Definitions own = definitions_in(*here), other = definitions_in(*there);
+    if (own[question_row] != other[question_row]) return outdated;
+    found.merge(DefinitionCheck::between(own, other, here_->dialect().product()));
+    return std::string{};
+  }
+
+  static Definitions definitions_in(const sql::Table& answer) {
+    Definitions all;
+    for (std::size_t row = 0; row < answer.rows.size(); ++row) all[answer.text(row, "name")] = answer.text(row, "sum");
+    return all;
+  }
+
+  Result<void> run_on_both(const std::string& statement) {
+    if (const auto done = here_->run(statement, Deadline::in(answer_timeout)); !done) return done;
+    const auto done = there_->query(statement, Deadline::in(answer_timeout));
+    return done ? Result<void>{} : done.error();
+  }
+
+  Result<void> connect_here() {
+    if (here_) return {};
     refresh_accounts(settings_, call_.params());  // the password may have changed since this process started
     const Deadline deadline = Deadline::in(connect_timeout);
     auto local = LocalServer::connect(settings_, deadline);
     if (!local) return local.error();
-    const auto replication = local->replication(deadline);
+    for (const std::string& statement : session_statements())
+      if (const auto done = local->run(statement, deadline); !done) return done;
+    here_.emplace(std::move(*local));
+    return {};
+  }
+
+  Result<void> connect_primary() {
+    if (there_) return {};
+    refresh_accounts(settings_, call_.params());
+    const Deadline deadline = Deadline::in(connect_timeout);
+    const auto replication = here_->replication(deadline);
     if (!replication) return replication.error();
     if (!*replication || !(*replication)->sql_running || (*replication)->io != IoThread::running)
       return Error{Errc::not_connected, "replication does not run"};
@@ -119,11 +320,8 @@ class Comparer {
       return Error{Errc::permission,
                    fmt::format("user '{}' cannot read tables on the primary: grant it SELECT ON *.* there",
                                settings_.replication.user)};
-    for (const std::string& statement : session_statements()) {
-      if (const auto done = local->run(statement, deadline); !done) return done;
+    for (const std::string& statement : session_statements())
       if (const auto done = remote->query(statement, deadline); !done) return done.error();
-    }
-    here_.emplace(std::move(*local));
     there_.emplace(std::move(*remote));
     return {};
   }
@@ -132,6 +330,7 @@ class Comparer {
     std::vector<ListedTable> all;
     for (std::size_t row = 0; row < answer.rows.size(); ++row)
       all.push_back({.name = {answer.text(row, "s"), answer.text(row, "t")}, .engine = answer.text(row, "e")});
+    std::ranges::sort(all, {}, &ListedTable::name);
     return all;
   }
 
@@ -151,18 +350,27 @@ class Comparer {
     return reached->value() == "0";
   }
 
-  Result<void> list() {
-    const Deadline deadline = Deadline::in(answer_timeout);
-    const auto there = there_->query(list_question(), deadline);
-    if (!there) return there.error();
-    const auto caught_up = catch_up(deadline);
+  Result<void> require_caught_up() {
+    const auto caught_up = catch_up(Deadline::in(answer_timeout));
     if (!caught_up) return caught_up.error();
-    if (!*caught_up) return Error{Errc::timeout, "this replica is behind its primary"};
-    const auto here = here_->ask(list_question(), deadline);
+    return *caught_up ? Result<void>() : Error{Errc::timeout, "this replica is behind its primary"};
+  }
+
+  Result<void> list(Comparison& comparison) {
+    if (const auto set = run_on_both(time_limit_statement(catalog_limit_s)); !set) return set;
+    const auto there = there_->query(list_question(), Deadline::in(answer_timeout));
+    if (!there) return there.error();
+    if (const auto reached = require_caught_up(); !reached) return reached;
+    const auto here = here_->ask(list_question(), Deadline::in(answer_timeout));
     if (!here) return here.error();
+    const std::vector<ListedTable> own = tables_in(*here), other = tables_in(*there);
+    const auto steady =
+        std::ranges::equal(own, other, {}, &ListedTable::name, &ListedTable::name) ? true : were_definitions_steady();
+    if (!steady) return steady.error();
     shape_.reset();
-    comparison_.listed(now(), tables_in(*here), tables_in(*there));
-    return {};
+    // While tables come and go, one that the primary lacks is noticed when it is read.
+    comparison.listed(now(), own, *steady ? other : own);
+    return run_on_both(time_limit_statement());
   }
 
   static std::vector<Column> columns_in(const sql::Table& answer) {
@@ -189,13 +397,19 @@ class Comparer {
     const auto key = here_->ask(key_question(table), deadline);
     if (!key) return key.error();
     const std::vector<Column> columns = columns_in(*here);
-    if (columns != columns_in(*there)) return Match::different;
+    if (columns != columns_in(*there)) {
+      const auto steady = were_definitions_steady();
+      if (!steady) return steady.error();
+      return *steady ? Match::different : Match::apart;
+    }
+    if (columns.empty()) return Match::changed;
     std::vector<std::string> names;
     for (std::size_t row = 0; row < key->rows.size(); ++row) {
       names.push_back(key->text(row, "n"));
       if (!key->text(row, "part").empty()) names.emplace_back();  // a prefix of a column cannot delimit ranges
     }
     shape_ = shape_of(table, columns, names);
+    shape_->is_primary_key = key->text(0, "i") == "PRIMARY";
     return Match::equal;
   }
 
@@ -247,16 +461,15 @@ class Comparer {
     return is_same_position(here->value(), met_at_) && is_same_position(there->value(), met_at_);
   }
 
-  Result<void> compare(const Comparison::Range& range) {
+  Result<void> compare(Comparison& comparison, const Comparison::Range& range) {
     const Time begin = boot_time();
     auto ended = inspect(range);
     // Release both snapshots immediately, even after an error.
-    for (const Result<void>& left : {here_->run("COMMIT", Deadline::in(answer_timeout)), leave_primary()})
-      if (!left) return left;
+    if (const auto left = run_on_both("COMMIT"); !left) return left;
 
     if (!ended) return ended.error();
     ended->work = boot_time() - begin;
-    comparison_.ended(now(), *ended);
+    comparison.ended(now(), *ended);
     return {};
   }
 
@@ -273,17 +486,13 @@ class Comparer {
     return RangeEnded{.match = Match::changed};
   }
 
-  Result<void> leave_primary() {
-    const auto left = there_->query("COMMIT", Deadline::in(answer_timeout));
-    return left ? Result<void>{} : left.error();
-  }
-
-  Result<RangeEnded> inspect(const Comparison::Range& range) {
+  Result<RangeEnded> inspect(Comparison::Range range) {
     using Match = RangeEnded::Match;
     const Deadline deadline = Deadline::in(answer_timeout);
     const auto known = learn_shape(range.table, deadline);
     if (!known) return known.error();
     if (*known != Match::equal) return RangeEnded{.match = *known};
+    if (range.after.size() != shape_->key.size()) range.after.clear();  // the table has another key now
     const auto met = meet(deadline);
     if (!met) return met.error();
     if (!*met) return RangeEnded{.match = Match::apart};
@@ -322,8 +531,18 @@ class Comparer {
   Settings settings_;
   const OwnCopy own_{call_.paths(), call_.meta().resource()};
   ComparedMark mark_;
-  Comparison comparison_;
+  Comparison round_;
+  DataEvidence evidence_;
+  StatementLog applied_{settings_, StatementLog::Source::binary_log, evidence_.cursor};
+  StatementLog received_{settings_, StatementLog::Source::relay_log, evidence_.received};
+  TableProof proof_;
+  DefinitionCheck definitions_;
+  bool are_definitions_due_ = true;  // at first, because a crash does not restore all of them
+  std::uint64_t redefinitions_ = 0;  // counts the pages of the log with such a statement
+  std::string redefined_;            // the definitions that were equal, and no longer are
+  Time next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{}, next_applied_{};
   ComparisonState kept_;
+  bool is_stored_ = true;
   std::int64_t kept_at_ = 0;
   std::optional<LocalServer> here_;
   std::optional<sql::Connection> there_;
@@ -333,17 +552,40 @@ class Comparer {
 
 }  // namespace
 
-ComparisonState ComparedMark::state() const {
+Result<ComparisonState> ComparedMark::state() const {
   const auto kept = text();
+  if (!kept && kept.error().code != Errc::not_found) return kept.error();
   return kept ? parse_comparison(*kept) : ComparisonState{};
 }
 
-Result<void> handle_comparison(agents::Call& call, const Settings& settings) {
+Result<void> handle_comparison(agents::Call& call, const Settings& settings, const ComparisonRole& role,
+                               bool is_new_role) {
   const JobRunner jobs(call);
-  if (jobs.may_be_alive(Job::comparison)) return {};
-  const auto child = jobs.start(Job::comparison, settings,
-                                [](agents::Call& own, Settings& copy) { return Comparer(own, copy).run(); });
+  if (!is_new_role && jobs.may_be_alive(Job::comparison)) return {};
+  const auto child = jobs.start(Job::comparison, settings, [role](agents::Call& own, Settings& copy) {
+    const auto kept = ComparedMark(copy).state();
+    if (!kept) return 1;  // the helper reports that
+    Comparer comparer(own, copy, *kept);
+    return role.is_primary ? comparer.conclude() : comparer.run(role);
+  });
   return child ? Result<void>{} : child.error();
+}
+
+Result<History> with_log_cursor(LocalServer& server, const Settings& settings, Deadline deadline,
+                                const std::function<Result<History>()>& follow) {
+  const ComparedMark mark(settings);
+  const auto before = mark.state();
+  if (!before) return before.error();
+  if (!before->evidence.cursor.file.empty()) return follow();
+  const auto end = end_of_log(server, deadline);
+  if (!end) return end.error().code == Errc::not_found ? follow() : end.error();
+  ComparisonState state = *before;
+  state.evidence.cursor = *end;
+  if (const auto stored = mark.set(to_text(state)); !stored) return stored.error();
+  auto followed = follow();
+  // A rollback resets the log. A cursor from before that costs a needless comparison.
+  if (!followed && followed.error().code == errc::diverged) static_cast<void>(mark.set(to_text(*before)));
+  return followed;
 }
 
 }  // namespace systole::mysql

@@ -2,9 +2,13 @@
 // The process that compares a replica with its primary (see comparison.hpp). It changes no data.
 #pragma once
 
+#include <functional>
+#include <string>
+
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {
@@ -14,10 +18,23 @@ namespace systole::mysql {
 class ComparedMark : public DatadirMark {
  public:
   explicit ComparedMark(const Settings& settings) : DatadirMark(settings, "compared") {}
-  ComparisonState state() const;
+  /// Returns an empty state if there is none.
+  Result<ComparisonState> state() const;
 };
 
-/// Starts the process unless it is running.
-Result<void> handle_comparison(agents::Call& call, const Settings& settings);
+struct ComparisonRole {
+  /// A primary only completes its DataEvidence with what it has applied before its promotion.
+  bool is_primary = false;
+  /// What the primary reports of that DataEvidence. It applies to the database that it was compared with, too.
+  std::string unproven = {}, matched_release = {};
+  bool operator==(const ComparisonRole&) const = default;
+};
+/// Starts the process unless it is running with this role.
+Result<void> handle_comparison(agents::Call& call, const Settings& settings, const ComparisonRole& role,
+                               bool is_new_role);
+
+/// Calls `follow`, and has all statements read that the server applies from then on.
+Result<History> with_log_cursor(LocalServer& server, const Settings& settings, Deadline deadline,
+                                const std::function<Result<History>()>& follow);
 
 }  // namespace systole::mysql

@@ -10,9 +10,6 @@
 namespace systole::mysql {
 namespace {
 
-// A difference must be found this many times in a row, because then the replica is no longer in sync and its database
-// is replaced by a new copy.
-constexpr unsigned suspicions = 3;
 constexpr Duration check_again_after = 1s;
 constexpr Duration range_target = 50ms;
 // Reading fewer than rows_usual takes no less time. So a range is smaller only after the server aborted a larger one.
@@ -23,6 +20,7 @@ constexpr unsigned apart_max = 60, changed_max = 5;
 // The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
 // but for a large one the disk may have to be read completely.
 constexpr std::int64_t rest_min_s = 30, rest_max_s = 86'400, rest_per_round = 99;
+constexpr std::int64_t pass_retry_s = 60, hindrance_shown_after_s = 300;
 
 enum class Kind { number, plain, text, bytes, other };
 
@@ -43,12 +41,6 @@ Kind kind_of(const Column& column) {
   return found == lines.end() ? Kind::other : found->kind;
 }
 
-std::string name_literal(std::string_view name) {
-  std::string all;
-  for (const char c : name) all += fmt::format("{:02X}", static_cast<unsigned char>(c));
-  return fmt::format("_utf8mb4 X'{}'", all);
-}
-
 /// Returns a condition for keys greater (sign '>') or less ('<') than `values`. If the key has several columns, a
 /// condition on the first one precedes the exact condition, because the server uses it to find the range in the index.
 std::string beside(const TableShape& shape, const std::vector<std::string>& values, char sign, bool inclusive) {
@@ -63,7 +55,7 @@ std::string beside(const TableShape& shape, const std::vector<std::string>& valu
 }
 
 std::string from_table(const TableShape& shape) {
-  return shape.name.quoted() + (shape.key.empty() ? "" : " FORCE INDEX (PRIMARY)");
+  return shape.name.quoted() + (shape.key.empty() || !shape.is_primary_key ? "" : " FORCE INDEX (PRIMARY)");
 }
 
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.
@@ -93,8 +85,11 @@ std::optional<std::string> literal_of(const Column& column, const std::string& c
 }  // namespace
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ComparedTable, schema, table)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(LogCursor, file, position, event)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(DataEvidence, cursor, received, unproven, why_unproven, matched_release,
+                                                other_definitions, unread_definitions, inherited)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ComparisonState, finished, rest_until, work_ms, after, rows, left_out,
-                                                obstacle, epoch, confirmed)
+                                                obstacle, epoch, confirmed, evidence)
 
 std::string to_text(const ComparisonState& state) {
   nlohmann::json all = state;
@@ -131,6 +126,12 @@ std::string comparison_words(const ComparisonState& state, std::int64_t now) {
   return text;
 }
 
+Comparison Comparison::urgent(TableSet tables) {
+  Comparison comparison({});
+  comparison.only_ = std::move(tables);
+  return comparison;
+}
+
 void Comparison::under(std::uint64_t epoch) {
   if (epoch == state_.epoch) return;
   state_.epoch = epoch;
@@ -152,11 +153,14 @@ Comparison::Task Comparison::next(std::int64_t now) const {
 void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, const std::vector<ListedTable>& there) {
   state_.obstacle.clear();
   std::map<ComparedTable, std::string> engines;
-  for (const ListedTable& each : here) engines[each.name] = each.engine;
-  for (const ListedTable& each : there)
-    if (!engines.contains(each.name)) return suspect(fmt::format("table {} is missing", each.name.words()));
+  const auto counts = [&](const ListedTable& each) { return only_.empty() || covers(only_, each.name.key()); };
   for (const ListedTable& each : here)
-    if (std::ranges::find(there, each.name, &ListedTable::name) == there.end())
+    if (counts(each)) engines[each.name] = each.engine;
+  for (const ListedTable& each : there)
+    if (counts(each) && !engines.contains(each.name))
+      return suspect(fmt::format("table {} is missing", each.name.words()));
+  for (const ListedTable& each : here)
+    if (counts(each) && std::ranges::find(there, each.name, &ListedTable::name) == there.end())
       return suspect(fmt::format("the primary has no table {}", each.name.words()));
   suspicion_.clear();
   if (!state_.table) {
@@ -167,7 +171,7 @@ void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, 
   for (const auto& [name, engine] : engines) {
     if (const Reading reading = reading_of(engine); reading != Reading::none) {
       tables_.emplace(name, reading);
-    } else if (!state_.table) {
+    } else if (!state_.table && only_.empty()) {
       state_.left_out.push_back(fmt::format("{} ({})", name.words(), engine));
     }
   }
@@ -182,7 +186,7 @@ void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, 
 
 void Comparison::ended(std::int64_t now, const RangeEnded& range) {
   state_.obstacle.clear();
-  const Duration rest = range.took * rest_per_work;
+  const Duration rest = range.took * (only_.empty() ? rest_per_work : 1);
   pause_ = std::min(rest, pause_max);
   state_.work_ms += to_ms(range.work);
   using Match = RangeEnded::Match;
@@ -232,6 +236,7 @@ void Comparison::suspect(std::string what) {
 
 void Comparison::leave_out(std::int64_t now, std::string_view why) {
   state_.left_out.push_back(fmt::format("{} ({})", state_.table->words(), why));
+  if (explains(only_, state_.table->key())) unread_.insert(state_.table->key());
   apart_ = changed_ = 0;
   state_.rows = ComparisonState{}.rows;
   next_table(now);
@@ -251,6 +256,52 @@ void Comparison::finish(std::int64_t now) {
   state_.table.reset();
   state_.after.clear();
   listed_ = false;
+}
+
+TableSet TableProof::unproven() const {
+  TableSet all = waiting_;
+  add_tables(all, current_);
+  add_tables(all, unread_);
+  return all;
+}
+
+void TableProof::advance(std::int64_t now) {
+  if (pass_ && pass_->state().finished != 0) {
+    std::erase_if(unread_, [&](const std::string& key) { return covers(current_, key); });
+    add_tables(unread_, pass_->unread());
+    if (!pass_->unread().empty()) {
+      why_unread_ = pass_->state().left_out.front();
+      retry_at_ = now + pass_retry_s;
+    }
+    if (unread_.empty()) why_unread_.clear();
+    rest_until_ = now + std::clamp<std::int64_t>(now - begun_, 1, pass_retry_s);  // the rounds need time, too
+    current_.clear();
+    pass_.reset();
+  }
+  // A statement is added when it has arrived, and again when it has been applied. The list waits for that.
+  if (pass_ && pass_->state().table && std::exchange(may_grow_, false) && !waiting_.empty()) {
+    add_tables(current_, std::exchange(waiting_, {}));
+    pass_ = Comparison::urgent(current_);
+  }
+  if (pass_ || now < rest_until_) return;
+  current_ = std::exchange(waiting_, {});
+  if (now >= retry_at_) add_tables(current_, unread_);
+  if (!current_.empty()) pass_ = Comparison::urgent(current_);
+  begun_ = now;
+  may_grow_ = true;
+}
+
+void TableProof::attempted(std::int64_t now, const Result<void>& result) {
+  failing_since_ = result ? std::nullopt : std::optional(failing_since_.value_or(now));
+  const bool lasts =
+      !result && (result.error().code == Errc::permission || now - *failing_since_ >= hindrance_shown_after_s);
+  hindrance_ = lasts ? result.error().what : "";
+}
+
+std::string name_literal(std::string_view name) {
+  std::string all;
+  for (const char c : name) all += fmt::format("{:02X}", static_cast<unsigned char>(c));
+  return fmt::format("_utf8mb4 X'{}'", all);
 }
 
 std::string ComparedTable::words() const {
@@ -274,16 +325,21 @@ std::vector<std::string> session_statements() {
   // The last setting ends a transaction whose client is gone. Otherwise it would block an ALTER TABLE.
   // MariaDB runs the comments with M, MySQL those with a version.
   return {"SET NAMES utf8mb4",
-          "SET SESSION sql_mode='', SESSION time_zone='+00:00' /*M! , SESSION max_statement_time=2 */ /*!80000 , "
-          "SESSION max_execution_time=2000 */",
-          "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+          "SET SESSION sql_mode='', SESSION time_zone='+00:00' /*!80030 , SESSION "
+          "show_gipk_in_create_table_and_information_schema=ON */",
+          time_limit_statement(), "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
           "SET SESSION /*M! idle_transaction_timeout=5 */ /*!80000 wait_timeout=60 */"};
 }
 
+std::string time_limit_statement(unsigned seconds) {
+  return fmt::format("SET SESSION /*M! max_statement_time={0} */ /*!80000 max_execution_time={0}000 */", seconds);
+}
+
 std::string list_question() {
-  return "SELECT TABLE_SCHEMA AS s, TABLE_NAME AS t, ENGINE AS e FROM information_schema.TABLES WHERE TABLE_TYPE IN "
-         "('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'systole', 'information_schema', "
-         "'performance_schema')";
+  return fmt::format(
+      "SELECT TABLE_SCHEMA AS s, TABLE_NAME AS t, ENGINE AS e FROM information_schema.TABLES WHERE TABLE_TYPE IN "
+      "('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_SCHEMA NOT IN {}",
+      system_schemas);
 }
 
 std::string columns_question(const ComparedTable& table) {
@@ -295,9 +351,11 @@ std::string columns_question(const ComparedTable& table) {
 
 std::string key_question(const ComparedTable& table) {
   return fmt::format(
-      "SELECT COLUMN_NAME AS n, SUB_PART AS part FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = {} AND "
-      "TABLE_NAME = {} AND INDEX_NAME = 'PRIMARY' ORDER BY SEQ_IN_INDEX",
-      name_literal(table.schema), name_literal(table.table));
+      "SELECT COLUMN_NAME AS n, SUB_PART AS part, INDEX_NAME AS i {0} AND INDEX_NAME = (SELECT INDEX_NAME {0} AND "
+      "NON_UNIQUE = 0 AND INDEX_TYPE = 'BTREE' GROUP BY INDEX_NAME HAVING MAX(NULLABLE) = '' ORDER BY INDEX_NAME <> "
+      "'PRIMARY', INDEX_NAME LIMIT 1) ORDER BY SEQ_IN_INDEX",
+      fmt::format("FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {}",
+                  name_literal(table.schema), name_literal(table.table)));
 }
 
 TableShape shape_of(ComparedTable name, std::vector<Column> columns, const std::vector<std::string>& key) {
@@ -343,7 +401,7 @@ std::string sum_question(const TableShape& shape, const std::vector<std::string>
     if (!column.computed) cells.push_back(hashed(column, hash));
   if (!after.empty()) bounds.push_back(beside(shape, after, '>', false));
   if (!upto.empty()) bounds.push_back(beside(shape, upto, '<', true));
-  return fmt::format("SELECT COUNT(*) AS n, BIT_XOR(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
+  return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
                      fmt::format(fmt::runtime(hash), fmt::format("CONCAT_WS(',', {})", join(cells, ", "))),
                      from_table(shape), bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
 }

@@ -10,21 +10,33 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
+#include "agents/mysql/policy/unproven.hpp"
+#include "common/base/result.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::mysql {
 
-// The SQL statements of the comparison, for MariaDB only. Each runs on both servers, and the answers
+/// A difference must be found this many times in a row, because then the replica is no longer in sync and its database
+/// is replaced by a new copy.
+inline constexpr unsigned suspicions = 3;
+
+// The SQL statements of the comparison. Each runs on both servers, and the answers
 // must be equal. They do not depend on server settings: columns are hashed as bytes, and keys are written as literals
 // in their own character set.
+
+inline constexpr std::string_view system_schemas =
+    "('mysql', 'sys', 'systole', 'information_schema', 'performance_schema')";
+std::string name_literal(std::string_view name);
 
 struct ComparedTable {
   std::string schema, table;
   auto operator<=>(const ComparedTable&) const = default;
   std::string words() const;   // for display: shop.orders
   std::string quoted() const;  // `shop`.`orders`
+  std::string key() const { return table_key(schema, table); }
 };
 
 struct ListedTable {
@@ -49,17 +61,21 @@ struct Column {
 struct TableShape {
   ComparedTable name;
   std::vector<Column> columns;
-  std::vector<Column> key;  // the primary key; empty if it cannot delimit ranges
+  std::vector<Column> key;  // a unique key; empty if it cannot delimit ranges
+  bool is_primary_key = true;
 };
 
 /// Statements to run first on each connection, one at a time.
 std::vector<std::string> session_statements();
+/// Sets after how long the server aborts a query.
+std::string time_limit_statement(unsigned seconds = 2);
 
 /// Returns columns s, t and e (schema, table, engine) of all user tables.
 std::string list_question();
 /// Returns columns n, d, c and x (name, type, character set, generated), in the table's order.
 std::string columns_question(const ComparedTable& table);
-/// Returns columns n and part (name, prefix length or "" for the whole column), in the key's order.
+/// Returns columns n, part and i (name, prefix length or "" for the whole column, index), in the order of the primary
+/// key, or else of a unique one without NULL.
 std::string key_question(const ComparedTable& table);
 /// Combines the answers to the last two.
 TableShape shape_of(ComparedTable name, std::vector<Column> columns, const std::vector<std::string>& key);
@@ -73,6 +89,28 @@ std::optional<std::vector<std::string>> literals_of(const TableShape& shape, con
 std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
                          const std::vector<std::string>& upto, std::string_view hash = "MD5({})");
 
+/// A place in this server's binary log or relay log.
+struct LogCursor {
+  std::string file = {};
+  std::uint64_t position = 0;
+  std::uint32_t event = 0;  // the fingerprint of the event there; 0: it has not been read
+  bool operator==(const LogCursor&) const = default;
+};
+
+/// What is known beside the rounds. It is stored as a whole, so each statement is either after the cursor, or has its
+/// tables in `unproven`, or they have been compared.
+struct DataEvidence {
+  LogCursor cursor = {};    // in the binary log; none while the server is the primary
+  LogCursor received = {};  // in the relay log
+  TableSet unproven = {};
+  std::string why_unproven = {};        // "": their comparison is under way
+  std::string matched_release = {};     // with which all definitions were equal to those of the other server
+  std::string other_definitions = {};   // that differ, and may always have
+  std::string unread_definitions = {};  // that were left out, with the reason
+  std::string inherited = {};           // what was last taken over from a primary's report
+  bool operator==(const DataEvidence&) const = default;
+};
+
 /// The state that is kept in the datadir. A new copy of the database starts without it.
 struct ComparisonState {
   std::int64_t finished = 0;                // end of the last round without a difference, in seconds since 1970
@@ -85,6 +123,7 @@ struct ComparisonState {
   std::string obstacle = {};                // why nothing can be compared now
   std::uint64_t epoch = 0;                  // of the primary record; each primary has another one
   bool confirmed = false;                   // a round without a difference has ended in this epoch
+  DataEvidence evidence = {};
   /// Whether there is nothing to report but the time of the last complete round.
   bool is_plain() const { return finished != 0 && !table && left_out.empty() && obstacle.empty(); }
   bool operator==(const ComparisonState&) const = default;
@@ -114,6 +153,8 @@ struct RangeEnded {
 class Comparison {
  public:
   explicit Comparison(ComparisonState kept) : state_(std::move(kept)) {}
+  /// Returns a comparison of only these tables, with shorter pauses.
+  static Comparison urgent(TableSet tables);
 
   struct Rest {};  // nothing to do until the next round
   struct List {};  // the result goes to listed()
@@ -142,6 +183,8 @@ class Comparison {
   /// the primary. Otherwise the replica may have rows that the primary lacks.
   bool primary_is_right() const { return state_.confirmed; }
   const ComparisonState& state() const { return state_; }
+  /// The tables that an urgent comparison has failed to read.
+  const TableSet& unread() const { return unread_; }
 
  private:
   void suspect(std::string what);
@@ -155,6 +198,32 @@ class Comparison {
   std::string suspicion_, difference_;
   unsigned suspected_ = 0, apart_ = 0, changed_ = 0;
   Duration pause_{};
+  TableSet only_, unread_;  // of an urgent comparison
+};
+
+/// Keeps the unproven tables, and compares them in passes. A statement during a pass leads to another pass.
+class TableProof {
+ public:
+  void add(const TableSet& tables) { add_tables(waiting_, tables); }
+  TableSet unproven() const;
+  /// Returns why they stay unproven; "" if that will end by itself.
+  const std::string& obstacle() const { return hindrance_.empty() ? why_unread_ : hindrance_; }
+
+  /// Ends a pass that is complete, and begins one that is due. Call this only after all of the log has been added: a
+  /// table may have been equal only because it was renamed.
+  void advance(std::int64_t now);
+  /// Returns nullptr between the passes.
+  Comparison* pass() { return pass_ ? &*pass_ : nullptr; }
+  /// Takes the result of an attempt to read the log and to continue the pass.
+  void attempted(std::int64_t now, const Result<void>& result);
+
+ private:
+  TableSet waiting_, current_, unread_;
+  std::optional<Comparison> pass_;
+  bool may_grow_ = false;  // the pass has not compared any rows yet
+  std::int64_t begun_ = 0, rest_until_ = 0, retry_at_ = 0;
+  std::optional<std::int64_t> failing_since_;
+  std::string hindrance_, why_unread_;
 };
 
 }  // namespace systole::mysql

@@ -93,7 +93,10 @@ bool says_other_data(unsigned sql_errno) {
   // name, or a prepared one is missing; the directory of a new schema exists.
   constexpr std::array<unsigned, 25> all{1007, 1008, 1032, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1451, 1452,
                                          1535, 1586, 1677, 1761, 1762, 1133, 1141, 1396, 1950, 1440, 1397, 3678};
-  return std::ranges::find(all, sql_errno) != all.end();
+  // The same for a database, view, routine, trigger, event, role or grant; on MySQL, a column has another type.
+  constexpr std::array<unsigned, 15> definitions{1049, 1347, 4092, 1304, 1305, 1359, 1360, 1537,
+                                                 1539, 1959, 3523, 1147, 1403, 1410, 13146};
+  return std::ranges::count(all, sql_errno) + std::ranges::count(definitions, sql_errno) > 0;
 }
 
 Verdict judge(const Facts& facts, const Limits& limits) {

@@ -295,6 +295,9 @@ class RequestSteps {
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
     if (!facts_.objection->empty()) return fail(*facts_.objection + how_to_skip());
+    if (!unproven_words(database_, request_.node).empty())
+      return wait(fmt::format("tables on {} have not been compared since a statement changed them{}", request_.node,
+                              how_to_skip()));
     request_.skips_checks = true;
     const auto target = switch_target(database_, "", request_.node);
     return enter(target ? switching() : Stage::waiting, request_.node);

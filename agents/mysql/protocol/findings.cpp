@@ -7,6 +7,7 @@
 
 #include "agents/mysql/protocol/takeover.hpp"
 #include "agents/mysql/protocol/unit_summary.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -103,6 +104,27 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
   return all;
 }
 
+std::string unproven_words(const DatabaseFacts& facts, const std::string& node) {
+  const auto reported = facts.reports.find(node);
+  if (reported == facts.reports.end() || node == facts.record.primary) return {};
+  const DataReport& data = reported->second.checks.data;
+  if (data.unproven.empty() && data.why_unproven.empty()) return {};
+  std::vector<std::string> tables = split(data.unproven, ',');
+  if (std::erase_if(tables, [](const std::string& key) { return key.size() <= 1; }) > 0 || tables.empty())
+    tables.emplace_back(tables.empty() ? "any table" : "and more");
+  return fmt::format("a statement may have given other rows on {} than on the primary, in {}", node,
+                     join(tables, ", "));
+}
+
+std::vector<std::string> comparisons_under_way(const DatabaseFacts& facts) {
+  std::vector<std::string> all;
+  for (const auto& [node, report] : facts.reports)
+    if (const std::string words = unproven_words(facts, node);
+        !words.empty() && report.checks.data.why_unproven.empty())
+      all.push_back(words + ". The cluster is comparing them; no action is needed");
+  return all;
+}
+
 std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource) {
   std::vector<std::string> all = client_findings(facts, resource);
   if (const std::string tables = uncovered_tables(facts); !tables.empty()) all.push_back(uncovered_words(tables));
@@ -114,6 +136,12 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
           fmt::format("applications would meet other settings on {} than on the primary: {}. 'systole mysql check {}' "
                       "shows the values",
                       node, report.checks.other_settings, resource));
+    if (const DataReport& data = report.checks.data; !data.why_unproven.empty() && node != facts.record.primary)
+      all.push_back(fmt::format("{}. They cannot be compared: {}. Correct that, or run {}", unproven_words(facts, node),
+                                data.why_unproven, reseed_command(resource, node)));
+    if (!report.checks.data.other_definitions.empty())
+      all.push_back(fmt::format("these definitions on {} differ from the primary's: {}. Make them equal, or run {}",
+                                node, report.checks.data.other_definitions, reseed_command(resource, node)));
     if (!report.checks.unchecked.empty())
       all.push_back(
           fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, report.checks.unchecked, resource));

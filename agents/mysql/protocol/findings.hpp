@@ -57,6 +57,13 @@ struct Capacity {
   bool operator==(const Capacity&) const = default;
 };
 
+/// What a node publishes of its DataEvidence (policy/comparison.hpp). That of a primary is from before its promotion.
+struct DataReport {
+  std::string unproven = {};  // see report_of_tables()
+  std::string why_unproven = {}, matched_release = {}, other_definitions = {};
+  bool operator==(const DataReport&) const = default;
+};
+
 /// What a node publishes about its checks, besides Report::uncovered.
 struct CheckReport {
   std::string keyless = {};         // replica: the large tables without a primary key
@@ -65,6 +72,7 @@ struct CheckReport {
   std::string unit = {};            // the text of a UnitSummary
   Capacity capacity = {};
   ClientReport clients = {};
+  DataReport data = {};
   bool operator==(const CheckReport&) const = default;
 };
 
@@ -78,6 +86,10 @@ std::string uncovered_words(std::string_view tables);
 /// Compares each replica with the primary. Less than half of its processors or buffer pool is a note; a quarter or less
 /// is serious on the replica in sync.
 std::vector<Finding> check_replicas(const DatabaseFacts& facts);
+/// Says which tables of this replica have yet to be compared, as a clause; "" if none.
+std::string unproven_words(const DatabaseFacts& facts, const std::string& node);
+/// Returns that clause for each replica that needs no help to compare them.
+std::vector<std::string> comparisons_under_way(const DatabaseFacts& facts);
 /// Returns a sentence for each serious finding that the nodes have published.
 std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource);
 

@@ -68,7 +68,7 @@ inline constexpr std::array job_table = [] {
       {Job::start_watch, "start-watch", {stopping, stopped}},
       {Job::repair, "repair", {unresponsive, replica, detached}, 48h},
       {Job::replacement, "replacement", {starting, stopping, stopped}, 48h},
-      {Job::comparison, "comparison", {unresponsive, replica, detached}},
+      {Job::comparison, "comparison", {unresponsive, primary, replica, detached}},
       {Job::removal, "removal", {reloading, unresponsive, primary, replica, detached}, 24h},
       {Job::donor, "donor", {changing_role, reloading, unresponsive, primary, replica, detached}, 24h},
       {Job::proxy, "proxy", {starting, changing_role, reloading, stopping, unresponsive, replica, detached}},

@@ -45,6 +45,10 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("id", report.identity);
   field("compared", report.compared);
   field("omits", report.omitted);
+  field("unproven", report.checks.data.unproven);
+  field("why-unproven", report.checks.data.why_unproven);
+  field("matched", report.checks.data.matched_release);
+  field("definitions", report.checks.data.other_definitions);
   field("uncovered", report.uncovered);
   field("keyless", report.checks.keyless);
   field("unchecked", report.checks.unchecked);

@@ -384,7 +384,7 @@ std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
   std::vector<std::string> all;
   for (const auto& [node, report] : facts.reports)
     if (!report.omitted.empty())
-      all.push_back(fmt::format("Some tables on {} are not compared with those of the primary and may differ: {}.",
+      all.push_back(fmt::format("Some objects on {} are not compared with those of the primary and may differ: {}.",
                                 node, report.omitted));
   return all;
 }

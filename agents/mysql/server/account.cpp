@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "agents/mysql/server/definitions.hpp"
 #include "common/base/text.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
@@ -176,13 +177,19 @@ Result<std::vector<std::string>> possible_passwords(const std::string& resource,
 
 std::vector<std::string> replication_rights(std::string_view account, const Dialect& dialect) {
   // SELECT is for comparing the databases; an account that reads the binary log sees all writes anyway.
-  return {fmt::format("GRANT SELECT, PROCESS, REPLICATION SLAVE, {} ON *.* TO {}", dialect[Phrase::replica_rights],
-                      account),
-          "CREATE DATABASE IF NOT EXISTS systole",
-          "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6)) ENGINE=InnoDB "
-          "COMMENT='Systole checks with it that clients can write'",
-          "INSERT IGNORE INTO systole.canary (id) VALUES (1)",
-          fmt::format("GRANT SELECT, UPDATE (written) ON systole.canary TO {}", account)};
+  return {
+      fmt::format("GRANT SELECT, PROCESS, REPLICATION SLAVE, {} ON *.* TO {}", dialect[Phrase::replica_rights],
+                  account),
+      "CREATE DATABASE IF NOT EXISTS systole",
+      "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6)) ENGINE=InnoDB "
+      "COMMENT='Systole checks with it that clients can write'",
+      "INSERT IGNORE INTO systole.canary (id) VALUES (1)",
+      fmt::format("DROP PROCEDURE IF EXISTS {}", definitions_procedure),
+      fmt::format(
+          "CREATE PROCEDURE {}() READS SQL DATA SQL SECURITY DEFINER COMMENT 'Systole compares replicas with it' {}",
+          definitions_procedure, guarded_definitions_question(dialect.product())),
+      fmt::format("GRANT EXECUTE ON systole.* TO {}", account),
+      fmt::format("GRANT SELECT, UPDATE (written) ON systole.canary TO {}", account)};
 }
 
 }  // namespace systole::mysql

@@ -10,10 +10,10 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdlib>
-#include <filesystem>
 #include <utility>
 
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
@@ -52,12 +52,6 @@ std::optional<int> number_of(std::string_view name, std::string_view names) {
   const std::vector<std::string> all = words(names);
   const auto found = std::ranges::find(all, name);
   return found == all.end() ? std::nullopt : std::optional(static_cast<int>(found - all.begin()));
-}
-
-std::string without_links(const std::string& path) {
-  std::error_code failed;
-  const std::string real = std::filesystem::weakly_canonical(path, failed).string();
-  return failed ? path : real;
 }
 
 /// Splits each line at its first '='. Leaves out comments, and joins lines that end with a backslash.
@@ -109,7 +103,7 @@ Result<std::vector<std::string>> unit_files(const std::string& unit, const std::
   std::map<std::string, std::string> paths;  // by the name of the drop-in
   for (const std::string& name : names)
     for (const char* const folder : unit_folders) {
-      const std::string path = fmt::format("{}{}/{}", root, folder, name), real = without_links(path);
+      const std::string path = fmt::format("{}{}/{}", root, folder, name), real = real_path(path);
       if (may_exist(path) && real != "/dev/null") paths.try_emplace("", real);
       const auto drop_ins = list_folder(path + ".d");
       if (!drop_ins) return drop_ins.error();
@@ -119,7 +113,7 @@ Result<std::vector<std::string>> unit_files(const std::string& unit, const std::
     }
   std::vector<std::string> all;
   for (const auto& [name, path] : paths)
-    if (may_exist(path) && without_links(path) != "/dev/null") all.push_back(path);
+    if (may_exist(path) && real_path(path) != "/dev/null") all.push_back(path);
   return all;
 }
 
@@ -192,7 +186,7 @@ bool apply_limit(const std::string& name, const std::vector<Assignment>& all, Ex
 /// Of two rules for one path, the stricter one applies.
 void add_mount(ExecContext& context, const std::string& path, Mount::Kind kind, const std::string& source = "") {
   if (!path.starts_with('/')) return;
-  Mount& mount = context.mounts[without_links(path)];
+  Mount& mount = context.mounts[real_path(path)];
   mount.kind = std::max(mount.kind, kind);
   if (mount.source.empty() || !source.empty()) mount.source = source.empty() ? path : source;
 }
@@ -275,7 +269,7 @@ Result<void> read_environment(Directives& all, const Settings& settings, const s
 /// Returns "" if the zone has no name.
 std::string zone_of_machine(const std::string& root) {
   const std::string path = root + "/etc/localtime";
-  const std::string zone = between(without_links(path) + "\n", "/zoneinfo/", "\n").value_or("");
+  const std::string zone = between(real_path(path) + "\n", "/zoneinfo/", "\n").value_or("");
   return zone == "Etc/UTC" || !may_exist(path) ? "UTC" : zone;
 }
 
@@ -298,7 +292,7 @@ Result<std::string> private_folder_in(const std::string& parent, const std::stri
 
 /// The agent chooses some of the server's places, which the unit's author could not know.
 void keep_writable(ExecContext& context, const std::string& folder) {
-  const std::string real = without_links(folder);
+  const std::string real = real_path(folder);
   std::string above = real;
   while (above.size() > 1 && !context.mounts.contains(above)) above = folder_of(above);
   if (above != real && context.mounts.contains(above) && context.mounts.at(above).kind == Mount::Kind::read_only)

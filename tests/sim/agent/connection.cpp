@@ -54,7 +54,8 @@ sql::Reply Session::query(const std::string& statement, Time deadline, Duration 
   Text text = statement;
   if (mentions(text.substr(0, 20), "SET STATEMENT"))
     text.remove_prefix(text.find_first_not_of("*/ ", text.find(" FOR ") + 5));
-  const bool reads = text.starts_with("SELECT") || text.starts_with("SHOW") || text.starts_with("CHECK");
+  const bool reads =
+      text.starts_with("SELECT") || text.starts_with("SHOW") || text.starts_with("CHECK") || text.starts_with("CALL");
   const bool is_routine = reads || process_.name() == "worker" || process_.name() == "comparison";
   sql::Reply reply = process_.call(Process::Port::host, is_routine ? kind_of_read() : "a statement", deadline, [&] {
     if (const auto ready = await(State::idle, [] { return true; }); !ready) return sql::Reply(ready.error());
@@ -116,6 +117,10 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
 Reply Connection::query(const std::string& statement, Deadline deadline, Duration pause,
                         const std::function<void()>& meanwhile) {
   return mysql_->query(statement, deadline.at(), pause, meanwhile);
+}
+
+Reply Connection::script(const std::string& statements, Deadline deadline) {
+  return query(statements, deadline);
 }
 
 Result<void> Connection::send(const std::string& statement, Deadline) {

@@ -93,7 +93,11 @@ sql::Reply Session::answer(Text query) {
   if (query == "SHOW GLOBAL VARIABLES" || query.starts_with("SELECT PLUGIN_NAME") ||
       query.starts_with("SELECT 'offsets'"))
     return one_row({{"name", "any"}, {"value", "the same on all servers"}});
-  if (query == "SHOW MASTER STATUS") return one_row({{"File", "mysql-bin.000001"}});
+  if (query == "SHOW MASTER STATUS")
+    return one_row({{"File", "mysql-bin.000001"}, {"Position", number(server_.log.size())}});
+  if (query.starts_with("SELECT name, SUM(part)") || query.starts_with("CALL"))
+    return one_row({{"name", "table shop.orders"}, {"sum", "1"}});
+  if (query.starts_with("SHOW RELAYLOG EVENTS")) return sql::Table{};
   if (query.starts_with("SELECT VARIABLE_VALUE") && mentions(query, "slave_status"))
     return one_value(server_.receiver.acks ? "ON" : "OFF");
   if (auto table = read_sessions(query)) return std::move(*table);
@@ -301,8 +305,14 @@ std::optional<sql::Reply> Session::read_data(Text query) {
   }
   if (query.starts_with("SHOW BINLOG EVENTS")) {
     sql::Table events;
-    for (auto at = parse_int<std::size_t>(between(query, " FROM ", " ").value()).value(); at < log.size(); ++at)
-      add_row(events, {{"Event_type", "Gtid"}, {"Info", "BEGIN GTID " + to_string(gtid_of(log[at]))}});
+    for (auto at = parse_int<std::size_t>(between(query, " FROM ", " ").value()).value(); at < log.size(); ++at) {
+      add_row(events, {{"Pos", number(at)},
+
+                       {"Event_type", "Gtid"},
+                       {"Info", "BEGIN GTID " + to_string(gtid_of(log[at]))}});
+      if (log[at].kind == Trx::Kind::definition)
+        add_row(events, {{"", number(at)}, {"", "Query"}, {"", "ALTER TABLE shop.orders MODIFY id BIGINT"}});
+    }
     return events;
   }
   if (query.starts_with("SELECT MASTER_GTID_WAIT")) {
@@ -312,7 +322,7 @@ std::optional<sql::Reply> Session::read_data(Text query) {
         await(State::idle, [&] { return contains(server_.replicated, wanted) || process_.now() > end; });
     return waited ? sql::Reply(one_value(contains(server_.replicated, wanted) ? "0" : "-1")) : waited.error();
   }
-  if (query.starts_with("SELECT COUNT(*) AS n, BIT_XOR")) {
+  if (query.starts_with("SELECT COUNT(*) AS n, SUM")) {
     std::uint64_t sum = 0;
     for (const Trx& trx : log.first(std::min(snapshot_, log.size()))) sum += trx.id * trx.id;
     world_.count("table compared");

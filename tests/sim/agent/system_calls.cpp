@@ -67,6 +67,10 @@ int __wrap_ppoll(pollfd*, nfds_t count, const timespec* span, const sigset_t*) {
   return 0;
 }
 
+int __wrap_inotify_init1(int) {
+  return failed_with(EMFILE);
+}
+
 int __wrap_setitimer(int, const itimerval* timer, itimerval*) {
   current->set_alarm(timer->it_value.tv_sec * 1s + timer->it_value.tv_usec * 1us);
   return 0;

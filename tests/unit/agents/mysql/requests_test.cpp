@@ -36,6 +36,7 @@ TEST_F(AdminRequests, switch_only_after_the_check_has_passed) {
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));
   EXPECT_EQ(step_while_healthy(), Stage::checking);
   facts.objection = "";
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 streams unproven=shop.orders"), Stage::checking);
   EXPECT_EQ(step_while_healthy(), Stage::switching);
   EXPECT_EQ(request.node, "n2");
   EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 3.1", "replica 4.0"), Stage::switching) << "n2 is not writable yet";

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/policy/unproven.hpp"
+
+#include <algorithm>
+#include <initializer_list>
+#include <vector>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr std::size_t unproven_max = 100, name_bytes_max = 64, reported_bytes_max = 240, tokens_max = 1'000'000;
+
+bool is_plain_letter(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '$';
+}
+
+std::string key_part(std::string_view name) {
+  std::string key;
+  for (const char c : lower(name))
+    if (is_plain_letter(c) || c == '-')
+      key += c;
+    else if (!key.ends_with('?'))
+      key += '?';
+  return key.substr(0, name_bytes_max);
+}
+
+/// Returns the length of the comment that begins the text; 0 if there is none. The server runs what is in /*! … */, so
+/// of such a comment only the beginning and the end count.
+std::size_t comment_length(std::string_view text) {
+  if (text.starts_with("/*!") || text.starts_with("/*M!"))
+    return text.find_first_not_of("0123456789", text.find('!') + 1);
+  if (text.starts_with("/*")) return std::min(text.find("*/", 2), text.size()) + 2;
+  if (text.starts_with("*/") && !text.starts_with("*/*")) return 2;
+  const bool has_dashes = text.starts_with("--") && text.size() > 2 && static_cast<unsigned char>(text[2]) <= ' ';
+  return has_dashes || text.starts_with('#') ? text.find('\n') : 0;
+}
+
+std::size_t token_length(std::string_view text) {
+  const char first = text.front();
+  if (first == '`' || first == '"' || first == '\'') {
+    for (std::size_t at = 1; at < text.size(); ++at) {
+      if (text[at] == first && !text.substr(at + 1).starts_with(first)) return at + 1;
+      if (text[at] == first || (text[at] == '\\' && first != '`')) ++at;
+    }
+    return text.size();
+  }
+  const auto is_letter = [](char c) { return is_plain_letter(c) || c == '?' || (c & 0x80) != 0; };
+  return std::max<std::size_t>(1, static_cast<std::size_t>(std::ranges::find_if_not(text, is_letter) - text.begin()));
+}
+
+/// Quoted names and strings keep their quotes, so that they are never taken for keywords.
+std::vector<std::string_view> sql_tokens(std::string_view text) {
+  std::vector<std::string_view> all;
+  while (!text.empty() && all.size() < tokens_max) {
+    std::size_t length = static_cast<unsigned char>(text.front()) <= ' ' ? 1 : comment_length(text);
+    if (length == 0) length = all.emplace_back(text.substr(0, token_length(text))).size();
+    text.remove_prefix(std::min(length, text.size()));
+  }
+  return all;
+}
+
+class StatementReader {
+ public:
+  StatementReader(std::string_view text, StatementEffects& effects, const TableSet& unproven, const TableSet& indirect)
+      : text_(text), tokens_(sql_tokens(text)), effects_(effects), unproven_(unproven), indirect_(indirect) {}
+
+  void read() {
+    skip_context();
+    if (at_ >= tokens_.size() || take({"begin", "commit", "rollback", "savepoint", "release", "xa"})) return;
+    if (take({"flush", "optimize", "truncate"}) || (is(at_, {"analyze"}) && is(at_ + 1, {"table", "tables"}))) return;
+    if (!is(at_, {"create", "alter", "rename", "repair", "drop", "grant", "revoke", "set"})) return read_write();
+
+    effects_.redefines = true;
+    const std::size_t verb = at_++;
+    while (take({"or", "replace", "temporary", "online", "ignore"})) continue;
+    if (!take({"table", "tables"})) return;
+    while (take({"if", "not", "exists"})) continue;
+    if (is(verb, {"create"}) && has_query()) add_written(name_at(at_));
+    if (is(verb, {"alter"})) read_alter();
+    if (is(verb, {"rename"})) pass_on(names_after({",", "to"}));
+    if (is(verb, {"repair"})) add(names_after({","}));
+  }
+
+ private:
+  using Words = std::initializer_list<std::string_view>;
+
+  std::string_view token(std::size_t at) const { return at < tokens_.size() ? tokens_[at] : ""; }
+
+  bool is(std::size_t at, Words words) const {
+    return std::ranges::any_of(words, [&](std::string_view word) {
+      return token(at).size() == word.size() && starts_with_ignoring_case(token(at), word);
+    });
+  }
+
+  bool take(Words words) { return is(at_, words) && ++at_ != 0; }
+
+  std::string_view unquoted(std::size_t at) const {
+    const std::string_view word = token(at);
+    return word.starts_with('`') || word.starts_with('"') ? word.substr(1, word.size() - 2) : word;
+  }
+
+  std::string name_at(std::size_t at) const {
+    if (is(at, {"."})) return table_key(schema_, unquoted(at + 1));
+    return is(at + 1, {"."}) ? table_key(unquoted(at), unquoted(at + 2)) : table_key(schema_, unquoted(at));
+  }
+
+  std::size_t after_name() const { return at_ + (is(at_ + 1, {"."}) ? 3 : 1); }
+
+  /// Returns the next name, and each later one that follows one of the words.
+  TableSet names_after(Words words) const {
+    TableSet all{name_at(at_)};
+    for (std::size_t at = at_; at < tokens_.size(); ++at)
+      if (is(at, words)) all.insert(name_at(at + 1));
+    return all;
+  }
+
+  /// Skips "use `shop`;", "set foreign_key_checks=1;" and "SET STATEMENT … FOR".
+  void skip_context() {
+    while (is(at_, {"use", "set"}) && !is(at_ + 1, {"password", "default"})) {
+      if (take({"use"})) schema_ = unquoted(at_);
+      while (at_ < tokens_.size() && !take({";", "for"})) ++at_;
+    }
+  }
+
+  /// In row format, CREATE TABLE is logged without its query.
+  bool has_query() const {
+    for (std::size_t at = at_; at < tokens_.size(); ++at)
+      if (is(at, {"select", "table"}) || (is(at, {"values"}) && is(at + 1, {"(", "row"}))) return true;
+    return false;
+  }
+
+  void read_alter() {
+    if (!keeps_values()) add({name_at(at_)});
+    TableSet tables = names_after({"table"});  // a partition is exchanged or converted
+    for (std::size_t at = at_; at < tokens_.size(); ++at)
+      if (is(at, {"rename"}) && !is(at + 1, {"column", "index", "key"}))
+        tables.insert(name_at(at + (is(at + 1, {"to", "as", "="}) ? 2 : 1)));
+    pass_on(tables);
+  }
+
+  bool is_constant(std::size_t at) const {
+    if (is(at, {"-", "b", "x"})) ++at;
+    return is(at, {"null", "true", "false"}) || token(at).find_first_of("'\"0123456789") == 0;
+  }
+
+  /// Returns whether an ALTER TABLE only removes or renames something, or adds an index or a column with a constant.
+  bool keeps_values() const {
+    // Where such a string ends depends on sql_mode.
+    if (text_.find("\\'") != text_.npos || text_.find("\\\"") != text_.npos) return false;
+    int depth = 0;
+    for (std::size_t at = 0; at < tokens_.size(); ++at) {
+      if (is(at, {"ignore", "serial", "timestamp", "as", "versioning", "engine"})) return false;
+      if (is(at, {"auto_increment"}) && !is(at + 1, {"="})) return false;
+      if (is(at, {"default"}) && !is(at - 1, {"drop", "="}) && !is_constant(at + 1)) return false;
+      const bool begins_clause = at == after_name() || (at > at_ && depth == 0 && is(at - 1, {","}));
+      if (begins_clause && !is(at, {"add", "drop", "alter", "rename", "disable", "enable", "comment", "algorithm",
+                                    "lock", "force", "auto_increment", "truncate", "analyze", "optimize"}))
+        return false;
+      depth += is(at, {"("}) - is(at, {")"});
+    }
+    return true;
+  }
+
+  void read_write() {
+    const bool inserts = is(at_, {"insert", "replace", "load"});
+    if (!take({"insert", "replace", "load", "update", "delete"})) return add({any_table});
+    if (is(at_ - 1, {"load"}))
+      while (at_ < tokens_.size() && !take({"table"})) ++at_;
+    while (take({"low_priority", "high_priority", "delayed", "ignore", "into", "from"})) continue;
+    const bool has_one_table = inserts || is(after_name(), {"set", "where", "order", "limit", ""});
+    add_written(has_one_table ? name_at(at_) : any_table);
+  }
+
+  void add_written(const std::string& table) {
+    effects_.writes = true;
+    bool reaches_others = tokens_.size() == tokens_max;
+    for (std::size_t at = at_; at < tokens_.size() && !indirect_.empty(); ++at)
+      reaches_others = reaches_others || indirect_.contains(name_at(at));
+    add({reaches_others ? any_table : table});
+  }
+
+  /// Rows may have moved between these tables.
+  void pass_on(const TableSet& tables) {
+    const auto is_unproven = [&](const auto& key) { return covers(unproven_, key) || covers(effects_.tables, key); };
+    if (tables.size() > 1 && std::ranges::any_of(tables, is_unproven)) add(tables);
+  }
+
+  void add(TableSet tables) {
+    std::erase_if(tables, [](const std::string& key) {
+      return key.starts_with("mysql.") || key.starts_with("sys.") || key.starts_with("systole.");
+    });
+    add_tables(effects_.tables, tables);
+  }
+
+  const std::string_view text_;
+  const std::vector<std::string_view> tokens_;
+  StatementEffects& effects_;
+  const TableSet &unproven_, &indirect_;
+  std::size_t at_ = 0;
+  std::string_view schema_;
+};
+
+}  // namespace
+
+std::string table_key(std::string_view schema, std::string_view table) {
+  return key_part(schema) + "." + key_part(table);
+}
+
+bool covers(const TableSet& unproven, const std::string& key) {
+  return explains(unproven, key) || unproven.contains(unread_log);
+}
+
+bool explains(const TableSet& unproven, const std::string& key) {
+  return unproven.contains(key) || unproven.contains(any_table);
+}
+
+void add_tables(TableSet& to, const TableSet& more) {
+  to.insert(more.begin(), more.end());
+  if (to.size() > unproven_max || to.contains(any_table)) to = {any_table};
+}
+
+std::string report_of_tables(const TableSet& tables) {
+  std::string text = join({tables.begin(), tables.end()}, ",");
+  return text.size() <= reported_bytes_max ? text : text.substr(0, text.rfind(',', reported_bytes_max) + 1) + any_table;
+}
+
+TableSet tables_in_report(std::string_view text) {
+  TableSet all;
+  for (const std::string& key : split(text, ','))
+    if (!key.empty()) add_tables(all, {key});
+  return all;
+}
+
+void add_effects(StatementEffects& effects, std::string_view statement, const TableSet& unproven,
+                 const TableSet& indirect) {
+  StatementReader(statement, effects, unproven, indirect).read();
+}
+
+std::uint32_t text_fingerprint(std::string_view text) {
+  std::uint32_t hash = 2166136261U;  // FNV-1a
+  for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
+  return std::max(hash, 1U);
+}
+
+}  // namespace systole::mysql

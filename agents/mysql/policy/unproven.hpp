@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A replica runs some statements again, instead of receiving their rows, and may get another result. Their tables are
+// unproven until they have been compared (ADR 76). Every statement counts unless it is known to be harmless. Pure.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace systole::mysql {
+
+/// Has results of table_key(), and the two words below.
+using TableSet = std::set<std::string>;
+inline constexpr const char* any_table = "*";   // a statement may have changed tables that it does not name
+inline constexpr const char* unread_log = "?";  // it is unknown which statements have run
+
+/// Returns "schema.table" in a form that depends neither on case nor on a character set. Tables may share a key.
+std::string table_key(std::string_view schema, std::string_view table);
+/// Returns whether the table must be compared.
+bool covers(const TableSet& unproven, const std::string& key);
+/// Returns whether a statement is known that can have made the table differ.
+bool explains(const TableSet& unproven, const std::string& key);
+/// Adds tables. Too many are replaced by any_table.
+void add_tables(TableSet& to, const TableSet& more);
+
+/// Returns the text for a report. If the tables do not fit into it, it has some of them and any_table.
+std::string report_of_tables(const TableSet& tables);
+TableSet tables_in_report(std::string_view text);
+
+struct StatementEffects {
+  TableSet tables = {};    // that have become unproven
+  bool redefines = false;  // a definition or an account may have changed
+  bool writes = false;     // rows were written by a statement, so `indirect` matters
+};
+/// Adds the effects of a statement as SHOW BINLOG EVENTS prints it: "use `shop`; ALTER …". `unproven` passes on to the
+/// new names of tables. `indirect` has the views, functions and tables with triggers, which can change other tables.
+void add_effects(StatementEffects& effects, std::string_view statement, const TableSet& unproven,
+                 const TableSet& indirect);
+
+/// Returns a hash that is never 0, and is the same in every process.
+std::uint32_t text_fingerprint(std::string_view text);
+
+}  // namespace systole::mysql

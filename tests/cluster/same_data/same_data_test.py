@@ -1,0 +1,248 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A replica that has the whole log can still have other rows or definitions. The cluster finds that at once and repairs
+it, but never copies a database that is equal.
+
+usage: same_data_test.py BUILD_FOLDER [unittest's arguments]"""
+import contextlib
+import json
+import os
+import re
+import unittest
+
+from harness.cluster import VIP
+from harness.debian import BareMachines
+from harness.mariadb import MARIADB
+from harness.programs import build_folder
+from harness.sql_session import Session
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+PATIENCE = 120  # s; a fourth copy in a row waits for a minute
+NODES = ("n1", "n2")
+MIGRATION = """CREATE TABLE parent (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(20) DEFAULT 'grün',
+  at TIMESTAMP NULL, price FLOAT DEFAULT 1.1, doc JSON, twice FLOAT AS (price * 2),
+  KEY (name), FULLTEXT (name), CHECK (price > 0));
+CREATE TABLE child (id INT NOT NULL UNIQUE, a INT, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
+CREATE TABLE parts (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 2;
+INSERT INTO parent (id) VALUES (1), (2); INSERT INTO child VALUES (1, 1);
+BEGIN; INSERT INTO parent () VALUES (); ROLLBACK;
+CREATE TABLE saved SELECT *, NOW() AS n, 1.5 AS d, 'x' AS s, NULL AS z, 1e0 AS f, price > 1 AS b, DATE(at) AS day
+  FROM parent;
+CREATE TEMPORARY TABLE scratch (a INT DEFAULT 1, b TEXT, KEY (a)); CREATE TABLE alike LIKE scratch;
+CREATE VIEW names AS SELECT *, 1 / 3, CONCAT(name, 'ü') AS c FROM parent;
+ALTER VIEW names AS SELECT name, 'ü' FROM parent;
+CREATE TRIGGER stamp BEFORE INSERT ON parent FOR EACH ROW SET NEW.at = /* when */ NOW() /*!99998 + 1 */ + 0;
+CREATE USER clerk IDENTIFIED BY 'clerk'; CREATE ROLE sales; GRANT sales TO clerk;
+GRANT SELECT (name) ON parent TO clerk;
+CREATE USER boss IDENTIFIED BY 'boss'; GRANT ALL ON *.* TO boss; ALTER USER clerk IDENTIFIED BY 'other';
+CREATE DEFINER = clerk PROCEDURE tidy(IN a VARCHAR(3) /* ü */ ) SELECT /*!40001 SQL_NO_CACHE */ 'ü' /*!99998 , 1 */ , 2;
+CREATE FUNCTION one() RETURNS VARCHAR(3) DETERMINISTIC RETURN 1; GRANT EXECUTE ON PROCEDURE tidy TO clerk;
+CREATE DEFINER = clerk EVENT nightly ON SCHEDULE EVERY 1 DAY DO DO 'ü'; ALTER EVENT nightly COMMENT 'altered';
+CREATE EVENT once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO DO 1;
+ALTER TABLE child MODIFY a BIGINT, ADD made DATETIME DEFAULT CURRENT_TIMESTAMP;
+"""
+# {what the status names: (statements for both servers, others for only one)}
+DEFINITIONS = {
+    "database other": ("CREATE DATABASE other", "ALTER DATABASE other COLLATE latin2_bin"),
+    "table shop.d1": ("CREATE TABLE d1 (a CHAR(1) COLLATE latin1_bin)",
+                      "ALTER TABLE d1 MODIFY a CHAR(1) CHARSET latin1"),
+    "the indexes of shop.d2": ("CREATE TABLE d2 (a INT UNIQUE)", "DROP INDEX a ON d2"),
+    "the foreign keys of shop.d3": ("CREATE TABLE d0 (a INT KEY);"
+                                    "CREATE TABLE d3 (a INT KEY, CONSTRAINT f FOREIGN KEY (a) REFERENCES d0 (a))",
+                                    "ALTER TABLE d3 DROP FOREIGN KEY f"),
+    "view shop.d4": ("CREATE VIEW d4 AS SELECT 1 AS a", "ALTER VIEW d4 AS SELECT 2 AS a"),
+    "routine shop.d5": ("CREATE PROCEDURE d5() DO 1", "DROP PROCEDURE d5; CREATE PROCEDURE d5() DO 2"),
+    "trigger shop.d6": ("CREATE TRIGGER d6 BEFORE INSERT ON d1 FOR EACH ROW DO 1", "DROP TRIGGER d6"),
+    "event shop.d7": ("CREATE EVENT d7 ON SCHEDULE EVERY 1 DAY DO DO 1", "ALTER EVENT d7 DO DO 2"),
+    "account d8@%": ("CREATE USER d8 IDENTIFIED BY 'one'", "ALTER USER d8 IDENTIFIED BY 'two'"),
+    "account d9@%": ("CREATE USER d9 IDENTIFIED BY 'one'", "GRANT SELECT ON shop.* TO d9"),
+}
+
+
+class Cases:
+    @classmethod
+    def setUpClass(cls):
+        machines = type("Shop", (BareMachines,), {"product": cls.product})
+        cls.shop = shop = machines(BUILD, f"sd{os.getpid() % 10000}", BUILD / f"same-{cls.product}",
+                                   nodes=3, deadtime=5000)
+        cls.addClassCleanup(shop.stop)
+        shop.lay_out("", "")
+        shop.rig.disk("n1", "etc/mysql/mariadb.conf.d/60-shop.cnf").write_text("[mysqld]\n" + cls.settings)
+        for node in shop.names:
+            shop.rig.poweron(node)
+        shop.at_once(lambda node: node in NODES and shop.install(node))
+        shop.at("n1", *MARIADB, data="CREATE DATABASE shop")
+        said = shop.at("n1", "systole", "init", "--database", f"{VIP}/24", "--deadtime", "5000").stdout
+        for node, command in zip(("n2", "n3"), re.findall(r"systole (join (?:--witness )?\S+)", said)):
+            shop.at(node, "systole", *command.split())
+
+    def setUp(self):
+        self.until_well()
+        self.wait(lambda: any(map(self.evidence().get, ("matched_release", "unread_definitions"))), "the definitions")
+        self.assertEqual(self.evidence()["unread_definitions"], "")
+        for node in NODES:
+            self.shop.at(node, "sh", "-c", "rm -rf /var/lib/mysql.systole-old*")
+        self.logged = {node: len(self.shop.file(node, "var/log/systole.log")) for node in NODES}
+
+    def status(self):
+        return self.shop.at("n3", "systole", "status", check=False).stdout
+
+    def wait(self, condition, what):
+        return wait_until(condition, PATIENCE, what, 0.3, lambda: f"{self.status()}{self.evidence()}")
+
+    def until_well(self):
+        def is_well():
+            for node in NODES if "archives" in (status := self.status()) else ():  # the canary's last write
+                self.shop.at(node, "systole", "mysql", "archives", check=False)
+            return "All is well." in status and self.shop.primary()
+        self.primary = wait_until(is_well, PATIENCE, "all to be well", 0.5, self.status)
+        self.replica, = set(NODES) - {self.primary}
+
+    def evidence(self):
+        marks = json.loads(self.shop.file(self.replica, "var/lib/mysql/systole_manifest") or "{}").get("marks", {})
+        return json.loads(marks.get("compared", "{}")).get("evidence", {})
+
+    def sql(self, node, statements):
+        return self.shop.at(node, *MARIADB, "-BNc", "--default-character-set=utf8mb4", "shop", data=statements).stdout
+
+    def replicate(self, statements):
+        self.sql(self.primary, statements)
+        (position,), = self.shop.sql(self.primary, "SELECT @@gtid_binlog_pos", PATIENCE)
+        self.assertEqual(self.shop.sql(self.replica, f"SELECT MASTER_GTID_WAIT('{position}')", PATIENCE), [["0"]])
+
+    def log(self, node):
+        return self.shop.file(node, "var/log/systole.log")[self.logged[node]:]
+
+    def kill(self, *jobs):
+        for job in jobs:
+            self.shop.at(self.replica, "sh", "-c",
+                         f"kill -9 $(cut -d ' ' -f 1 /run/resource-agents/systole-mysql-db.{job}.pid)", check=False)
+
+    def boot(self, node):
+        self.shop.rig.poweron(node)
+        self.shop.at(node, "/etc/init.d/systole", "start")
+
+    def until_copied(self, node, why):
+        self.wait(lambda: "the copy replaces the database" in self.log(node), "a new copy")
+        self.assertIn(why, self.log(node))
+        self.until_well()
+
+    def create(self, table):
+        self.replicate(f"CREATE TABLE {table} (id INT PRIMARY KEY, a CHAR(36));"
+                       f"INSERT INTO {table} (id) VALUES (1), (2)")
+
+    @contextlib.contextmanager
+    def unreadable(self, table):
+        """Keeps the comparison from reading the table on the primary. Yields the session that can."""
+        plugin = "WITH mysql_native_password" if self.product == "mysql" else ""
+        self.sql(self.primary, f"CREATE USER IF NOT EXISTS app IDENTIFIED {plugin} BY 'app';"
+                               "GRANT ALL ON shop.* TO app;"
+                               "GRANT /*M! BINLOG ADMIN */ /*!80000 SESSION_VARIABLES_ADMIN */ ON *.* TO app")
+        through_address = {"port": 3306, "address": VIP, "machine": "cl"}
+        with contextlib.closing(Session(self.shop, self.primary, "app", **through_address)) as session:
+            for statement in ("USE shop", "SET binlog_format = STATEMENT", f"LOCK TABLES {table} WRITE"):
+                session.run(statement)
+            yield session
+
+    def until_unproven(self, table):
+        self.wait(lambda: re.search(f"other rows on {self.replica} .* shop.{table}", self.status()), "the finding")
+        self.assertNotIn("All is well", self.status())
+
+    def until_compared_again(self):
+        """Returns when a new process has found equal definitions."""
+        self.kill("comparison")
+        self.shop.at(self.replica, "sed", "-Ei", r"s/_definitions..:../&stale/g", "/var/lib/mysql/systole_manifest")
+        self.kill("comparison")
+        self.wait(lambda: "stale" not in str(now := self.evidence()) and not now.get("unproven"), "the comparison")
+        self.assertEqual(self.evidence()["unread_definitions"], "")
+        for node in NODES:
+            self.assertNotIn("differ", self.log(node))
+
+    def test_a_harmless_migration_costs_no_copy(self):
+        self.replicate(MIGRATION + "CREATE TABLE brief (a INT); ALTER TABLE brief MODIFY a TEXT; DO SLEEP(0.03); "
+                                   "DROP TABLE brief; CREATE USER brief; DO SLEEP(0.03); DROP USER brief;" * 40)
+        if self.product == "mariadb":  # as for a client that has written to the replica
+            self.sql(self.replica, "SET sql_log_bin = 0; REVOKE READ_ONLY ADMIN, SUPER ON *.* FROM boss")
+            self.shop.at(self.replica, "install", "-d", "-o", "mysql", "/var/lib/mysql/dumps")
+        self.until_compared_again()
+        self.replicate("DROP USER boss; DROP EVENT IF EXISTS once")
+        self.until_well()
+        self.shop.at("n1", "systole", "mysql", "switch")
+        self.until_well()
+        self.until_compared_again()
+        self.assertNotIn("?", self.evidence()["inherited"], "a part of the binary log was not read")
+
+    def test_an_unproven_table_outlasts_a_power_loss(self):
+        self.create("tokens")
+        self.sql(self.primary, "FLUSH BINARY LOGS")
+        self.replicate("INSERT INTO tokens (id) VALUES (3); BEGIN;" + "UPDATE tokens SET a = RAND();" * 300 + "COMMIT")
+        self.sql(self.replica, "FLUSH BINARY LOGS")
+        with self.unreadable("tokens") as session:
+            session.run(self.randomize.format("tokens"))
+            self.until_unproven("tokens")
+            self.shop.rig.poweroff(self.replica)
+            self.boot(self.replica)
+            self.wait(lambda: self.shop.sql(self.replica, "SELECT 1"), "the replica's server")
+            self.until_unproven("tokens")
+        rows = self.sql(self.primary, "SELECT * FROM tokens")
+        self.until_copied(self.replica, "table shop.tokens differs after a statement")
+        self.assertEqual(self.sql(self.replica, "SELECT * FROM tokens"), rows)
+
+    def test_the_new_primary_wins_if_a_failover_comes_first(self):
+        self.create("orders")
+        former = self.primary
+        with self.unreadable("orders") as session:
+            if self.product == "mariadb":  # DDL is found after the promotion, too
+                self.kill("comparison")
+            session.run(self.randomize.format("orders"))
+            if self.product == "mysql":
+                self.until_unproven("orders")
+            self.shop.rig.poweroff(former)
+        self.wait(lambda: self.shop.primary() == self.replica, "a failover")
+        rows = self.sql(self.replica, "SELECT * FROM orders")
+        self.boot(former)
+        self.until_copied(former, "table shop.orders differs after a statement")
+        self.assertEqual(self.sql(former, "SELECT * FROM orders"), rows)
+
+    def test_a_statement_is_followed_through_a_trigger(self):
+        self.create("goods")
+        self.create("audit")
+        self.replicate("CREATE TRIGGER audited AFTER DELETE ON goods FOR EACH ROW UPDATE audit SET a = UUID()")
+        self.until_compared_again()
+        self.kill("helper", "comparison")
+        self.sql(self.primary, "SET binlog_format = STATEMENT; DELETE FROM goods")
+        self.until_copied(self.replica, "table shop.audit differs after a statement")
+
+    def test_each_kind_of_definition_is_compared(self):
+        self.replicate(";".join(both for both, _ in DEFINITIONS.values()))
+        # The primary, because MySQL's replica refuses every write.
+        self.sql(self.primary, "SET sql_log_bin = 0;" + ";".join(one for _, one in DEFINITIONS.values()) +
+                 "; SET sql_log_bin = 1; DROP TABLE IF EXISTS nothing")
+        self.until_copied(self.replica, "these definitions differ")
+        for name in DEFINITIONS:
+            self.assertIn(name, self.log(self.replica))
+
+
+class OnMariaDB(Cases, unittest.TestCase):
+    product, settings = "mariadb", "log-bin-compress = ON\nlog-bin-compress-min-len = 10\nevent-scheduler = ON\n"
+    randomize = "ALTER TABLE {} ADD token CHAR(36) NOT NULL DEFAULT (UUID())"
+
+    def test_a_collation_that_a_power_loss_has_removed_returns(self):
+        self.replicate("CREATE DATABASE app COLLATE utf8mb4_unicode_ci")
+        former = self.primary
+        self.shop.at(former, "truncate", "--size=0", "/var/lib/mysql/app/db.opt")  # the server does not flush it
+        self.shop.rig.poweroff(former)
+        self.wait(lambda: self.shop.primary() == self.replica, "a failover")
+        self.boot(former)
+        self.until_copied(former, "database app")
+        self.assertIn("utf8mb4_unicode_ci", self.sql(former, "SHOW CREATE DATABASE app"))
+
+
+class OnMySQL(Cases, unittest.TestCase):
+    product, settings = "mysql", "binlog-transaction-compression = ON\nloose-mysql-native-password = ON\n"
+    randomize = "UPDATE {} SET a = UUID()"  # it refuses such a default
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")  # about open log files
