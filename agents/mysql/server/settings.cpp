@@ -14,6 +14,7 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
