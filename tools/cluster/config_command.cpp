@@ -501,8 +501,10 @@ class ConfigCommand {
         const auto database = situation->databases.find(server.resource);
         if (database == situation->databases.end()) return true;  // it has been removed
         const auto& reports = database->second.reports;
-        for (const auto& [node, report] : reports)
-          if (report.tasks.request) due = boot_time() + request_due;
+        const bool has_request =
+            std::ranges::any_of(reports, [](const auto& each) { return each.second.tasks.request.has_value(); });
+        if (has_request) due = boot_time() + request_due;
+        if (has_request && is_announced) return false;  // the next command would be refused
         const auto found = reports.find(server.node);
         if (found == reports.end() || !mysql::has_server(found->second)) return false;
         if (found->second.tasks.awaits_restart && !std::exchange(is_announced, true))

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <set>
 
+#include "agents/mysql/protocol/unit_summary.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/variables.hpp"
@@ -94,6 +95,9 @@ Result<Adoption> loading_plugins(const OwnServer& server, const MysqlClient& mod
     if (std::ranges::count(*installed, std::vector{name, library}) == 0)
       options.push_back({name.starts_with("keyring_") ? "early_plugin_load" : "plugin_load_add", name + "=" + library});
   }
+  const auto functions = model.is_local() ? Rows{} : model.ask("SELECT dl FROM mysql.func", tool_timeout);
+  if (!functions) return functions.error();
+  for (const auto& row : *functions) files.insert(folder / row.front());
   constexpr std::string_view component = "file://";
   for (const auto& [name, library] : profile.plugins)
     if (name.starts_with(component)) files.insert(folder / (name.substr(component.size()) + ".so"));
@@ -105,6 +109,25 @@ Result<Adoption> loading_plugins(const OwnServer& server, const MysqlClient& mod
   }
   if (const auto readable = check_readable(server, files); !readable) return readable.error();
   return options;
+}
+
+/// Returns a sentence for each setting that applications can depend on, but that is not taken over.
+std::vector<std::string> local_exceptions(mysql::Profile model, bool is_local, const std::vector<std::string>& own) {
+  std::vector<std::string> all;
+  if (const std::string& engine = model.variables["default_storage_engine"]; is_local && engine != "InnoDB")
+    all.push_back(
+        fmt::format("default_storage_engine changes from {} to InnoDB, which loses nothing in a crash", engine));
+  if (is_local) return all;
+  for (const std::string option : {"ssl-cert", "ssl-ca", "init-file"})
+    // The agent's own files have this word in their paths.
+    if (const std::string& path = model.variables[join(split(option, '-'), "_")];
+        path.starts_with('/') && path.find("systole") == std::string::npos && !mysql::sets_option(own, option))
+      all.push_back(fmt::format("{} = {} is NOT copied: set it here, or clients that need it fail after a failover",
+                                option, path));
+  for (const auto& [name, library] : model.plugins)
+    if (mysql::matches_one_of("*pam* *ldap* gssapi *kerberos", name))
+      all.push_back(fmt::format("the users and files that the plugin {} uses are NOT copied: provide them here", name));
+  return all;
 }
 
 /// With the prefix loose_, a key cache would get another name.
@@ -206,7 +229,7 @@ Result<AdoptionPlan> plan_adoption(const OwnServer& server, const MysqlClient& m
   const auto modes = plugins ? plugin_modes(*plugins, *configured, server.options) : plugins.error();
   if (!modes) return modes.error();
 
-  AdoptionPlan plan{*loading};
+  AdoptionPlan plan{*loading, local_exceptions(*profile, model.is_local(), server.options)};
   for (const auto& [name, value] : of_cluster) profile->variables.erase(name);
   for (const auto& [name, value] : *persisted) {
     if (!model.is_local())

@@ -431,9 +431,10 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
     say(fmt::format("  - '{}' is in the cluster already\n", it.names.clone()));
   }
   say(fmt::format("  - waiting until {} is the primary\n", it.cluster.self));
-  const auto reached = await_cluster(it.names, primary_timeout, check_again, [&](const MysqlView& view) {
-    return view.record.primary == it.cluster.self && is_primary(view);
-  });
+  const auto reached = await_cluster(
+      it.names, primary_timeout, check_again,
+      [&](const MysqlView& view) { return view.record.primary == it.cluster.self && is_primary(view); },
+      it.cluster.cib.resource ? "" : "start");  // clients are waiting for the rollback
   if (!reached) return reached;
   if (const auto done = follow_connectivity(it); !done) return done;
   if (const auto done = set_home(it); !done) return done;

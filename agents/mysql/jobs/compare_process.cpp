@@ -55,7 +55,9 @@ class Comparer {
         next_definitions_ = std::max(next_definitions_, next_round_);
       }
       keep();
-      if (!redefined_.empty()) return report_difference("these definitions differ: " + redefined_, false);
+      // After a change of roles, a copy must wait for the proof that it destroys no rows.
+      if (!redefined_.empty() && round_.primary_is_right())
+        return report_difference("these definitions differ: " + redefined_, false);
       for (const Comparison* const each : {proof_.pass(), &round_})
         if (each != nullptr && !each->difference().empty()) return report_rows(*each);
     }
@@ -78,7 +80,10 @@ class Comparer {
     round_.under(record->epoch);
     const std::string offer = fmt::format("{} {} {}", record->epoch, role.unproven, role.matched_release);
     if (round_.primary_is_right() || std::exchange(evidence_.inherited, offer) == offer) return;
-    proof_.add(tables_in_report(role.unproven));
+    TableSet tables = tables_in_report(role.unproven);
+    if (tables.erase(any_table) > 0)
+      tables.insert(unread_log);  // only a named table justifies replacing a former primary
+    proof_.add(tables);
     if (!role.matched_release.empty()) evidence_.matched_release = role.matched_release;
   }
 
@@ -220,7 +225,7 @@ class Comparer {
     const auto other = own ? running_version(*there_, Deadline::in(answer_timeout)) : own;
     if (!other) return other.error();
     if (*own != *other) {  // each release prints definitions in its own way
-      evidence_.matched_release = evidence_.other_definitions = "";
+      evidence_.matched_release = evidence_.other_definitions = redefined_ = "";
       evidence_.unread_definitions = "definitions (the releases differ)";
       are_definitions_due_ = false;
       return {};
@@ -238,6 +243,9 @@ class Comparer {
                                        : "";
     const auto steady = found.empty() ? true : were_definitions_steady();
     if (!steady) return steady.error();
+    // A former primary may be the only one with the right definition. That of a database is what a power loss damages.
+    const auto is_of_database = [](const auto& each) { return std::get<0>(each).starts_with("database "); };
+    if (!round_.primary_is_right() && !std::ranges::all_of(found, is_of_database)) evidence_.matched_release.clear();
     const auto names = *steady ? definitions_.judge(found) : std::nullopt;
     if (!names) return {};
     are_definitions_due_ = false;
@@ -247,8 +255,8 @@ class Comparer {
       for (const std::string& name : *names | std::views::take(logged_names_max))
         call_.log().notice("this definition differs from the primary's: {}", name);
     // A difference that has always been there may be intended, or may return with each copy.
-    evidence_.other_definitions.clear();
-    (evidence_.matched_release == to_string(*own) ? redefined_ : evidence_.other_definitions) = named(*names);
+    evidence_.other_definitions = named(*names);
+    redefined_ = evidence_.matched_release == to_string(*own) ? evidence_.other_definitions : "";
     return {};
   }
 
@@ -298,6 +306,8 @@ class Comparer {
     if (!local) return local.error();
     for (const std::string& statement : session_statements())
       if (const auto done = local->run(statement, deadline); !done) return done;
+    // Reading a definition opens the table, and the server logs a TRUNCATE when it first opens one with ENGINE=MEMORY.
+    if (const auto done = local->run("SET SESSION sql_log_bin=0", deadline); !done) return done;
     here_.emplace(std::move(*local));
     return {};
   }
@@ -405,8 +415,8 @@ class Comparer {
     if (columns.empty()) return Match::changed;
     std::vector<std::string> names;
     for (std::size_t row = 0; row < key->rows.size(); ++row) {
+      if (!key->text(row, "part").empty()) break;  // a prefix of a column cannot delimit ranges
       names.push_back(key->text(row, "n"));
-      if (!key->text(row, "part").empty()) names.emplace_back();  // a prefix of a column cannot delimit ranges
     }
     shape_ = shape_of(table, columns, names);
     shape_->is_primary_key = key->text(0, "i") == "PRIMARY";

@@ -362,10 +362,7 @@ TableShape shape_of(ComparedTable name, std::vector<Column> columns, const std::
   TableShape shape{.name = std::move(name), .columns = std::move(columns), .key = {}};
   for (const std::string& each : key) {
     const auto found = std::ranges::find(shape.columns, each, &Column::name);
-    if (found == shape.columns.end() || kind_of(*found) == Kind::other) {
-      shape.key.clear();
-      break;
-    }
+    if (found == shape.columns.end() || kind_of(*found) == Kind::other) break;  // the columns before it delimit ranges
     shape.key.push_back(*found);
   }
   return shape;

@@ -295,7 +295,9 @@ class RequestSteps {
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
     if (!facts_.objection->empty()) return fail(*facts_.objection + how_to_skip());
-    if (!unproven_words(database_, request_.node).empty())
+    // Tables that cannot be compared are a finding, and waiting would not help.
+    if (!unproven_words(database_, request_.node).empty() &&
+        database_.reports.at(request_.node).checks.data.why_unproven.empty())
       return wait(fmt::format("tables on {} have not been compared since a statement changed them{}", request_.node,
                               how_to_skip()));
     request_.skips_checks = true;

@@ -15,7 +15,8 @@ namespace {
 constexpr std::string_view tuning_environment =
     "$LD_PRELOAD $LD_LIBRARY_PATH $MALLOC_* $TCMALLOC_* $GLIBC_TUNABLES $TMPDIR $PATH $HOME $RES_OPTIONS";
 constexpr std::string_view adopted_settings =
-    "$* Limit* UMask Nice OOMScoreAdjust Protect* PrivateTmp NoNewPrivileges Read*Paths InaccessiblePaths";
+    "$* Limit* UMask Nice OOMScoreAdjust Protect* PrivateTmp NoNewPrivileges Read*Paths InaccessiblePaths "
+    "RuntimeDirectory";
 
 std::string value_in(const UnitSummary& summary, const std::string& name) {
   return summary.contains(name) ? fmt::format("'{}'", summary.at(name)) : "not set";

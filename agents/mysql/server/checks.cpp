@@ -446,9 +446,9 @@ std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect
   if (drops_counter) cure.statements.emplace_back("UNLOCK TABLES");
   cure.cost = fmt::format(
       "{} the table wait while it is rebuilt twice. The new column is invisible, but a SELECT without ORDER BY may "
-      "return another order{}.",
+      "return another order{}. Drop the column {} before a migration adds a primary key or partitions.",
       drops_counter ? "Reads and writes of" : "Writes to",
-      drops_counter ? "" : ", and AN INSERT INTO THE TABLE THEN CHANGES LAST_INSERT_ID()");
+      drops_counter ? "" : ", and AN INSERT INTO THE TABLE THEN CHANGES LAST_INSERT_ID()", id);
   return cure;
 }
 

@@ -143,6 +143,12 @@ std::optional<rlim_t> parse_limit(std::string_view text) {
   return number ? std::optional(*number << 10 * power) : std::nullopt;
 }
 
+mode_t parse_mode(const std::vector<Assignment>& all, mode_t mode) {
+  const std::string& text = all.back().value;
+  std::from_chars(text.data(), text.data() + text.size(), mode, 8);
+  return mode;
+}
+
 std::uint64_t capabilities_in(const std::vector<Assignment>& all) {
   std::optional<std::uint64_t> set;
   for (const auto& [value, is_local] : all) {
@@ -167,7 +173,7 @@ bool apply_limit(const std::string& name, const std::vector<Assignment>& all, Ex
     return resource && soft && hard;
   }
   if (name == "UMask")
-    std::from_chars(value.data(), value.data() + value.size(), context.umask, 8);
+    context.umask = parse_mode(all, context.umask);
   else if (name == "Nice")
     context.nice = parse_int<int>(value);
   else if (name == "OOMScoreAdjust")
@@ -191,7 +197,7 @@ void add_mount(ExecContext& context, const std::string& path, Mount::Kind kind, 
   if (mount.source.empty() || !source.empty()) mount.source = source.empty() ? path : source;
 }
 
-bool apply_sandbox(const std::string& name, const std::string& value, ServerUnit& unit) {
+bool apply_sandbox(const std::string& name, const std::string& value, mode_t mode, ServerUnit& unit) {
   using enum Mount::Kind;
   static const std::map<std::string, std::pair<Mount::Kind, std::string>> lists{
       {"ReadWritePaths", {bind, ""}},
@@ -211,6 +217,7 @@ bool apply_sandbox(const std::string& name, const std::string& value, ServerUnit
     const auto& [kind, prefix] = list->second;
     for (std::string word : unit_words(value)) {
       const std::vector<std::string> parts = split(prefix + word.erase(0, word.find_first_not_of("-+")), ':');
+      if (!prefix.empty()) unit.folders[parts[0]] = mode;
       if (parts.size() > 1) add_mount(unit.context, parts[1], kind, parts[0]);
       if (parts.size() == 1) add_mount(unit.context, parts[0], kind);
     }
@@ -311,8 +318,9 @@ Result<ServerUnit> read_unit(const Settings& settings, const std::string& root) 
   for (const auto& [name, all] : *directives) {
     bool is_applied = apply_limit(name, all, unit.context);
     std::vector<std::string> local;
+    const mode_t mode = directives->contains(name + "Mode") ? parse_mode(directives->at(name + "Mode"), 0755) : 0755;
     for (const Assignment& each : all) {
-      is_applied = apply_sandbox(name, each.value, unit) || is_applied;
+      is_applied = apply_sandbox(name, each.value, mode, unit) || is_applied;
       if (each.is_local) local.push_back(each.value);
     }
     if (is_applied && !local.empty()) unit.summary[name] = trim(join(local, " "));
@@ -348,6 +356,9 @@ Result<ServerContext> prepare_context(const Settings& settings) {
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0)
     context.exec.limits.try_emplace(RLIMIT_NOFILE, rlimit{std::max(files.rlim_cur, descriptors_wanted),
                                                           std::max(files.rlim_max, descriptors_wanted)});
+  for (const auto& [folder, mode] : unit->folders)
+    if (const auto made = is_folder(folder) ? Result<void>() : Owner(settings).provide_folder(folder, mode); !made)
+      return made.error();
   if (unit->has_private_tmp)
     for (const char* const parent : {"/tmp", "/var/tmp"}) {
       const auto folder = private_folder_in(parent, settings.unit);

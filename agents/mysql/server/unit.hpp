@@ -18,6 +18,7 @@ namespace systole::mysql {
 struct ServerUnit {
   std::map<std::string, std::string> environment = {};
   std::vector<std::string> groups = {};
+  std::map<std::string, mode_t> folders = {};  // that are created for the server's user
   ExecContext context = {};
   bool has_private_tmp = false;
   UnitSummary summary = {};

@@ -79,7 +79,7 @@ class OldServer(ShopCase):
         self.shop.machine("db1").write(f"/etc/mysql/{PRODUCT}.conf.d/shop.cnf", "[mysqld]\n" + SERVER["cnf"])
         self.shop.machine("db1").write(f"{DROP_INS}/override.conf", "[Service]\n" + SERVER["unit"])
         if not prefix:  # some settings need a new database
-            self.at("db1", "rm -r /var/lib/mysql/* && mariadb-install-db --user=mysql --skip-test-db")
+            self.at("db1", "rm -r /var/lib/mysql/* && mariadb-install-db --user=mysql --skip-test-db --tmpdir=/tmp")
         self.at("db1", f"sync; systemctl daemon-reload; systemctl start {PRODUCT}")
         self.sql("db1", SHOP + SERVER.get("sql", ""))
 

@@ -80,6 +80,7 @@ class Cases:
     def setUp(self):
         self.until_well()
         self.wait(lambda: any(map(self.evidence().get, ("matched_release", "unread_definitions"))), "the definitions")
+        self.wait(lambda: self.comparison().get("confirmed"), "a whole round")
         self.assertEqual(self.evidence()["unread_definitions"], "")
         for node in NODES:
             self.shop.at(node, "sh", "-c", "rm -rf /var/lib/mysql.systole-old*")
@@ -100,8 +101,11 @@ class Cases:
         self.replica, = set(NODES) - {self.primary}
 
     def evidence(self):
+        return self.comparison().get("evidence", {})
+
+    def comparison(self):
         marks = json.loads(self.shop.file(self.replica, "var/lib/mysql/systole_manifest") or "{}").get("marks", {})
-        return json.loads(marks.get("compared", "{}")).get("evidence", {})
+        return json.loads(marks.get("compared", "{}"))
 
     def sql(self, node, statements):
         return self.shop.at(node, *MARIADB, "-BNc", "--default-character-set=utf8mb4", "shop", data=statements).stdout
@@ -227,6 +231,27 @@ class Cases:
 class OnMariaDB(Cases, unittest.TestCase):
     product, settings = "mariadb", "log-bin-compress = ON\nlog-bin-compress-min-len = 10\nevent-scheduler = ON\n"
     randomize = "ALTER TABLE {} ADD token CHAR(36) NOT NULL DEFAULT (UUID())"
+
+    def test_what_only_the_former_primary_has_is_kept(self):
+        former = self.primary
+        self.sql(former, "SET sql_log_bin = 0; CREATE TABLE imported (id INT PRIMARY KEY)")
+        self.shop.rig.poweroff(former)
+        self.wait(lambda: self.shop.primary() == self.replica, "a failover")
+        self.boot(former)
+        self.wait(lambda: re.search("not a complete copy.*imported", self.log(former)), "the difference")
+        self.assertIn("may be right", self.log(former))
+        self.sql(former, "SELECT * FROM imported")
+        self.shop.at(former, "systole", "mysql", "reseed", "--yes")
+
+    def test_reading_a_memory_tables_definition_logs_nothing(self):
+        self.replicate("CREATE TABLE cache (id INT PRIMARY KEY) ENGINE=MEMORY")
+        self.shop.at("n1", "systole", "standby", self.replica, check=False)
+        self.wait(lambda: not self.shop.sql(self.replica, "SELECT 1"), "the replica to stop")
+        self.shop.at("n1", "systole", "standby", "--off", self.replica, check=False)
+        self.wait(lambda: "2 usable copies" in self.status(), "the replica")
+        self.until_compared_again()
+        self.assertNotIn("TRUNCATE", self.log(self.replica))
+        self.replicate("DROP TABLE cache")
 
     def test_a_collation_that_a_power_loss_has_removed_returns(self):
         self.replicate("CREATE DATABASE app COLLATE utf8mb4_unicode_ci")

@@ -211,7 +211,7 @@ TEST(ComparisonSql, writes_no_literal_that_it_does_not_understand) {
   for (const char* const cell : {"", "1 OR 1", "7'"}) EXPECT_FALSE(literals_of(shape, {cell})) << cell;
   EXPECT_FALSE(literals_of(shape, {"1", "2"}));
   EXPECT_TRUE(shape_of({"s", "t"}, {{"f", "double", ""}}, {"f"}).key.empty());
-  EXPECT_TRUE(shape_of({"s", "t"}, {{"a", "varchar", "utf8mb4"}}, {"a", ""}).key.empty()) << "a part of a column";
+  EXPECT_EQ(shape_of({"s", "t"}, {{"a", "int", ""}, {"e", "enum", ""}}, {"a", "e"}).key.size(), 1U);
 }
 
 }  // namespace
