@@ -83,6 +83,10 @@ std::string unstopped_attribute(const ResourceId& resource) {
   return "unstopped-" + resource.value;
 }
 
+std::string removal_ban(const ResourceId& resource) {
+  return resource.value + "-is-being-removed";
+}
+
 std::map<ResourceId, Duration> stop_timeouts(const Configuration& configuration) {
   std::map<ResourceId, Duration> timeouts;
   for (const Primitive* primitive : primitives_of(configuration)) {

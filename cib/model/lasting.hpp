@@ -33,6 +33,9 @@ std::vector<Lasting> lasting_resources(const Configuration& configuration);
 /// the highest role that it may have, "Started" or "Promoted".
 std::string unstopped_attribute(const ResourceId& resource);
 
+/// Returns the id of the location constraint by which `systole remove` stops a resource before it deletes it.
+std::string removal_ban(const ResourceId& resource);
+
 /// Returns the timeout of the stop operation for each primitive that has one configured.
 std::map<ResourceId, Duration> stop_timeouts(const Configuration& configuration);
 

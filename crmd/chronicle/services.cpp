@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "crmd/chronicle/services.hpp"
 
+#include <algorithm>
 #include <optional>
+
+#include "cib/model/lasting.hpp"
 
 namespace systole::chronicle {
 namespace {
@@ -59,6 +62,12 @@ void Services::configure(const cib::Configuration& configuration) {
     else
       now[std::get<cib::Primitive>(clone->child).id.value].promotable = true;
   }
+  // The stop before a removal is no outage.
+  std::erase_if(now, [&](const auto& each) {
+    const cib::Resource* const top = cib::find_top(configuration, ResourceId{each.first});
+    return top != nullptr &&
+           std::ranges::count(configuration.locations, cib::removal_ban(cib::id_of(*top)), &cib::Location::id) > 0;
+  });
   services_ = std::move(now);
 }
 

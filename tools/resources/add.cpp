@@ -290,7 +290,7 @@ int remove_resource(ToolContext& here, const std::string& name, Duration timeout
   Duration stop_time{};
   for (const auto& [primitive, each] : cib::stop_timeouts(situation->configuration))
     if (cib::find_top(situation->configuration, primitive) == top) stop_time += each;
-  const std::string ban = id.value + "-is-being-removed";
+  const std::string ban = cib::removal_ban(id);
   ids->insert(ids->end(), {ban, id.value});
   int code = erase_ids(here, dependencies_on(situation->configuration, id));
   if (code == exit_code::ok) code = stop_before_removal(here, id, ban, timeout + stop_time, pause);

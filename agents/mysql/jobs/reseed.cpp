@@ -8,6 +8,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "agents/mysql/server/server.hpp"
@@ -26,10 +27,8 @@ namespace fs = std::filesystem;
 constexpr Duration lock_timeout = 60s;
 
 /// Relative names are below the datadir, as for the server.
-bool is_within(const std::string& folder, const std::string& datadir) {
-  if (!folder.starts_with('/')) return !folder.starts_with("..");
-  const std::string inside = fs::path(folder + "/").lexically_normal().string();
-  return inside.starts_with(fs::path(datadir + "/").lexically_normal().string());
+bool is_datadir(const std::string& folder, const std::string& datadir) {
+  return real_path(fs::path(datadir) / folder) == real_path(datadir);
 }
 
 }  // namespace
@@ -120,11 +119,11 @@ Result<void> Reseed::check_program(Deadline deadline) {
   auto options = configured_options(settings_, process_environment(), deadline.within(settings_.sql_timeout));
   if (!options) return options.error();
   options->insert(options->end(), settings_.additional.begin(), settings_.additional.end());
-  for (const char* const name : {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory"})
-    if (const auto folder = option_value(*options, name); folder && !is_within(*folder, settings_.datadir))
+  for (const char* const name : {"innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory"})
+    if (const auto folder = option_value(*options, name); folder && !is_datadir(*folder, settings_.datadir))
       return Error{
           Errc::refused,
-          fmt::format("the server's {} is '{}', outside of its datadir, so a copy cannot replace it", name, *folder)};
+          fmt::format("the server's {} is '{}', and not its datadir, so a copy cannot replace it", name, *folder)};
   return {};
 }
 
