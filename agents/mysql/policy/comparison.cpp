@@ -63,7 +63,7 @@ std::string hashed(const Column& column, std::string_view hash) {
   const std::string name = sql_identifier(column.name);
   const bool large = column.type.ends_with("text") || column.type.ends_with("blob");
   return large ? fmt::format("IFNULL({},'-')", fmt::format(fmt::runtime(hash), name))
-               : fmt::format("QUOTE(CAST({} AS BINARY))", name);
+               : fmt::format("IFNULL(HEX(CAST({} AS BINARY)),'-')", name);
 }
 
 bool is_only(std::string_view text, std::string_view allowed) {

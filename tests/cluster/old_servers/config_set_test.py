@@ -100,6 +100,7 @@ class Cases:
                 "sql_mode=ANSI', GLOBAL time_zone='+01:00": "does not accept", "sql_mode=ANSI;user=root": "without ;",
                 "innodb_ft_min_token_size=99": "it would use 16", "innodb_ft_min_token_size=x": "would not start",
                 "innodb_rollback_on_timeout=maybe": "it would use", "innodb_buffer_pool_size=900T": "memory",
+                "innodb_log_file_size=900T": "are free",
                 "foreign_key_checks=0": "no option", "collation_server=latin2_bin": "together",
                 "sync_binlog=0": "the cluster controls", "port=1": "one machine",
                 "lower_case_table_names=0": "existing data", **self.refused}.items():
