@@ -62,7 +62,7 @@ void Services::configure(const cib::Configuration& configuration) {
     else
       now[std::get<cib::Primitive>(clone->child).id.value].promotable = true;
   }
-  // The stop before a removal is no outage.
+  // The stop before a removal is not an outage.
   std::erase_if(now, [&](const auto& each) {
     const cib::Resource* const top = cib::find_top(configuration, ResourceId{each.first});
     return top != nullptr &&

@@ -104,6 +104,7 @@ class Cures : public testing::TestWithParam<Product> {
 };
 
 TEST_P(Cures, remove_their_findings) {
+  run("n1", "GRANT SELECT ON *.* TO repl@'127.%'");  // as the setup does; the cured tables must be compared
   EXPECT_EQ(tools::findings_text(check()), "No findings.\n");
   make_tables();
   insert_in_different_orders();
