@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
-#include <ranges>
+#include <span>
 #include <utility>
 
 #include "agents/mysql/jobs/runner.hpp"
@@ -252,7 +252,7 @@ class Comparer {
     if (names->empty() && !plain->empty()) return {};
     if (names->empty()) evidence_.matched_release = to_string(*own);
     if (named(*names) != evidence_.other_definitions)
-      for (const std::string& name : *names | std::views::take(logged_names_max))
+      for (const std::string& name : std::span(*names).first(std::min<std::size_t>(names->size(), logged_names_max)))
         call_.log().notice("this definition differs from the primary's: {}", name);
     // A difference that has always been there may be intended, or may return with each copy.
     evidence_.other_definitions = named(*names);
