@@ -74,7 +74,7 @@ TEST_F(UnitFiles, drop_ins_override_the_package_in_order) {
 }
 
 TEST_F(UnitFiles, secrets_reach_the_server_but_not_the_cluster) {
-  if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can create files of two different users";
   put("/etc/default/db", "VAULT=\"hidden\"\nTZ=Asia/Tokyo\n", 0600);
   put("/etc/other", "STOLEN=1\n", 0600);
   ASSERT_EQ(::symlink("etc/other", (root_ + "/link").c_str()), 0);
@@ -107,7 +107,7 @@ TEST(Units, differ_seriously_in_what_is_not_known_to_be_tuning) {
 }
 
 TEST_F(UnitFiles, the_longest_path_decides_in_the_sandbox) {
-  if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can mount file systems and change its user";
   for (const std::string file : {"/f", "/open/f", "/open/fixed/f", "/open/closed/f", "/open/secret"}) {
     put(file, "text");
     ::chmod((root_ + file).c_str(), 0666);
