@@ -12,6 +12,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration address_valid = 60s, address_valid_after_failure = 2s, replica_checked_every = 3s;
+constexpr Duration open_port_valid = 15s;  // a login with TLS costs as much as a second of all other work
 constexpr unsigned failures_of_closed_port = 2, overflow_id = 65534;
 constexpr std::size_t unreported_max = 100;
 
@@ -153,6 +154,10 @@ void ClientView::check_replicas() {
     }
     failures_[probed_] = was_control && result->kind == served ? failures_[probed_] + 1 : 0;
     if (was_control) hosts_.clear();
+    const auto is_open = [&](const auto& each) {
+      return !is_replica(each) || (failures_.contains(each.first) && failures_.at(each.first) == 0);
+    };
+    if (result->kind == served && std::ranges::all_of(others_, is_open)) next_check_ = boot_time() + open_port_valid;
   }
   std::erase_if(failures_, [&](const auto& each) {
     const auto reported = others_.find(each.first);

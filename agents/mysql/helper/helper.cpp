@@ -94,7 +94,6 @@ class Helper {
   int run() {
     while (state_ != InstanceState::stopped || boot_time() - since_ < dead_server_timeout) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
-      drains_.serve();
       SeenServer seen = take_sample();
       enter(state_of(seen));
       drains_.offer(is_worth_draining());
@@ -140,11 +139,23 @@ class Helper {
     }
   }
 
+  /// An idle server gets only the precheck, until that shows a change or other work is due (ADR 80).
+  SeenServer await_sample() {
+    const std::optional<Time> idle_until = sync_.idle_until(boot_time());
+    for (;;) {
+      drains_.serve();
+      const Deadline next = Deadline::in(sample_interval);
+      if (state_ == InstanceState::stopped) pause_for(sample_interval, next.at());
+      const bool is_alive = monitors_.serve_until(next, process_);
+      const Deadline deadline = Deadline::in(settings_.ack_timeout);
+      if (!is_alive || !idle_until || !instance_.server.sampler().is_unchanged(deadline) || boot_time() >= *idle_until)
+        return observer_.sample(is_alive, deadline.left());
+    }
+  }
+
   SeenServer take_sample() {
-    const Deadline next = Deadline::in(sample_interval);
-    if (state_ == InstanceState::stopped) pause_for(sample_interval, next.at());
-    SeenServer seen = observer_.sample(monitors_.serve_until(next, process_));
-    if (close_if_opened(seen)) seen = observer_.sample(seen.alive);
+    SeenServer seen = await_sample();
+    if (close_if_opened(seen)) seen = observer_.sample(seen.alive, settings_.ack_timeout);
     sessions_.add_findings(seen);
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
     monitors_.note(seen);
@@ -287,6 +298,7 @@ Result<void> launch_helper(LocalInstance& instance) {
     auto process = ServerProcess::find(settings.place());
     if (!process) return 0;
     LocalInstance own_instance(own, settings, program);
+    own_instance.manager.prefer_socket();
     return Helper(own_instance, settings, std::move(*process), *identity, *record).run();
   });
   return child ? Result<void>() : child.error();

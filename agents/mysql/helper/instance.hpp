@@ -51,7 +51,7 @@ class LocalInstance : private Host {
   agents::Call& call;
   const Settings& settings;
   Cluster cluster;
-  const ClusterManager manager;
+  ClusterManager manager;
   SqlServer server;
   const JobRunner jobs;
 

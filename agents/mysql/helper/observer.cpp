@@ -10,8 +10,8 @@
 
 namespace systole::mysql {
 
-SeenServer Observer::sample(bool is_alive) {
-  SeenServer seen = sampler_.at(is_alive, settings_.ack_timeout);
+SeenServer Observer::sample(bool is_alive, Duration timeout) {
+  SeenServer seen = sampler_.at(is_alive, timeout);
   if (files_.is_due()) read_files(seen);
 
   readers_.check(seen.readers, members_, sync_.record().in_sync);

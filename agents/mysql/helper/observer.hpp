@@ -25,7 +25,7 @@ class Observer {
       : instance_(instance), settings_(settings), process_(process), supervisor_(supervisor), log_(log) {}
 
   /// Returns the server's state, with the latest findings.
-  SeenServer sample(bool is_alive);
+  SeenServer sample(bool is_alive, Duration timeout);
   /// Takes a new state of the cluster.
   void note(const SeenCluster& cluster);
   /// Continues the checks of the clients' view, the replication and the disk. The next sample has their findings.

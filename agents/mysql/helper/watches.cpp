@@ -185,6 +185,7 @@ std::optional<Fault> ReplicationProbe::step(const SeenServer& seen, const Repair
 void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
   // The in-sync replica can take over regardless of the reason, and must not lose time then.
   constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s, login_again = 5s;
+  constexpr Duration login_valid = 15s;
   const SyncCoordinator& sync = supervisor_.sync();
   const std::string& primary = sync.record().primary;
   const bool follows = seen.answers && !seen.writable && !primary.empty() && primary != instance_.cluster.self();
@@ -195,8 +196,8 @@ void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
   if (seen.streams) {
     // Only a primary that was alive a moment ago is asked, so that this does not delay a takeover.
     if (now >= next_login_ && instance_.server.sampler().has_just_heard()) {
-      [[maybe_unused]] const auto answer = supervisor_.ask(primary);
-      next_login_ = boot_time() + login_again;
+      const Duration pause = supervisor_.ask(primary) ? login_valid : login_again;
+      next_login_ = boot_time() + pause;
     }
     const auto& fault = supervisor_.not_asked();
     if (fault && fault->kind != Fault::Kind::login) supervisor_.forget_question();

@@ -146,6 +146,19 @@ bool SyncCoordinator::is_successor() const {
          view_.is_member(view_.record().primary);
 }
 
+std::optional<Time> SyncCoordinator::idle_until(Time now) const {
+  constexpr Duration idle_max = 500ms, settled_after = 2s;
+  const SeenServer& server = view_.server;
+  const bool is_healthy =
+      leads() ? state() == SyncState::sync && server.source_on && server.clients == 1 && !primary_.proof().is_invalid()
+              : !record().in_sync.empty() && server.streams && !server.applies &&
+                    server.acknowledges == view_.is_in_sync_replica() && !replica_.is_urgent();
+  const bool has_work = server.fault || server.tasks.request || !server.why_incomplete.empty() || view_.writing ||
+                        view_.cluster.shared != view_.own;
+  if (!server.answers || !is_healthy || has_work || now - since_ < settled_after) return std::nullopt;
+  return std::min(view_.next_read, now + idle_max);
+}
+
 void SyncCoordinator::on(Time now, const SeenServer& seen, SyncEffects& out) {
   const SeenServer before = std::exchange(view_.server, seen);
   if (seen.answers || !seen.alive) note_role(now, seen.alive && seen.writable);

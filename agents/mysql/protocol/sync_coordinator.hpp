@@ -39,6 +39,8 @@ class SyncCoordinator {
   bool would_promotion_wait() const;
   /// Returns whether the primary wants to hand its role over to this replica.
   bool is_successor() const;
+  /// Returns until when no step is needed, as long as the server does not change; nullopt if something is under way.
+  std::optional<Time> idle_until(Time now) const;
 
  private:
   void on(Time now, const SeenServer& seen, SyncEffects& out);

@@ -223,7 +223,7 @@ constexpr std::array dialects{
     Line{Phrase::reset_log, a, any, "RESET MASTER"},
     Line{Phrase::reset_log, y, any, "RESET MASTER"},
     Line{Phrase::reset_log, y, {8, 2, 0}, "RESET BINARY LOGS AND GTIDS"},
-    Line{Phrase::probe_log, a, any, "SELECT BINLOG_GTID_POS('none', 4)"},
+    Line{Phrase::probe_log, a, any, "BINLOG_GTID_POS('none', 4)"},
     Line{Phrase::probe_log, y, any, ""},  // it exits instead
     Line{Phrase::admit_agent, a, any, ""},
     Line{Phrase::admit_agent, y, any, "SET GLOBAL super_read_only=OFF"},

@@ -116,7 +116,7 @@ enum class Phrase {
   reload_tls,         // is not logged
   show_log,           // waits for blocked commits
   reset_log,          // deletes the binary logs and their GTIDs
-  probe_log,          // fails if the server continues without its binary log
+  probe_log,          // an expression that fails if the server continues without its binary log
   admit_agent,        // lets the agent write to a read-only server
   set_replicated,     // a quoted position follows
   prepare_checks,     // the session of checks.hpp

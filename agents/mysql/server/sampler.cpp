@@ -4,6 +4,7 @@
 #include <time.h>
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <utility>
 #include "agents/mysql/binlog/log_events.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -22,8 +23,8 @@ constexpr Duration connecting_pause = 5ms, connecting_timeout = 1s;
 constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
 constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
-// A sample is taken ten times a second, and each question for the status or the sessions visits every connection. So
-// each is asked once. This pattern matches all counters below, and is allowed for ask_status().
+// A sample is taken up to ten times a second, and each question for the status or the sessions visits every connection.
+// So each is asked once. This pattern matches all counters below, and is allowed for ask_status().
 constexpr std::string_view counters_pattern = "%s%n%";
 
 void add_counters(Sample& sample, const sql::Table& status, const Dialect& dialect) {
@@ -41,13 +42,20 @@ void add_counters(Sample& sample, const sql::Table& status, const Dialect& diale
     sample.cells.emplace(column, status.text(0, name));
 }
 
+/// Returns the columns that the helper adds to both a sample and a precheck.
+std::string watched_columns(const Dialect& dialect) {
+  return fmt::format(
+      "@@global.{}_enabled AS source, @@global.{}_enabled AS may, @@global.sync_relay_log AS flush, {} AS heartbeats, "
+      "{} AS sealed, {} AS purged, {}",
+      dialect[Phrase::semi_sync_source], dialect[Phrase::semi_sync_replica], dialect[Phrase::heartbeats],
+      dialect[Phrase::is_sealed], dialect[Phrase::purged], kept_columns(dialect.product()));
+}
+
 /// Returns the columns that the helper adds to a sample.
 std::string helper_columns(const Dialect& dialect, unsigned long holder) {
-  const std::string_view source = dialect[Phrase::semi_sync_source], replica = dialect[Phrase::semi_sync_replica];
   return fmt::format(
-      "@@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, @@global.{}_enabled AS source, "
-      "@@global.{}_enabled AS may, @@global.sync_relay_log AS flush, @@global.max_connections AS connections_max, "
-      "{} AS heartbeats, {} AS origin, {} AS sealed, {} AS purged, threads.*, {} FROM "
+      "@@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
+      "@@global.max_connections AS connections_max, {} AS origin, threads.*, {} FROM "
       "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
       "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
       "MAX(ID = {}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
@@ -56,8 +64,15 @@ std::string helper_columns(const Dialect& dialect, unsigned long holder) {
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
       "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
       "FROM {}) AS threads",
-      source, replica, dialect[Phrase::heartbeats], dialect[Phrase::own_origin], dialect[Phrase::is_sealed],
-      dialect[Phrase::purged], kept_columns(dialect.product()), holder, dialect[Phrase::sessions]);
+      dialect[Phrase::own_origin], watched_columns(dialect), holder, dialect[Phrase::sessions]);
+}
+
+std::vector<std::string> precheck_statements(const Dialect& dialect, bool is_primary) {
+  const std::string_view probe = dialect[Phrase::probe_log];
+  return {fmt::format("SELECT {}, {}, {} AS log_is_open", variable_columns(dialect), watched_columns(dialect),
+                      probe.empty() ? "NULL" : probe),
+          is_primary ? fmt::format("{} '{}%'", dialect[Phrase::status_like], dialect[Phrase::semi_sync_source])
+                     : std::string(dialect[Phrase::show_connections])};
 }
 
 Sample helper_sample(LocalServer& server, unsigned long holder, Deadline deadline) {
@@ -94,7 +109,7 @@ std::vector<Reader> readers_in(const std::string& text, const std::string& repli
 Result<bool> is_log_closed(LocalServer& server, Deadline deadline) {
   constexpr unsigned no_binary_logging = 1381;
   if (server.dialect()[Phrase::probe_log].empty()) return false;
-  const auto answer = server.ask(std::string(server.dialect()[Phrase::probe_log]), deadline);
+  const auto answer = server.ask(fmt::format("SELECT {}", server.dialect()[Phrase::probe_log]), deadline);
   if (answer || answer.error().number == no_binary_logging) return answer.has_error();
   return answer.error();
 }
@@ -126,6 +141,8 @@ std::invoke_result_t<Work, LocalServer&, Deadline> Sampler::with_server(Duration
 
 SeenServer Sampler::at(bool alive, Duration timeout) {
   SeenServer seen{.alive = alive};
+  precheck_.reset();
+  Answers prechecked = std::exchange(prechecked_, {});
   changes_.clear();
   waits_for_room_ = 0;
   if (!alive) {
@@ -151,7 +168,26 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
     lag_meter_ = {};
   }
   seen.answers = true;
+  const bool waits = sample.number("wait") || sample.number("blocked") > 0U || locked_since_ || waits_for_room_ != 0;
+  if (!waits && !holder_ && changes_.empty())
+    precheck_ = {.statements = precheck_statements(own->dialect(), seen.writable),
+                 .expected = std::move(prechecked),
+                 .until = seen.writable ? never : progressed_ + receiver_silence_max / 2};
   return seen;
+}
+
+bool Sampler::is_unchanged(Deadline deadline) {
+  const Time now = boot_time();
+  if (!precheck_ || !server_ || now >= precheck_->until) return false;
+  prechecked_.clear();
+  for (const std::string& statement : precheck_->statements) {
+    auto answer = server_->ask(statement, deadline);
+    if (!answer) return false;
+    std::ranges::move(answer->rows, std::back_inserter(prechecked_));
+  }
+  if (prechecked_ != precheck_->expected) return false;
+  none_waited_at_ = sampled_at_ = now;
+  return true;
 }
 
 /// A replica's own GTIDs show every kind of write, also while replication continues without an error.

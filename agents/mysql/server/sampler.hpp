@@ -63,6 +63,10 @@ class Sampler {
   explicit Sampler(const Settings& settings) : settings_(settings) {}
 
   SeenServer at(bool alive, Duration timeout);
+  /// The precheck: returns whether the last sample still holds for all that can lose a write, which is the guarded
+  /// settings, the positions, the binary log, and the status of semi-sync or of replication. It leaves out the
+  /// sessions, which cost the server most. Returns false if that is unknown, or if something waited at the last sample.
+  bool is_unchanged(Deadline deadline);
   /// Guarded settings that were changed, as of the last sample.
   const std::vector<Change>& changes() const { return changes_; }
   /// See close_opened_replica().
@@ -127,6 +131,14 @@ class Sampler {
 
   const Settings& settings_;
   std::optional<LocalServer> server_;
+  using Answers = decltype(sql::Table::rows);
+  struct Precheck {
+    std::vector<std::string> statements;
+    Answers expected;  // of the precheck just before the last sample; empty if there was none
+    Time until;        // from then on, samples must measure the receiver's silence
+  };
+  std::optional<Precheck> precheck_;  // nullopt: the last sample was not that of an idle server
+  Answers prechecked_;                // since the last sample
   std::vector<Change> changes_;
   std::string why_not_;
   std::optional<Fault> fault_;

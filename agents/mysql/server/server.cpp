@@ -76,16 +76,6 @@ Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
   return std::move(*list);
 }
 
-std::string variable_columns(const Dialect& dialect) {
-  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
-         (dialect.is_mysql()
-              ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
-                "AS relay, @@global.event_scheduler AS events"
-              : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
-                "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
-                "@@global.event_scheduler AS events");
-}
-
 /// The position does not matter as long as the replica knows no file.
 Result<Coordinates> coordinates_in(const sql::Table& answer, const Dialect& dialect, Phrase file, Phrase position) {
   const std::string name = answer.text(0, dialect[file]);
@@ -291,6 +281,16 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
       .heartbeats = parse_int<std::uint64_t>(text("Slave_received_heartbeats")).value_or(0),
       .heartbeat_period = std::chrono::milliseconds(period_s > 0 && period_s < 3600 ? std::lround(period_s * 1000) : 0),
   });
+}
+
+std::string variable_columns(const Dialect& dialect) {
+  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
+         (dialect.is_mysql()
+              ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
+                "AS relay, @@global.event_scheduler AS events"
+              : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
+                "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
+                "@@global.event_scheduler AS events");
 }
 
 std::string acknowledgement_status(const Dialect& dialect) {

@@ -104,6 +104,8 @@ Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dial
 /// way to ask, with a lock that GRANT and CREATE USER keep while they wait for a replica.
 Result<sql::Table> ask_status(sql::Connection& connection, const Dialect& dialect, std::string_view pattern,
                               Deadline deadline);
+/// Returns the columns that every sample has: the role and the positions.
+std::string variable_columns(const Dialect& dialect);
 /// Returns the name of the status variable that is ON while the receiver acknowledges.
 std::string acknowledgement_status(const Dialect& dialect);
 

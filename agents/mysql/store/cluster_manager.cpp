@@ -13,6 +13,7 @@
 #include "agents/kit/manager.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
+#include "common/client/stored_attribute.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 
@@ -38,6 +39,13 @@ Result<Safeguards> safeguards_of_mode(std::string_view mode) {
   return Error{Errc::invalid, "the cluster manager did not say in which mode it runs"};
 }
 
+/// No connection is kept, because the helper's children would inherit it.
+SocketLink link_until(const std::string& run_directory, Time deadline) {
+  SocketLink link(run_directory);
+  link.set_timeout(Deadline(deadline).left());
+  return link;
+}
+
 }  // namespace
 
 std::string primary_property(std::string_view resource) {
@@ -51,8 +59,49 @@ std::string events_property(std::string_view resource) {
 ClusterManager::ClusterManager(const Environment& env, Log& log, std::string resource)
     : env_(env), log_(log), attributes_(env), resource_(std::move(resource)) {}
 
+void ClusterManager::prefer_socket() {
+  run_directory_ = value_or(env_, "SYSTOLE_RUNDIR", "");
+}
+
+Result<std::string> ClusterManager::ask_record(Time deadline) const {
+  const std::string set(record_properties);
+  if (!run_directory_.empty()) {
+    SocketLink link = link_until(run_directory_, deadline);
+    const auto found = find_stored(link, {StoredAttribute::Where::crm_config, resource_, "", set, ""});
+    if (found && !found->empty()) return std::string(trim(found->front().value));
+  }
+  return attributes_.property(resource_, set, deadline);
+}
+
+Result<std::vector<std::string>> ClusterManager::ask_members(Time deadline) const {
+  if (!run_directory_.empty())
+    if (const auto reply = link_until(run_directory_, deadline).ask(wire::ipc::QueryCluster{});
+        reply && reply->cluster) {
+      std::vector<std::string> names;
+      for (const wire::ipc::NodeInfo& node : reply->cluster->nodes)
+        if (node.up) names.push_back(node.name);
+      std::ranges::sort(names);
+      return names;
+    }
+  const auto ran = run_program({"crm_node", "-p"}, env_, deadline);
+  if (!ran) return ran.error();
+  if (ran->code != 0) return Error{Errc::not_connected, fmt::format("crm_node -p: {}", trim(ran->err))};
+  return words(ran->out);
+}
+
+std::optional<std::map<std::string, std::string>> ClusterManager::ask_socket(const std::string& name,
+                                                                             const std::string& node,
+                                                                             Time deadline) const {
+  if (run_directory_.empty()) return std::nullopt;
+  const auto reply = link_until(run_directory_, deadline).ask(wire::ipc::QueryAttribute{name, node, node.empty()});
+  if (!reply || (reply->exit_code != 0 && reply->exit_code != no_such)) return std::nullopt;
+  std::map<std::string, std::string> values;
+  for (const wire::ipc::AttributeValue& each : reply->attributes) values[each.node] = each.value;
+  return values;
+}
+
 Result<Record> ClusterManager::record(Time deadline) const {
-  const auto text = attributes_.property(resource_, std::string(record_properties), deadline);
+  const auto text = ask_record(deadline);
   if (!text) return text.error().code == Errc::not_found ? Result<Record>(Record{}) : text.error();
   if (const auto parsed = parse_record(*text)) return *parsed;
   return Error{Errc::invalid, fmt::format("the property {} of {} is not a valid primary record: '{}'", resource_,
@@ -141,17 +190,15 @@ Outcome ClusterManager::create(const Record& wanted, Time deadline) const {
 }
 
 Result<std::vector<std::string>> ClusterManager::members(Time deadline) const {
-  const auto ran = run_program({"crm_node", "-p"}, env_, deadline);
-  if (!ran) return ran.error();
-  if (ran->code != 0) return Error{Errc::not_connected, fmt::format("crm_node -p: {}", trim(ran->err))};
-  const std::vector<std::string> now = words(ran->out);
-  if (std::exchange(members_, now) != now && !safeguards_.any()) safeguards_until_ = {};
+  const auto now = ask_members(deadline);
+  if (now && std::exchange(members_, *now) != *now && !safeguards_.any()) safeguards_until_ = {};
   return now;
 }
 
 Result<std::map<std::string, Report>> ClusterManager::reports(Time deadline) const {
   std::map<std::string, Report> all;
-  const auto reported = attributes_.everywhere(report_name(), deadline);
+  const auto answer = ask_socket(report_name(), "", deadline);
+  const auto reported = answer ? *answer : attributes_.everywhere(report_name(), deadline);
   if (!reported && reported.error().code == Errc::not_found) return all;
   if (!reported) return reported.error();
   for (const auto& [node, text] : *reported)
@@ -175,7 +222,9 @@ Result<bool> ClusterManager::is_changing_settings(Time deadline) const {
 
 Result<std::optional<AdminRequest>> ClusterManager::admin_request(const std::string& node, RequestSlot slot,
                                                                   Time deadline) const {
-  const auto text = attributes_.transient(request_attribute(resource_, slot), node, deadline);
+  const std::string name = request_attribute(resource_, slot);
+  if (auto values = ask_socket(name, node, deadline)) return parse_admin_request((*values)[node]);
+  const auto text = attributes_.transient(name, node, deadline);
   if (!text && text.error().code != Errc::not_found) return text.error();
   return text ? parse_admin_request(*text) : std::nullopt;
 }

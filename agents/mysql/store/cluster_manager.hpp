@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,11 @@ class ClusterManager : public Manager {
  public:
   /// `env` and `log` must outlive this object.
   ClusterManager(const Environment& env, Log& log, std::string resource);
+
+  /// For a process that polls, because a program costs ten times as much as a request. Under crmd, the record, the
+  /// members, the reports and the requests are then read from its socket. If that fails, as with the daemon of another
+  /// release, the installed tools are asked.
+  void prefer_socket();
 
   Result<Record> record(Time deadline) const override;
   Outcome replace_record(const Record& from, const Record& wanted, Time deadline) const override;
@@ -58,6 +64,11 @@ class ClusterManager : public Manager {
 
  private:
   Result<Safeguards> ask_safeguards(Time deadline) const;
+  Result<std::string> ask_record(Time deadline) const;
+  Result<std::vector<std::string>> ask_members(Time deadline) const;
+  /// Returns an attribute's values by node; nullopt if the tools must be asked. An empty `node` means all nodes.
+  std::optional<std::map<std::string, std::string>> ask_socket(const std::string& name, const std::string& node,
+                                                               Time deadline) const;
   Outcome create(const Record& wanted, Time deadline) const;
   std::string report_name() const { return report_attribute(resource_); }
 
@@ -65,6 +76,7 @@ class ClusterManager : public Manager {
   Log& log_;
   agents::Attributes attributes_;
   std::string resource_;
+  std::string run_directory_;  // of crmd's socket; "": only the tools are asked
   mutable Safeguards safeguards_;
   mutable Time safeguards_until_{};
   mutable std::vector<std::string> members_;  // the last answer

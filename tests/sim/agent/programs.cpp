@@ -4,6 +4,7 @@
 
 #include "agents/mysql/jobs/login_relay.hpp"
 #include "common/base/text.hpp"
+#include "common/client/daemon_link.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
 #include "tests/sim/agent/world.hpp"
@@ -138,6 +139,18 @@ Result<Ran> run_program(const std::vector<std::string>& argv, const Environment&
 
 Result<Ran> run_program(const Command& command, Time deadline, std::string_view) {
   return run_program(command.argv, {}, deadline);
+}
+
+SocketLink::SocketLink(std::string) {}
+
+Result<wire::ipc::Reply> SocketLink::ask(const wire::ipc::Request& request) {
+  using namespace sim_database;
+  const Time deadline = current->now() + timeout_;
+  return current->call(Process::Port::manager, "a request", deadline, [&] { return current->ask(request, deadline); });
+}
+
+Error refusal(const wire::ipc::Reply& reply) {
+  return {Errc::refused, reply.text};
 }
 
 // Only mariadb-binlog runs as a Child.

@@ -87,7 +87,7 @@ std::map<std::string, std::string, std::less<>> variables_of(const std::vector<s
 
 sql::Reply Session::answer(Text query) {
   if (query.starts_with("SELECT @@")) return select(query);
-  if (query == "SELECT BINLOG_GTID_POS('none', 4)") return one_value("");
+  if (query == "SELECT BINLOG_GTID_POS('none', 4)") return select(query);
   if (query == "SHOW SLAVE STATUS" || query == "SHOW ALL SLAVES STATUS") return replica_status();
   if (query.starts_with("SHOW GLOBAL STATUS LIKE")) return status(between(query, "'", "'").value());
   if (query == "SHOW GLOBAL VARIABLES" || query.starts_with("SELECT PLUGIN_NAME") ||
@@ -107,6 +107,8 @@ sql::Reply Session::answer(Text query) {
 }
 
 sql::Reply Session::select(Text query) {
+  // A precheck that replaces a sample counts as one, so that it must notice as much.
+  if (query.ends_with(" AS log_is_open") && std::exchange(has_prechecked_, true)) process_.here().checks += 1;
   Cells cells;
   for (const auto& [expression, column] : columns_of(query)) {
     if (expression == "threads.*") {
@@ -124,6 +126,7 @@ std::optional<std::string> Session::evaluate(Text expression) {
   if (constexpr Text global = "@@global."; expression.starts_with(global))
     return variable(expression.substr(global.size(), expression.find(' ') - global.size()));
   if (expression == "NULL" || expression.starts_with("COALESCE(@@global.innodb_")) return "";
+  if (expression == "BINLOG_GTID_POS('none', 4)") return "";
   if (expression == "1" || expression.starts_with("GET_LOCK(")) return "1";
   if (expression == "@@last_gtid") return to_string(last_commit_);
   if (expression == "UNIX_TIMESTAMP()") return number(process_.now().time_since_epoch() / 1s);
@@ -173,6 +176,7 @@ sql::Table Session::status(std::string pattern) {
                                    {"rpl_semi_sync_master_clients", number(world_.clients_of(n_))},
                                    {"rpl_semi_sync_master_no_times", number(server_.lapses)},
                                    {"rpl_semi_sync_master_no_tx", number(server_.alone)},
+                                   {"rpl_semi_sync_master_wait_sessions", number(server_.waiters.size())},
                                    {"rpl_semi_sync_master_yes_tx", number(server_.committed)},
                                    {"rpl_semi_sync_slave_status", server_.receiver.acks ? "ON" : "OFF"},
                                    {"threads_connected", number(machine_.server.sessions.size())}})
@@ -183,6 +187,7 @@ sql::Table Session::status(std::string pattern) {
 /// The columns that only the helper's sample has.
 Session::Cells Session::counters() {
   if (process_.name() == "helper") process_.here().checks += 1;
+  has_prechecked_ = false;
   std::vector<std::string> readers;
   for (const Thread& each : threads())
     if (each.id >= first_reader) readers.push_back(fmt::format("{} {} {}", each.id, each.host, each.user));

@@ -90,7 +90,7 @@ class Session {
   const std::uint64_t life_ = server_.life, id_ = ++machine_.server.last_thread;
   const std::string user_;
   State state_ = State::idle;
-  bool is_closed_ = false, holds_lock_ = false, logs_ = true;
+  bool is_closed_ = false, holds_lock_ = false, logs_ = true, has_prechecked_ = false;
   mysql::GtidList last_commit_;
   // Of the open transaction.
   std::size_t snapshot_ = 0, undone_ = 0;

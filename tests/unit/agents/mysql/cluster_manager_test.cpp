@@ -28,6 +28,19 @@ TEST_F(InTheCluster, a_missing_record_is_empty_and_an_unreadable_one_fails) {
   EXPECT_FALSE(shared().record(soon())) << "a cluster that does not answer has not said that there is none";
 }
 
+TEST_F(InTheCluster, the_tools_are_asked_if_the_socket_fails) {
+  env_["SYSTOLE_RUNDIR"] = folder_;
+  ClusterManager manager = shared();
+  manager.prefer_socket();
+  fake("crm_attribute", "echo 'e=3 q=7 p=n1 s=n2'");
+  fake("crm_node", "echo n1 n2");
+  fake("attrd_updater", "exit 102");
+  EXPECT_EQ(manager.record(soon()).value(), old_one);
+  EXPECT_EQ(manager.members(soon()).value().size(), 2U);
+  EXPECT_FALSE(manager.reports(soon()));
+  EXPECT_FALSE(manager.admin_request("n1", RequestSlot::inbox, soon()));
+}
+
 TEST_F(InTheCluster, it_is_replaced_only_where_the_old_value_stands) {
   EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::done);
   EXPECT_EQ(

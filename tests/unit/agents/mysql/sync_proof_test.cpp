@@ -74,6 +74,20 @@ TEST_F(ProofStory, a_second_acknowledging_reader_ends_sync_and_is_named) {
   EXPECT_EQ(report_.outsiders, "");
 }
 
+TEST_F(ProofStory, a_proven_pair_is_idle_until_the_next_read) {
+  lead_in_sync();
+  run(3s);
+  for (int round = 0; round < 20; ++round) {
+    const Time until = coordinator_->idle_until(now_).value();
+    EXPECT_LE(until - now_, 500ms);
+    const bool has_read = find<ReadCluster>(look()) != nullptr;
+    EXPECT_EQ(has_read, now_ >= until);
+  }
+  server_.alone += 1;
+  look();
+  EXPECT_FALSE(coordinator_->idle_until(now_));
+}
+
 TEST_F(ProofStory, an_outsider_in_the_replicas_place_ends_sync) {
   for (const auto& readers : {std::vector{outsider(2)}, std::vector{outsider(2), ours(3)}}) {
     lead_in_sync();
