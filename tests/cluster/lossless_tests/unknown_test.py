@@ -30,13 +30,14 @@ if [[ "$0 $*" = $pattern ]]; then
   kind=${kind//[^a-zA-Z ]/}
   mkdir "/run/failed/${kind:0:200}" 2>/dev/null && eval "$command"
 fi
-exec /opt/systole/real/${0##*/} "$@"
+SYSTOLE_RUNDIR=/run/systole exec /opt/systole/real/${0##*/} "$@"
 """
 # /run/hold delays a promotion. The helper is killed first, so that it does not see what happens meanwhile.
+# It does not find crmd's socket, so that its reads go through the tools, too.
 AGENT = f"""#!/bin/sh
 [ "$1" = notify ] && [ -e /run/hold ] && kill -9 $(cut -d' ' -f1 {HELPER_FILE})
 while [ "$1" = promote ] && [ -e /run/hold ]; do touch /run/held; sleep 0.2; done
-exec /opt/systole/real/mysql "$@"
+SYSTOLE_RUNDIR=/nowhere exec /opt/systole/real/mysql "$@"
 """
 
 
