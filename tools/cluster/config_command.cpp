@@ -528,8 +528,9 @@ class ConfigCommand {
     const std::string trouble =
         view ? join(view->findings.texts(health::Health::out_of_service), "; ") : view.error().what;
     if (trouble.empty()) return {};
-    return Error{Errc::refused,
-                 fmt::format("the change was made, but {}. To take it back: systole config undo --yes", trouble)};
+    return Error{
+        Errc::refused,
+        fmt::format("the change was made, but {}. To take it back, on this node: systole config undo --yes", trouble)};
   }
 
   Result<int> change(const Pairs& wanted, const std::string& verb) const {
@@ -558,7 +559,7 @@ class ConfigCommand {
     const bool changes = *concerns_members || !record.empty(), applies = changes && is_confirmed(verb);
     if (const auto done = applies ? commit(*document, shared, record) : Result<void>(); !done) return done.error();
     tell_(!changes  ? "Nothing had to be changed.\n"
-          : applies ? "\nChanged. To take it back: systole config undo\n"
+          : applies ? "\nChanged. To take it back, on this node: systole config undo\n"
                     : "\nNothing was changed. To do it, add --yes.\n");
     if (options_.json) console_.out(printed({{"result", !changes ? "unchanged" : applies ? "changed" : "dry run"}}));
     return changes && !applies ? exit_code::needs_force : exit_code::ok;

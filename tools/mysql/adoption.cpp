@@ -13,6 +13,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/variables.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "tools/mysql/check.hpp"
@@ -125,7 +126,7 @@ std::vector<std::string> local_exceptions(mysql::Profile model, bool is_local, c
       all.push_back(fmt::format("{} = {} is NOT copied: set it here, or clients that need it fail after a failover",
                                 option, path));
   for (const auto& [name, library] : model.plugins)
-    if (mysql::matches_one_of("*pam* *ldap* gssapi *kerberos", name))
+    if (matches_one_of("*pam* *ldap* gssapi *kerberos", name))
       all.push_back(fmt::format("the users and files that the plugin {} uses are NOT copied: provide them here", name));
   return all;
 }

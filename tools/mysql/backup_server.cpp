@@ -6,9 +6,9 @@
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "common/base/text.hpp"
 #include "common/os/interrupt.hpp"
-#include "tools/mysql/dropin.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/versions.hpp"
 
@@ -23,9 +23,8 @@ OwnServer server_for_backups(const std::string& resource) {
   OwnServer server = server_of(resource);
   if (::geteuid() != 0) server.faults.emplace_back("this command needs root");
   if (server.faults.empty() && !server.release) server.faults.emplace_back("the server's version is unknown");
-  for (const std::string& option : files_elsewhere(server.options))
-    server.faults.push_back(
-        fmt::format("the server keeps database files outside its datadir ({}), which backups do not support", option));
+  if (const auto whole = mysql::check_self_contained(server.settings.datadir, server.options); !whole)
+    server.faults.push_back(whole.error().what);
   return server;
 }
 
@@ -44,7 +43,6 @@ Result<SideServer> SideServer::start(const OwnServer& server, const std::string&
                                    "--innodb-buffer-pool-size=256M",
                                    "--innodb-buffer-pool-load-at-startup=OFF",
                                    "--innodb-buffer-pool-dump-at-shutdown=OFF",
-                                   "--innodb-temp-data-file-path=ibtmp1:12M:autoextend",
                                    "--innodb-flush-log-at-trx-commit=0",
                                    "--max-allowed-packet=1G"};
   for (std::string& each : words(server.traits().side_options)) options.push_back(std::move(each));

@@ -261,6 +261,8 @@ void check_data(Creation& it) {
   const std::string& datadir = it.server.settings.datadir;
   if (const auto there = mysql::check_mounted(datadir, it.server.options); !there)
     return it.faults.push_back(there.error().what);
+  if (const auto whole = mysql::check_self_contained(datadir, it.server.options); !whole && !it.cluster.cib.resource)
+    it.faults.push_back(whole.error().what);
   const DataDir data = check_datadir(it.server.settings);
   using State = DataDir::State;
   if (data.state == State::missing || data.state == State::strange)

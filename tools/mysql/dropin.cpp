@@ -31,15 +31,6 @@ std::string drop_in_name(const std::vector<std::string>& files) {
   return behind ? last : usual;
 }
 
-std::vector<std::string> files_elsewhere(const std::vector<std::string>& options) {
-  std::vector<std::string> found;
-  for (const std::string_view name :
-       {"innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "aria-log-dir-path"})
-    if (const auto value = mysql::option_value(options, name); value && value->starts_with('/'))
-      found.push_back(fmt::format("--{}={}", name, *value));
-  return found;
-}
-
 std::string drop_in_text(const DropInFacts& facts) {
   std::string text = first_line(facts.resource) +
                      "\n# The cluster starts and stops this server; do not enable its service again. What started it "

@@ -32,10 +32,6 @@ bool is_drop_in_of(std::string_view text, std::string_view resource);
 /// Returns the lines of DropInFacts::services.
 std::vector<std::string> services_noted(std::string_view text);
 
-/// Returns options that put database files outside the datadir, as "--name=value". A new datadir would find old files
-/// there.
-std::vector<std::string> files_elsewhere(const std::vector<std::string>& options);
-
 /// Returns the directory of the last !includedir line; "" if there is none.
 std::string last_included_folder(std::string_view configuration);
 

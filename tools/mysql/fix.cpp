@@ -22,19 +22,25 @@ constexpr Duration cure_timeout = 24h;
 constexpr int consent_timeout_ms = 300'000;
 
 /// Returns the size of the cure's table. Errc::refused: the cure would change what the application gets from it.
-Result<std::uint64_t> size_to_rebuild(const MysqlClient& client, mysql::Check check, const mysql::Cure& cure) {
+Result<std::uint64_t> size_to_rebuild(const MysqlClient& client, mysql::Check check, const mysql::Cure& cure,
+                                      bool asks) {
   if (cure.table.empty()) return 0U;
+  constexpr std::string_view has_counters =
+      "EXISTS (SELECT 1 FROM information_schema.COLUMNS WHERE EXTRA = 'auto_increment' AND TABLE_SCHEMA <> 'mysql')";
   const auto rows = client.ask(
       fmt::format(
           "SET lock_wait_timeout = 5 /*!80000 , information_schema_stats_expiry = 0 */; "
           "SELECT ENGINE, DATA_LENGTH + INDEX_LENGTH, "
           "EXISTS (SELECT 1 FROM information_schema.STATISTICS WHERE {0} AND INDEX_TYPE = 'FULLTEXT'), "
-          "ENGINE = 'MyISAM' AND EXISTS (SELECT 1 FROM information_schema.TABLES WHERE ENGINE = 'MRG_MyISAM') "
-          "FROM information_schema.TABLES WHERE {0}",
-          fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", sql_literal(cure.schema), sql_literal(cure.table))),
+          "ENGINE = 'MyISAM' AND EXISTS (SELECT 1 FROM information_schema.TABLES WHERE ENGINE = 'MRG_MyISAM'), "
+          "EXISTS (SELECT 1 FROM information_schema.COLUMNS WHERE {0} AND EXTRA LIKE '%auto_increment%' AND "
+          "COLUMN_NAME NOT IN (SELECT COLUMN_NAME FROM information_schema.STATISTICS WHERE {0} AND SEQ_IN_INDEX = 1)), "
+          "{1} FROM information_schema.TABLES WHERE {0}",
+          fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", sql_literal(cure.schema), sql_literal(cure.table)),
+          cure.adds_counter && !asks ? has_counters : "0"),
       6 * tool_timeout);
   if (!rows) return rows.error();
-  if (rows->size() != 1 || rows->front().size() != 4) return Error{Errc::not_found, "the table has been dropped"};
+  if (rows->size() != 1 || rows->front().size() != 6) return Error{Errc::not_found, "the table has been dropped"};
   const std::vector<std::string>& row = rows->front();
   const auto bytes = parse_int<std::uint64_t>(row[1]);
   if (!bytes) return Error{Errc::io, "the server cannot read the table"};
@@ -43,6 +49,12 @@ Result<std::uint64_t> size_to_rebuild(const MysqlClient& client, mysql::Check ch
   if (check == mysql::Check::engines && row[2] == "1")
     return Error{Errc::refused, "its FULLTEXT index would find other rows in InnoDB"};
   if (row[3] == "1") return Error{Errc::refused, "a MERGE table may contain it, and would no longer work"};
+  if (row[4] == "1")
+    return Error{Errc::refused, "its AUTO_INCREMENT column counts within groups, which InnoDB cannot do"};
+  if (row[5] == "1")
+    return Error{Errc::refused,
+                 "an INSERT into it would overwrite the LAST_INSERT_ID() of other tables. To accept that, run "
+                 "'systole mysql check --fix' on a terminal"};
   return *bytes;
 }
 
@@ -50,11 +62,19 @@ Result<std::uint64_t> size_to_rebuild(const MysqlClient& client, mysql::Check ch
 /// clients wait behind it.
 Result<void> run_on_primary(const OwnServer& server, const std::string& statements) {
   using enum mysql::Phrase;
-  return MysqlClient(control_login(server))
-      .run(fmt::format("SET lock_wait_timeout = 5, time_zone = @@global.time_zone /*!80013 , sql_require_primary_key = "
-                       "0 */; {}@@global.read_only + 0{} {}",
-                       server.dialect[refuse_if], server.dialect[refuse_end], statements),
-           cure_timeout);
+  const auto done =
+      MysqlClient(control_login(server))
+          .reply(fmt::format(
+                     "SET lock_wait_timeout = 5, time_zone = @@global.time_zone /*!80013 , sql_require_primary_key = "
+                     "0 */; {}@@global.read_only + 0{} {}",
+                     server.dialect[refuse_if], server.dialect[refuse_end], statements),
+                 cure_timeout);
+  if (done) return {};
+  // The message begins with the first statement, which is not the cure's.
+  Error error = done.error();
+  if (const std::size_t at = error.what.find(fmt::format("error {}: ", done.error().number)); at != std::string::npos)
+    error.what.erase(0, at);
+  return error;
 }
 
 Result<void> apply_cure(const OwnServer& server, const mysql::Cure& cure, std::uint64_t bytes) {
@@ -78,10 +98,13 @@ Result<void> set_expiry_in_cluster(const std::string& resource) {
   return said ? Result<void>() : said.error();
 }
 
+bool can_ask(Consent consent) {
+  return consent == Consent::ask && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
+}
+
 /// Asks on the terminal. Without an answer, it asks no further question.
 bool ask_for_consent(Consent& consent) {
-  if (consent != Consent::ask || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1)
-    return consent == Consent::all;
+  if (!can_ask(consent)) return consent == Consent::all;
   say("  Apply it now? [y/N] ");
   pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
   if (std::string answer; ::poll(&input, 1, consent_timeout_ms) > 0 && std::getline(std::cin, answer))
@@ -106,7 +129,7 @@ CureCounts apply_cures(const OwnServer& server, const std::vector<mysql::Finding
       if (InterruptMark::is_set()) return counts;
       report("");
       report("Cure: " + cure.what);
-      const auto bytes = size_to_rebuild(MysqlClient(control_login(server)), finding.check, cure);
+      const auto bytes = size_to_rebuild(MysqlClient(control_login(server)), finding.check, cure, user.asks);
       if (!bytes && bytes.error().code == Errc::refused) {
         ++counts.manual;
         report(fmt::format("  Skipped, because {}. 'systole mysql check' prints the statements.", bytes.error().what));
@@ -145,8 +168,9 @@ CureCounts offer_cures(const OwnServer& server, const std::string& resource, Con
   const std::vector<mysql::Finding> findings = check_own_server(server, mysql::Checks::all);
   const InterruptMark mark;  // a cure that has begun is completed
   const TerminalMayGo terminal;
-  const CureCounts counts =
-      apply_cures(server, findings, {say, [&] { return ask_for_consent(consent); }}, crmd_answers() ? resource : "");
+  const bool asks = can_ask(consent);
+  const CureCounts counts = apply_cures(server, findings, {say, [&] { return ask_for_consent(consent); }, asks},
+                                        crmd_answers() ? resource : "");
   if (counts.declined > 0)
     say(fmt::format("\nNot applied: {}. At a quiet time, run on the primary: systole mysql check {}--fix --yes\n",
                     plural(counts.declined, "cure"), resource.empty() ? "" : resource + " "));

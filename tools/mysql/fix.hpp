@@ -15,6 +15,7 @@ namespace systole::tools {
 struct CureDialogue {
   std::function<void(std::string_view)> say;
   std::function<bool()> agrees;  // to the cure whose cost was said last
+  bool asks = false;             // the user answers for each cure, and has not accepted all of them unseen
 };
 struct CureCounts {
   std::size_t applied = 0, declined = 0, failed = 0, manual = 0;

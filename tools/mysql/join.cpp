@@ -226,11 +226,8 @@ void check_primary(Joining& it) {
 
 /// Files outside the datadir are not moved aside with it.
 void check_other_files(Joining& it) {
-  for (const std::string& option : files_elsewhere(it.server.options))
-    it.faults.push_back(
-        fmt::format("the server keeps database files outside its datadir ({}), where they would conflict with those of "
-                    "the copy: remove this option from its configuration",
-                    option));
+  if (const auto whole = mysql::check_self_contained(it.server.settings.datadir, it.server.options); !whole)
+    it.faults.push_back(whole.error().what);
   const auto logs = old_logs(it.server.options);
   if (!logs) return it.faults.push_back(logs.error().what);
   it.old_logs = *logs;

@@ -13,6 +13,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -252,6 +253,9 @@ class RestoreRun {
     if (auto stopped = side->stop(); !stopped) return stopped;
     const auto warn = [&](const std::string& text) { say(fmt::format("Warning: {}.\n", text)); };
     if (auto kept = mysql::keep_persisted(server_.settings, rebuilt_, warn); !kept) return kept;
+    std::vector<std::string> options = server_.options;
+    options.insert(options.end(), server_.settings.additional.begin(), server_.settings.additional.end());
+    if (auto arranged = mysql::arrange_copy(server_.settings, options, rebuilt_); !arranged) return arranged;
     if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
     // Before the identity says that the database is complete.
     if (auto flushed = mysql::flush_file_system(restored.datadir); !flushed) return flushed;

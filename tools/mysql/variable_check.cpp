@@ -4,16 +4,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdint>
 #include <cstdlib>
-#include <filesystem>
 #include <iterator>
 #include <optional>
 
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/interrupt.hpp"
@@ -113,14 +111,8 @@ Result<VariableValues> judge_variables(const OwnServer& server, const mysql::Pro
     if (!profile.variables.contains(name)) return unknown_variable(name, profile.variables);
     if (mysql::exceeds_memory(name, value))
       return Error{Errc::invalid, fmt::format("{}={} is more than 85 % of this machine's memory", name, value)};
-    if (const auto bytes = parse_int<std::uint64_t>(mysql::plain_number(value).value_or(""));
-        bytes && has({"innodb_log_file_size", "innodb_redo_log_capacity"}, name)) {
-      const auto folder = mysql::option_value(server.options, "innodb-log-group-home-dir");
-      if (const auto fits =
-              mysql::check_room(*bytes, std::filesystem::path(server.settings.datadir) / folder.value_or(""));
-          !fits)
-        return Error{Errc::invalid, fmt::format("{}={} rewrites the redo log, and {}", name, value, fits.error().what)};
-    }
+    if (const auto fits = mysql::check_redo_room(server.settings, server.options, name, value); !fits)
+      return fits.error();
     const auto is_dynamic = can_be_set_now(MysqlClient(control_login(server)), name, value);
     if (!is_dynamic) return is_dynamic.error();
     if (!*is_dynamic) at_start[name] = value;

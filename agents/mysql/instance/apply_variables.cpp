@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "common/os/clock.hpp"
@@ -27,6 +28,10 @@ Result<void> apply_variables(agents::Call& call, const Settings& settings, Clust
     const std::string running = found->text(0, "Value");
     const auto value = value_at_start(name, running, wanted, help->values, help->options);
     if (value && is_same_value(option_of_variable(name), *value, running)) return {};
+    if (const auto fits = check_redo_room(settings, help->options, name, value.value_or("")); !fits) {
+      call.log().warning("ignored: {}", fits.error().what);
+      return {};  // a restart would not help
+    }
     const auto done = server->run(assignment(name, value), deadline);
     if (done) call.log().notice("{} (it was '{}')", assignment(name, value), running);
     return done;

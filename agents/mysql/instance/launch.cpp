@@ -15,6 +15,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/unit.hpp"
@@ -206,6 +207,8 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
   const auto old = CopyPlaces(settings_).adopt(lock);
   if (!old) return failure(old.error().what);
   if (!old->empty()) call_.log().notice("the copy replaces the database, which is now in '{}'", *old);
+  if (const auto gone = remove_unfinished_redo_log(settings_, program_.options); !gone)
+    call_.log().warning("{}", gone.error().what);
   if (Reply prepared = prepare_machine(lock, settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())
     return prepared;
   if (settings_.promotable) {
@@ -254,6 +257,11 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
       .sync_relay_log = launch.flushes,
       .product = settings_.product,
       .certificate = settings_.promotable ? certificate_for(call_, settings_, configured, cluster_) : std::string{}};
+  for (const std::string& limit :
+       redo_log_limits(settings_, with_variables(configured, usable_variables(settings_.variables)))) {
+    call_.log().warning("the disk has no room for the configured size of the redo log: starting with {}", limit);
+    options.additional.push_back(limit);
+  }
   const auto primary = [&] { return cluster_.server_of(launch.primary); };
   const Preparation what{settings_, options, configured, primary, cluster_.archives()};
   if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;

@@ -5,6 +5,7 @@
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -71,10 +72,8 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
   std::vector<std::string> options{
       "--skip-log-bin",     "--innodb-buffer-pool-size=128M", "--relay-log=relay",    "--relay-log-index=relay.index",
       "--skip-general-log", "--skip-slow-query-log",          "--init-file=/dev/null"};
-  for (const std::string_view folder :
-       {"data-home-dir", "log-group-home-dir", "undo-directory", "doublewrite-dir", "temp-tablespaces-dir"})
-    options.push_back(fmt::format("--innodb-{}=./", folder));
-  options.insert(options.end(), {"--innodb-directories=", "--innodb-temp-data-file-path=ibtmp1:12M:autoextend"});
+  for (std::string& option : flat_layout_options()) options.push_back(std::move(option));
+  options.insert(options.end(), {"--innodb-directories=", "--loose-innodb-redo-log-capacity=100M"});
   options.emplace_back("--default-time-zone=SYSTEM");  // a new database knows no names of zones
   options.insert(options.end(), donor.options.begin(), donor.options.end());
   if (const auto made = install_database(settings, home + "/data", options, deadline); !made) return made.error();

@@ -58,19 +58,48 @@ Error not_started(std::string_view program, const Error& error) {
   return {Errc::not_found, fmt::format("'{}' cannot be started: install the package mariadb-backup", program)};
 }
 
-/// Waits for the program's exit. An error quotes the last of its messages that mentions one, or else the last message.
-Result<void> await_exit(std::string_view program, Child& child, const Fd& messages, Time deadline) {
-  if (!child.ended_by(deadline)) return Error{Errc::timeout, fmt::format("'{}' did not finish in time", program)};
-  const int code = child.reap();
-  if (code == 0) return {};
+/// Returns the last of a program's messages that mentions an error, or else the last message.
+std::string last_message(const Fd& messages) {
   std::array<char, 16 << 10> text{};
   const off_t size = ::lseek(messages.get(), 0, SEEK_END);
   const off_t from = std::max<off_t>(0, size - static_cast<off_t>(text.size()));
   const ssize_t got = ::pread(messages.get(), text.data(), text.size(), from);
   const std::string_view output(text.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-  return Error{Errc::io, fmt::format("'{}' exited with {}: {}", program, code,
-                                     last_error_line(output).substr(0, message_bytes_max))};
+  return last_error_line(output).substr(0, message_bytes_max);
 }
+
+Result<void> await_exit(std::string_view program, Child& child, const Fd& messages, Time deadline) {
+  if (!child.ended_by(deadline)) return Error{Errc::timeout, fmt::format("'{}' did not finish in time", program)};
+  const int code = child.reap();
+  if (code == 0) return {};
+  return Error{Errc::io, fmt::format("'{}' exited with {}: {}", program, code, last_message(messages))};
+}
+
+/// For a folder without files, even an excluded one, mariadb-backup sends FOLDER/db.opt, and mbstream gives up at a
+/// name that begins with a dot. So each such folder has an empty file while this object exists. If that cannot be
+/// created, mbstream names the folder.
+class Placeholders {
+ public:
+  explicit Placeholders(const fs::path& datadir) {
+    const auto names = list_folder(datadir);
+    if (!names) return;
+    for (const std::string& name : *names) {
+      if (!name.starts_with('.')) continue;
+      Fd folder(::open((datadir / name).c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+      if (folder && (::mknodat(folder.get(), file, S_IFREG | 0600, 0) == 0 || errno == EEXIST))
+        folders_.push_back(std::move(folder));
+    }
+  }
+  Placeholders(const Placeholders&) = delete;
+  Placeholders& operator=(const Placeholders&) = delete;
+  ~Placeholders() {
+    for (const Fd& folder : folders_) ::unlinkat(folder.get(), file, 0);
+  }
+
+ private:
+  static constexpr const char* file = ".systole-placeholder";
+  std::vector<Fd> folders_;
+};
 
 std::array<std::byte, length_bytes> big_endian(std::uint32_t value) {
   std::array<std::byte, length_bytes> bytes{};
@@ -214,6 +243,7 @@ Result<void> send_copy(net::TlsChannel& channel, const Settings& settings, const
   if (auto sent = channel.send(bytes_of(to_text(head)), Deadline::in(silence_max)); !sent) return sent;
   auto out = make_large_pipe();
   if (!out) return out.error();
+  const Placeholders placeholders(settings.datadir);
   Result<void> streamed;
   const auto stream = [&] {
     streamed = send_all(channel, out->read, while_silent);
@@ -260,7 +290,10 @@ Result<std::uint64_t> receive_copy(net::TlsChannel& channel, const Settings& set
   in->write.reset();
   if (!passed) {
     const auto ended = await_exit(command.argv.front(), unpack, *messages, boot_time() + 1s);
-    return ended || ended.error().code == Errc::timeout ? passed.error() : ended.error();
+    if (!ended && ended.error().code != Errc::timeout) return ended.error();
+    const std::string said = last_message(*messages);  // it can give up with exit code 0
+    return said.empty() ? passed.error()
+                        : Error{passed.error().code, fmt::format("{} ({})", said, passed.error().what)};
   }
   const auto verdict = receive_line(channel);
   if (!verdict) return verdict.error();

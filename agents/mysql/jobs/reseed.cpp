@@ -3,11 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
-
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
-#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
@@ -22,14 +19,7 @@ namespace systole::mysql {
 
 namespace {
 
-namespace fs = std::filesystem;
-
 constexpr Duration lock_timeout = 60s;
-
-/// Relative names are below the datadir, as for the server.
-bool is_datadir(const std::string& folder, const std::string& datadir) {
-  return real_path(fs::path(datadir) / folder) == real_path(datadir);
-}
 
 }  // namespace
 
@@ -118,19 +108,16 @@ Result<void> Reseed::check_program(Deadline deadline) {
   series_ = series_of(program->version());
   auto options = configured_options(settings_, process_environment(), deadline.within(settings_.sql_timeout));
   if (!options) return options.error();
-  options->insert(options->end(), settings_.additional.begin(), settings_.additional.end());
-  for (const char* const name : {"innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory"})
-    if (const auto folder = option_value(*options, name); folder && !is_datadir(*folder, settings_.datadir))
-      return Error{
-          Errc::refused,
-          fmt::format("the server's {} is '{}', and not its datadir, so a copy cannot replace it", name, *folder)};
-  return {};
+  options_ = std::move(*options);
+  options_.insert(options_.end(), settings_.additional.begin(), settings_.additional.end());
+  return check_self_contained(settings_.datadir, options_);
 }
 
 Result<void> Reseed::fetch(Deadline deadline) {
   if (auto good = check_program(deadline); !good) return good;
   if (auto possible = places_.check_replaceable(); !possible) return possible;
   if (auto copied = Joiner(settings_, from_, series_, log_).fetch(places_.incoming(), deadline); !copied) return copied;
+  if (auto arranged = arrange_copy(settings_, options_, database_in(places_.incoming())); !arranged) return arranged;
   return keep_persisted(settings_, database_in(places_.incoming()),
                         [&](const std::string& text) { log_.warning("{}", text); });
 }

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/joiner.hpp"
@@ -40,6 +41,7 @@ class Reseed {
   ArchivePlace archives_;
   Log& log_;
   std::string series_;
+  std::vector<std::string> options_;   // of the server
   std::optional<LocalServer> locker_;  // the session that shuts the writers out
 };
 

@@ -84,8 +84,8 @@ std::string keyless_words(std::string_view tables) {
 
 std::string uncovered_words(std::string_view tables) {
   return fmt::format(
-      "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each, run ALTER TABLE … "
-      "ENGINE=InnoDB",
+      "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each that stores "
+      "its own rows, run ALTER TABLE … ENGINE=InnoDB",
       tables);
 }
 

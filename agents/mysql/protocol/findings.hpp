@@ -38,6 +38,7 @@ struct Cure {
   std::vector<std::string> statements;  // for one session
   std::string schema = {}, table = {};  // that they rebuild
   std::string cleanup = {};             // removes what they may leave behind if they fail
+  bool adds_counter = false;            // an INSERT into the table will change LAST_INSERT_ID()
 };
 
 struct Finding {

@@ -2,11 +2,11 @@
 #include "agents/mysql/protocol/unit_summary.hpp"
 
 #include <fmt/format.h>
-#include <fnmatch.h>
 
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -32,11 +32,6 @@ std::string environment_line(std::string_view name, std::string_view value) {
 }
 
 }  // namespace
-
-bool matches_one_of(std::string_view patterns, const std::string& name) {
-  return std::ranges::any_of(words(patterns),
-                             [&](const std::string& each) { return ::fnmatch(each.c_str(), name.c_str(), 0) == 0; });
-}
 
 std::string summary_text(const UnitSummary& summary) {
   constexpr std::size_t value_bytes_max = 500;

@@ -11,9 +11,6 @@
 
 namespace systole::mysql {
 
-/// `patterns` are those of the shell, separated by blanks.
-bool matches_one_of(std::string_view patterns, const std::string& name);
-
 /// What administrators have set, by "$VARIABLE" or by the name of the directive. "$TZ" is always there, and defaults to
 /// the machine's time zone; so an empty summary is an unknown one.
 using UnitSummary = std::map<std::string, std::string>;

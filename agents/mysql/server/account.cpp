@@ -102,15 +102,6 @@ std::vector<std::string> storing_hashes(const WantedAccount& account, const std:
 
 }  // namespace
 
-std::string sql_literal(std::string_view text) {
-  std::string literal = "'";
-  for (const char c : text) {
-    if (c == '\'' || c == '\\') literal += c;
-    literal += c;
-  }
-  return literal + "'";
-}
-
 /// libcrypt would cut the salt to 16 bytes.
 std::string sha2_password_hash(std::string_view password, std::string_view salt) {
   const std::size_t size = password.size();

@@ -9,6 +9,7 @@
 
 #include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/server/literal.hpp"
 
 namespace systole::mysql {
 
@@ -16,8 +17,6 @@ namespace systole::mysql {
 /// the key is Systole's, and not Corosync's.
 Result<std::vector<std::string>> possible_passwords(const std::string& resource, const PasswordRound& round, bool crmd,
                                                     Product product);
-
-std::string sql_literal(std::string_view text);
 
 /// Returns the hash of caching_sha2_password, which is SHA-crypt with 5,000 rounds. The server needs 20 bytes of salt.
 std::string sha2_password_hash(std::string_view password, std::string_view salt);

@@ -137,7 +137,8 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
       server,
       fmt::format(
           "SELECT TABLE_SCHEMA, TABLE_NAME, IFNULL(ENGINE, ''), TABLE_TYPE FROM information_schema.TABLES WHERE "
-          "{} AND TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND IFNULL(ENGINE, '') <> 'InnoDB' ORDER BY 1, 2",
+          "{} AND TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND IFNULL(ENGINE, '') NOT IN ('InnoDB', 'BLACKHOLE') ORDER "
+          "BY 1, 2",
           of_users),
       4);
   if (!rows) return rows.error();
@@ -154,9 +155,13 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
         row[1]};
     if (row[2].empty())
       unreadable.push_back(name);
-    else if (finding.subjects.size() < server.subjects_max && row[3] == "SYSTEM VERSIONED")
+    else if (finding.subjects.size() == server.subjects_max)
+      continue;
+    else if (has({"federated", "connect", "spider", "sphinx", "oqgraph", "s3", "mrg_myisam"}, lower(row[2])))
+      add_subject(finding, fmt::format("{} ({}, its rows are elsewhere)", name, row[2]), {});
+    else if (row[3] == "SYSTEM VERSIONED")
       add_subject(finding, fmt::format("{} ({}, system-versioned: dump and reload it)", name, row[2]), {});
-    else if (finding.subjects.size() < server.subjects_max)
+    else
       add_subject(finding, fmt::format("{} ({})", name, row[2]), cure);
   }
   finding.text = uncovered_words(named(finding.subjects));
@@ -240,6 +245,8 @@ Result<void> check_keys(const CheckedServer& server, Findings& all) {
     rest = rest.subspan(some.size());
   }
   finding.text = keyless_words(named(finding.subjects));
+  if (std::ranges::any_of(finding.cures, &Cure::adds_counter))
+    finding.text += ". With the new column, an INSERT into such a table changes LAST_INSERT_ID()";
   if (!finding.subjects.empty()) all.push_back(std::move(finding));
   return outcome;
 }
@@ -261,7 +268,8 @@ constexpr std::array listed_checks{
     ListedCheck{.check = Check::keys, .run = check_keys, .is_serious = true},
 };
 
-// A new key has three steps (ADR 78): a column that orders the rows, their numbers, and the key itself.
+// A new key has three steps (ADR 78): a column that orders the rows, their numbers, and the key itself. That
+// is a unique key, so that the application can still add a primary key.
 constexpr std::string_view key_column = "systole_id", order_column = "systole_order";
 // It grows with the time, and stays unique across restarts and failovers.
 constexpr std::string_view key_without_counter =
@@ -419,7 +427,7 @@ std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect
   const bool drops_counter = !dialect.is_mysql() && dialect.version() >= Version{10, 6, 5};
   const auto counter = std::ranges::find_if(table.columns, &Column::is_auto_increment);
   const bool has_counter = counter != table.columns.end(), is_begun = has_counter && is_added_as(*counter, key_column);
-  // The primary key of a partitioned table must include the partitioning columns, which may be NULL. So a plain index
+  // A unique key of a partitioned table must include the partitioning columns, which may be NULL. So a plain index
   // must do there.
   const bool has_index = has_counter || std::ranges::any_of(table.columns, [](const Column& each) {
                            return is_added_as(each, key_column);
@@ -432,7 +440,7 @@ std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect
     cure.cost =
         fmt::format("Writes to the table may wait while it is rebuilt. The values of {} must be unique from then on.",
                     counter->name);
-    cure.statements = {fmt::format("{} ADD PRIMARY KEY ({})", alter, sql_identifier(counter->name))};
+    cure.statements = {fmt::format("{} ADD UNIQUE KEY ({})", alter, sql_identifier(counter->name))};
     return cure;
   }
   const std::string id = is_begun ? counter->name : free_column_name(table, key_column);
@@ -441,14 +449,15 @@ std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect
   if (!is_begun) add_numbering(table, alter, id, cure);
   std::vector<std::string> changes;
   if (drops_counter) changes.push_back(fmt::format("MODIFY {} {}", id, key_without_counter));
-  if (!table.is_partitioned) changes.push_back(fmt::format("DROP KEY {0}, ADD PRIMARY KEY ({0})", id));
+  if (!table.is_partitioned) changes.push_back(fmt::format("DROP KEY {0}, ADD UNIQUE KEY {0} ({0})", id));
   if (!changes.empty()) cure.statements.push_back(fmt::format("{} {}", alter, join(changes, ", ")));
   if (drops_counter) cure.statements.emplace_back("UNLOCK TABLES");
   cure.cost = fmt::format(
       "{} the table wait while it is rebuilt twice. The new column is invisible, but a SELECT without ORDER BY may "
-      "return another order{}. Drop the column {} before a migration adds a primary key or partitions.",
-      drops_counter ? "Reads and writes of" : "Writes to",
-      drops_counter ? "" : ", and AN INSERT INTO THE TABLE THEN CHANGES LAST_INSERT_ID()", id);
+      "return another order. Drop the column {} before a migration adds partitions{}.",
+      drops_counter ? "Reads and writes of" : "Writes to", id,
+      drops_counter ? "" : " or an AUTO_INCREMENT column. AN INSERT INTO THE TABLE WILL CHANGE LAST_INSERT_ID()");
+  cure.adds_counter = !drops_counter && !is_begun;
   return cure;
 }
 

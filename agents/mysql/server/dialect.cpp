@@ -239,7 +239,8 @@ constexpr std::array dialects{
     Line{Phrase::uncopied_table, y, any,
          "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE' "
          "AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') AND TABLE_SCHEMA NOT IN ('mysql', 'performance_schema') "
-         "UNION SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' LIMIT 1"},
+         "UNION SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' AND FILE_TYPE = 'TABLESPACE' "
+         "AND TABLESPACE_NAME <> 'innodb_system' LIMIT 1"},
     Line{Phrase::log_position, a, any,
          "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT "
          "@@global.log_bin_index, ({}), @@global.gtid_binlog_state, ''"},
@@ -289,9 +290,7 @@ const Traits& traits_of(Product product) {
       .encrypts_log = "binlog-encryption",
       .sealing_option = "--super-read-only=ON",
       .trial_option = "--initialize-insecure",
-      .side_options =
-          "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF --innodb-doublewrite-dir=./ "
-          "--innodb-temp-tablespaces-dir=./ --innodb-directories=",
+      .side_options = "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF --innodb-directories=",
       .logging_lines = "gtid-mode = ON\nenforce-gtid-consistency = ON\n",
       .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n"};
   return product == Product::mysql ? of_mysql : of_mariadb;

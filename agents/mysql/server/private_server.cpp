@@ -9,6 +9,8 @@
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
+#include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
@@ -93,6 +95,14 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
     argv.emplace_back("--skip-slave-start");
   argv = with_variables(std::move(argv), usable_variables(settings.variables));
   argv.insert(argv.end(), wanted.options.begin(), wanted.options.end());
+  if (!wanted.datadir.empty())
+    for (std::string& option : flat_layout_options()) argv.push_back(std::move(option));
+  auto options = configured_options(settings, process_environment(), Deadline::in(wanted.timeout));
+  if (!options) return options.error();
+  options->insert(options->end(), argv.begin(), argv.end());
+  Settings own = settings;
+  own.datadir = datadir;
+  for (std::string& option : redo_log_limits(own, *options)) argv.push_back(std::move(option));
   if (user->user == 0) argv.emplace_back("--user=root");  // required if the server runs as root
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!null) return errno_error("cannot open '/dev/null'");

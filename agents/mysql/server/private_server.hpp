@@ -20,7 +20,7 @@ class PrivateServer {
  public:
   struct Options {
     std::string folder;        // for socket, pid file and log; only for root and the server's user
-    std::string datadir = {};  // "": as in the settings
+    std::string datadir = {};  // of a copy, see flat_layout_options(); "": as in the settings
     std::vector<std::string> options = {};
     std::function<Result<void>(const std::string& socket)> answers;  // permission: login refused
     std::function<bool()> interrupted = [] { return false; };

@@ -2,11 +2,11 @@
 #include "agents/mysql/server/profile.hpp"
 
 #include <fmt/format.h>
-#include <fnmatch.h>
 
 #include <algorithm>
 
 #include "agents/mysql/server/same_data.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -39,11 +39,6 @@ constexpr std::string_view tuning_variables =
     "innodb_*spin_* innodb_old_blocks_* innodb_*read_ahead* innodb_print_* innodb_status_* userstat";
 
 constexpr std::size_t shown_bytes_max = 1024;  // SHOW VARIABLES cuts longer values off
-
-bool matches_any(const std::vector<std::string>& patterns, const std::string& name) {
-  return std::ranges::any_of(patterns,
-                             [&](const std::string& each) { return ::fnmatch(each.c_str(), name.c_str(), 0) == 0; });
-}
 
 Result<void> read_pairs(const CheckedServer& server, const std::string& query, Profile::Values& into) {
   const auto rows = server.ask(query, server.deadline);
@@ -89,9 +84,8 @@ Result<Profile> read_profile(const CheckedServer& server) {
 }
 
 VariableKind kind_of_variable(const std::string& name) {
-  static const std::vector<std::string> local = words(local_variables), tuning = words(tuning_variables);
-  if (matches_any(local, name) || is_guarded_variable(name)) return VariableKind::local;
-  return matches_any(tuning, name) ? VariableKind::tuning : VariableKind::behaviour;
+  if (matches_one_of(local_variables, name) || is_guarded_variable(name)) return VariableKind::local;
+  return matches_one_of(tuning_variables, name) ? VariableKind::tuning : VariableKind::behaviour;
 }
 
 std::vector<Finding> compare_profiles(const Profile& here, const Profile& there, std::string_view node) {

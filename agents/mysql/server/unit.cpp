@@ -14,6 +14,7 @@
 
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
@@ -332,6 +333,13 @@ Result<ServerUnit> read_unit(const Settings& settings, const std::string& root) 
       unit.ignored.push_back(name);
   }
   return unit;
+}
+
+std::string mount_point_of_unit(std::string_view text) {
+  std::string point;
+  for (const auto& [name, value] : assignments_in(text))
+    if (name == "Where") point = join(unit_words(value), " ");
+  return point;
 }
 
 Result<ServerContext> prepare_context(const Settings& settings) {

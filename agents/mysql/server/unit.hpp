@@ -28,6 +28,9 @@ struct ServerUnit {
 /// lines, and fails if a required EnvironmentFile cannot be read. `root` precedes the paths in tests.
 Result<ServerUnit> read_unit(const Settings& settings, const std::string& root = "");
 
+/// Takes the text of a mount unit. Returns "" if it names no mount point.
+std::string mount_point_of_unit(std::string_view text);
+
 /// All that a server's process gets, besides its arguments.
 struct ServerContext {
   ProcessUser user = {};

@@ -9,13 +9,14 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "agents/mysql/protocol/unit_summary.hpp"
+#include "agents/mysql/server/literal.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/profile.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 
@@ -162,13 +163,12 @@ std::optional<std::string> plain_number(const std::string& value) {
 }
 
 std::string assignment(const std::string& name, const std::optional<std::string>& value) {
-  std::string text;
-  for (const char c : value.value_or("")) text.append(c == '\'' || c == '\\' ? 2 : 1, c);
+  std::string text = value.value_or("");
   if (lower(text) == "true" || lower(text) == "false") text = lower(text) == "true" ? "ON" : "OFF";
   std::vector<std::string> parts = split(name, '.');
   for (std::string& part : parts) part = sql_identifier(part);
   return fmt::format("SET GLOBAL {} = {}", join(parts, "."),
-                     value ? plain_number(text).value_or("'" + text + "'") : "DEFAULT");
+                     value ? plain_number(text).value_or(sql_literal(text)) : "DEFAULT");
 }
 
 bool is_same_value(const std::string& option, const std::string& one, const std::string& other) {

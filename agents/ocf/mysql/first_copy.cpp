@@ -9,6 +9,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/joiner.hpp"
 #include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
@@ -105,7 +106,8 @@ OcfCode MysqlAgent::copy(Call& call) {
     return call.explain(OcfCode::error, found ? "a server is running on this node" : found.error().what);
   const auto installed = ask_program(settings, call.environment(), Deadline(call.deadline()));
   if (!installed) return call.explain(OcfCode::error, installed.error().what);
-  const auto done = fetch_first_copy(call, settings, series_of(installed->version()));
+  auto done = fetch_first_copy(call, settings, series_of(installed->version()));
+  if (done) done = arrange_copy(settings, program_.options, database_in(CopyPlaces(settings).incoming()));
   return done ? OcfCode::ok : call.explain(OcfCode::error, done.error().what);
 }
 

@@ -25,11 +25,11 @@ struct Preconditions {
   std::vector<std::string> options = {};
   std::tuple<dev_t, ino_t, uid_t, mode_t> datadir = {};
   std::uint64_t free_bytes = 0;
-  std::string missing_disk = {};
+  std::optional<std::string> missing_disk = {};  // its path; "": none; nullopt: unknown
 
   bool improve_on(const Preconditions& before) const {
     // If another disk is still missing, the next start names it.
-    if (!before.missing_disk.empty() && missing_disk != before.missing_disk) return true;
+    if (!before.missing_disk.value_or("").empty() && missing_disk && missing_disk != before.missing_disk) return true;
     return are_met && (!before.are_met || options != before.options || datadir != before.datadir ||
                        free_bytes > 2 * before.free_bytes + room_that_helps);
   }
@@ -61,9 +61,10 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
     agents::Call check(agent.about(), call.environment(), "validate-all", boot_time());  // it has no log
     const bool is_valid = agents::run_call(agent, check) == OcfCode::ok;
     const Settings settings = settings_of(check);
-    const auto mounted = check_mounted(settings.datadir, agent.program_.options);
-    Preconditions now{.are_met = mounted && can_write(disk, settings) && is_valid, .options = agent.program_.options};
-    if (!mounted) now.missing_disk = mounted.error().what;
+    const auto missing = find_missing_disk(settings.datadir, agent.program_.options);
+    Preconditions now{.are_met = missing && missing->path.empty() && can_write(disk, settings) && is_valid,
+                      .options = agent.program_.options};
+    if (missing) now.missing_disk = missing->path;
     if (struct stat folder{}; now.are_met && ::stat(settings.datadir.c_str(), &folder) == 0)
       now.datadir = {folder.st_dev, folder.st_ino, folder.st_uid, folder.st_mode};
     if (struct statvfs room{}; now.are_met && ::statvfs(settings.datadir.c_str(), &room) == 0)

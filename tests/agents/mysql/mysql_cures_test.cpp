@@ -144,9 +144,10 @@ TEST_P(Cures, are_applied_one_by_one_and_only_with_consent) {
   make_table("search", "(a INT, b TEXT, FULLTEXT (b)) ENGINE=MyISAM", 1);
   make_table("void", "(a INT NOT NULL) ENGINE=CSV", 1);
   make_table("clash", "(a INT, b TEXT, KEY systole_id (a))");  // its second statement fails
+  make_table("groups", "(a INT, b INT AUTO_INCREMENT, PRIMARY KEY (a, b)) ENGINE=MyISAM", 1);
   const std::vector<Finding> findings = check();
   std::string said;
-  const auto apply = [&](const std::string& node, bool agrees) {
+  const auto apply = [&](const std::string& node, bool agrees, bool asks = true) {
     said.clear();
     const auto counts =
         tools::apply_cures(server(node), findings,
@@ -154,15 +155,18 @@ TEST_P(Cures, are_applied_one_by_one_and_only_with_consent) {
                             [&] {
                               EXPECT_TRUE(has_facts(said.substr(said.rfind("Cure: ")), {"wait while", "has about"}));
                               return agrees;
-                            }});
+                            },
+                            asks});
     return std::vector{counts.applied, counts.declined, counts.failed, counts.manual};
   };
   using Counts = std::vector<std::size_t>;
-  EXPECT_EQ(apply("n1", false), (Counts{0, 9, 0, 2})) << said;
+  EXPECT_EQ(apply("n1", false), (Counts{0, 9, 0, 3})) << said;
+  EXPECT_EQ(apply("n1", false, false), (is_mysql() ? Counts{0, 3, 0, 9} : Counts{0, 9, 0, 3})) << said;
   EXPECT_EQ(tools::findings_text(check()), tools::findings_text(findings));
   ASSERT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT MIN(a) FROM d.clash") == "1"; }));
-  EXPECT_EQ(apply("n2", true), (Counts{0, 0, 9, 2})) << said;
-  EXPECT_EQ(apply("n1", true), (Counts{8, 0, 1, 2})) << said;
+  EXPECT_EQ(apply("n2", true), (Counts{0, 0, 9, 3})) << said;
+  EXPECT_EQ(apply("n1", true), (Counts{8, 0, 1, 3})) << said;
+  EXPECT_TRUE(has_facts(said, {"FAILED: error 1061", "within groups"}));
   EXPECT_EQ(check().back().subjects, std::vector<std::string>{"d.clash"});
   run("n1", "ALTER TABLE d.clash DROP b");  // no generated column is left that depends on it
 
@@ -176,6 +180,13 @@ TEST_P(Cures, are_applied_one_by_one_and_only_with_consent) {
   EXPECT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT COUNT(*) FROM d.both WHERE a = 0") == "7"; }));
   const std::string sum = "SELECT SUM(CRC32(CONCAT(a, ' ', systole_id))) FROM d.both";
   EXPECT_EQ(rig_->sql("n2", sum), rig_->sql("n1", sum));
+
+  run("n1", "ALTER TABLE d.nullable ADD PRIMARY KEY (a); ALTER TABLE d.counter ADD PRIMARY KEY (a)");
+  if (!is_mysql()) run("n1", "ALTER TABLE d.both ADD id INT AUTO_INCREMENT PRIMARY KEY");
+  run("n1", "CREATE TABLE d.merged (a INT) ENGINE=MERGE");
+  const std::string advice = tools::findings_text(check());
+  EXPECT_TRUE(has_facts(advice, {"d.merged", "elsewhere"}));
+  EXPECT_EQ(advice.find("`merged`"), std::string::npos) << advice;
 }
 
 TEST_P(Cures, what_cannot_be_read_is_unknown) {

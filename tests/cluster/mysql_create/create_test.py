@@ -108,6 +108,25 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assert_untouched("n1")
         self.assertEqual(self.pair.sql("n1", "SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'systole%'"), [["0"]])
 
+    @given("no obstacles")
+    def test_a_redo_log_outside_the_datadir_is_refused(self):
+        cnf = self.pair.rig.disk("n1", "etc/mysql/conf.d/redo.cnf")
+        cnf.write_text("[mysqld]\ninnodb_log_group_home_dir = /fast\n")
+        self.addCleanup(cnf.unlink)
+        code, said = self.systole("n1", *CREATE)
+        self.assertEqual((code, "remove innodb-log-group-home-dir=/fast" in said), (1, True), said)
+
+    @given("no obstacles")
+    def test_the_first_failed_start_undoes_everything(self):
+        index = f"/{DATADIR}/mysql-bin.index"  # only the cluster's server has a binary log
+        self.pair.at("n1", "sh", "-c", f"rm -f /{DATADIR}/mysql-bin.*; mkdir {index}")
+        code, said = self.systole("n1", *CREATE)
+        self.pair.at("n1", "rmdir", index)
+        self.assertEqual(code, 1, said)
+        self.assertRegex(said, "(?s)start: .*Everything is as it was before")
+        self.assertNotIn("timed out", said)
+        self.assert_untouched("n1")
+
     @given("no obstacles", leaves="one server")
     def test_killed_in_the_middle_it_continues_where_it_was(self):
         self.begin("killed", "n1", *CREATE)
@@ -167,6 +186,10 @@ class CreateAndJoin(PairTest, Scenarios):
     def test_a_copy_that_breaks_off_is_not_a_copy(self):
         said = self.join_with("n1", "mariadb-backup", '$REAL "$@" | head -c 3000000; exit 0')
         self.assertIn("'mbstream' exited with 1", said)
+
+    @given("one server")
+    def test_an_unpacker_that_gives_up_is_quoted(self):
+        self.assertIn("invalid filename", self.join_with("n2", "mbstream", 'echo "invalid filename" >&2'))
 
     @given("one server")
     def test_a_copy_that_fails_says_why(self):

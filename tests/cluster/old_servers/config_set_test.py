@@ -129,6 +129,7 @@ class Cases:
     def test_other_variables_restart_the_servers_in_turn(self):
         replica = self.replica
         said = self.set("innodb_ft_min_token_size=2", "max_connections=120", "max_user_connections=99", self.dynamic)
+        self.systole("mysql", "leave", codes=(DRY_RUN,))  # it is refused until the restart has ended
         self.assertRegex(said, r"at once.* max_connections.*\n.*with one switchover: innodb_ft_min_token_size")
         self.assert_on_both("@@innodb_ft_min_token_size, @@max_connections, @@max_user_connections", "2", "120", "99")
         self.assert_on_both(*("@@global." + self.dynamic).split("="))

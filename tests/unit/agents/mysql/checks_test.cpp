@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <pwd.h>
 #include <unistd.h>
 #include <cstdlib>
 #include <filesystem>
@@ -13,6 +14,7 @@
 #include "agents/mysql/jobs/check_watch.hpp"
 #include "agents/mysql/server/account.hpp"
 #include "agents/mysql/server/paths.hpp"
+#include "agents/mysql/server/unit.hpp"
 #include "common/base/text.hpp"
 #include "tests/golden/facts.hpp"
 
@@ -50,15 +52,14 @@ std::vector<std::string> key_statements(const TableDefinition& table, const char
 TEST(Checks, the_new_key_is_sorted_and_has_a_free_name) {
   const auto cure =
       key_statements({"d", "a`b", {{"SYSTOLE_ID"}, {"x y"}, {.name = "systole_id_2", .is_generated = true}}});
-  ASSERT_TRUE(
-      each_has_facts(cure, {{"`d`.`a``b`", "COLUMN systole_id_3", "INVISIBLE"}, {"PRIMARY KEY (systole_id_3)"}}));
+  ASSERT_TRUE(each_has_facts(cure, {{"`d`.`a``b`", "COLUMN systole_id_3", "INVISIBLE"}, {"UNIQUE KEY systole_id_3"}}));
   EXPECT_TRUE(cure[0].ends_with("ORDER BY `SYSTOLE_ID`, `x y`")) << cure[0];
 }
 
 TEST(Checks, the_cure_depends_on_the_kind_of_table) {
   const TableDefinition::Column counter{.name = "n", .is_auto_increment = true};
   EXPECT_FALSE(cure_for_keyless({"d", "t", {{.name = "a", .is_key = true}}}, Dialect::usual()));
-  EXPECT_TRUE(each_has_facts(key_statements({"d", "t", {counter}}), {{"ADD PRIMARY KEY (`n`)"}}));
+  EXPECT_TRUE(each_has_facts(key_statements({"d", "t", {counter}}), {{"ADD UNIQUE KEY (`n`)"}}));
   EXPECT_TRUE(each_has_facts(key_statements({"d", "t", {{"a"}}, true}), {{"ADD KEY"}})) << "partitioned";
   EXPECT_FALSE(cure_for_keyless({"d", "t", {counter}, true}, Dialect::usual()));
   EXPECT_TRUE(key_statements({"d", "t", {{"a"}}, false, true}).empty()) << "system-versioned";
@@ -178,6 +179,93 @@ TEST(Checks, the_lowest_cpu_quota_of_all_parents_counts) {
 TEST(PasswordHash, is_that_of_sha_crypt) {
   EXPECT_EQ(sha2_password_hash("a password that is longer than one digest", "saltstring"),
             "$A$005$saltstringasMc6glbBPPhNSogo9y9cFWCwTC62tkCZaEiS/rl/S.");  // openssl passwd -5
+}
+
+// MySQL 8.4.2 has stored these for CREATE USER.
+TEST(PasswordHash, is_that_of_mysql_at_each_length) {
+  const auto expect = [](std::size_t length, const std::string& hex_salt, const std::string& digest) {
+    std::string password, salt;
+    while (password.size() < length) password += static_cast<char>('a' + password.size() % 26);
+    for (std::size_t i = 0; i < hex_salt.size(); i += 2)
+      salt += static_cast<char>(std::stoi(hex_salt.substr(i, 2), nullptr, 16));
+    EXPECT_EQ(sha2_password_hash(password, salt), "$A$005$" + salt + digest) << length;
+  };
+  expect(1, "15435F74732E10713D140D796036091420741072", "IJFQvK6GEXyGMXANv7pzEIU0..qON.FXVGnL7wi4HqC");
+  expect(8, "3775024D2049350A253F2F0B2D7729326B05746A", "3VbVBBNVCf/JBFQ2YfetVTjnDPUqQ.GlBAo7Sv.JPD.");
+  expect(31, "153018692B5103555F2B41393C7C535A03083B28", "/drqsXU3xHf78.4MlDVIbeG0o0Sa.CEMu4KJrQm5h6A");
+  expect(32, "49345D6D775E625F3A582C1D44441F636A4B0619", "a3uYSJvrUdNocLtlSeg3DskopQgLz/9hqjKvcoIjL54");
+  expect(33, "0F06230D450D1548546E06347D0847216B17255C", "BTZsCIBxc6Ff2pOV.JshxnPCMD71oI6Z0.bbE3cIz4B");
+  expect(64, "760E58321A2F46393355234F4732080371051A2A", "8eeSLv4e9ndppl6l8DYLgxOfHGQItAMVdcHmz7LSLSB");
+  expect(65, "5A0F1D7004691E11452177365E64266549577C34", "aUfmh1RjtRtBhIhtHYSZz6PRlFWcPrAqIN6lQ/5y/a2");
+  expect(256, "5D313243330F473738382D7473293A0B6F047261", "l/AWSkjrpU57J/940wZXs/kVzLt.Ui8MrU44Cf7Yc5.");
+}
+
+class ServerLayout : public testing::Test {
+ protected:
+  void SetUp() override {
+    settings_.user = ::getpwuid(::geteuid())->pw_name;
+    settings_.datadir = root_ / "data";
+    put("disk/file");
+    put("data/tls/key");
+    std::filesystem::create_directory_symlink("../disk", root_ / "data/link");
+  }
+  void TearDown() override { std::filesystem::remove_all(root_); }
+  void put(const std::string& name, std::uint64_t bytes = 0) const {
+    std::filesystem::create_directories((root_ / name).parent_path());
+    std::ofstream(root_ / name).close();
+    std::filesystem::resize_file(root_ / name, bytes);
+  }
+
+  const std::filesystem::path root_ = testing::TempDir() + "systole-layout-" + std::to_string(::getpid());
+  Settings settings_;
+};
+
+TEST_F(ServerLayout, only_data_outside_the_datadir_is_refused) {
+  const std::string& data = settings_.datadir;
+  EXPECT_TRUE(check_self_contained(
+      data + "/", {"--innodb-data-home-dir=" + data, "--aria-log-dir-path=./",
+                   "--innodb-undo-directory=" + data + "/a/b/", "--log-bin=/a/b", "--innodb-doublewrite-dir=/a"}));
+  for (const std::string& option :
+       std::vector<std::string>{"--innodb_log_group_home_dir=" + data + "2", "--aria-log-dir-path=..",
+                                "--innodb-undo-directory=link/undo", "--innodb-data-file-path=a:1G;/b:1G"})
+    EXPECT_FALSE(check_self_contained(data, {option})) << option;
+}
+
+TEST_F(ServerLayout, a_copy_gets_what_the_options_name) {
+  for (const char* const name : {"one", "two", "undo001", "undo002/t.frm", "#innodb_redo/1", "aria_log_control"})
+    put(std::string("copy/") + name);
+  ASSERT_TRUE(
+      arrange_copy(settings_,
+                   {"--innodb-data-home-dir=" + settings_.datadir + "/.a/b/", "--innodb-data-file-path=one:1G;two:1G",
+                    "--innodb-undo-directory=u", "--innodb-log-group-home-dir=./r", "--tmpdir=../other:t",
+                    "--log-bin=link/bin", "--relay-log=link/relay", "--ssl-key=tls/key", "--secure-file-priv=NULL"},
+                   root_ / "copy"));
+  for (const std::string& name :
+       words(".a/b/one .a/b/two u/undo001 undo002/t.frm r/#innodb_redo/1 aria_log_control t link/file tls/key"))
+    EXPECT_TRUE(exists(root_ / "copy" / name)) << name;
+  for (const char* const name : {"other", "copy/one", "copy/NULL"}) EXPECT_FALSE(exists(root_ / name)) << name;
+}
+
+TEST_F(ServerLayout, a_redo_log_without_room_keeps_its_size) {
+  const auto limits = [&](const char* option) { return join(redo_log_limits(settings_, {option}), " "); };
+  EXPECT_EQ(limits("--innodb-log-file-size=900T"), "--loose-innodb_log_file_size=100663296");
+  put("data/ib_logfile0", 1ULL << 40);
+  EXPECT_EQ(limits("--innodb-log-file-size=900T"), "--loose-innodb_log_file_size=1099511627776");
+  EXPECT_EQ(limits("--innodb-log-file-size=1T"), "");
+  EXPECT_EQ(limits("--innodb-log-file-size=8M"), "");
+  settings_.product = Product::mysql;
+  EXPECT_EQ(limits("--innodb-redo-log-capacity=1048577M"), "") << "only the growth needs room";
+}
+
+TEST_F(ServerLayout, the_only_redo_log_is_never_removed) {
+  put("data/ib_logfile101");
+  EXPECT_TRUE(remove_unfinished_redo_log(settings_, {}) && exists(root_ / "data/ib_logfile101"));
+  put("data/ib_logfile0");
+  EXPECT_TRUE(remove_unfinished_redo_log(settings_, {}) && !exists(root_ / "data/ib_logfile101"));
+}
+
+TEST(ServerPaths, a_mount_unit_is_read_like_other_units) {
+  EXPECT_EQ(mount_point_of_unit("[Mount]\nWhere=/old\n Where = %S/my db \n#Where=/not"), "/var/lib/my db");
 }
 
 TEST(ServerPaths, only_the_nearest_mount_point_counts) {

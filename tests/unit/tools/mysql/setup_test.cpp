@@ -213,11 +213,6 @@ TEST(MysqlDropIn, sorts_after_the_distributions_files_and_keeps_its_name) {
   EXPECT_EQ(drop_in_name({}), "90-systole.cnf");
 }
 
-TEST(MysqlDropIn, files_outside_of_the_datadir_are_named) {
-  EXPECT_EQ(files_elsewhere({"--innodb_log_group_home_dir=/fast", "--innodb-data-home-dir=./"}),
-            std::vector<std::string>{"--innodb-log-group-home-dir=/fast"});
-}
-
 TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
   const std::string folder = scratch_path("old-logs");
   const auto has_old_logs = [](const std::string& log) { return !old_logs({"--log-bin=" + log}).value().empty(); };
