@@ -129,6 +129,22 @@ Result<std::string> backup_options(const Settings& settings, const std::string& 
   return text;
 }
 
+/// mariadb-backup fails at a folder that it cannot read, and does not name it. Such a folder may be a database, so it
+/// must not be left out.
+Error with_unreadable_folders(Error error, const Settings& settings) {
+  const auto rights = Owner(settings).rights();
+  auto names = rights ? list_folder(settings.datadir) : rights.error();
+  if (!names) return error;
+  std::erase_if(*names, [&](const std::string& name) {
+    const std::string path = settings.datadir + "/" + name;
+    return name == "lost+found" || !is_folder(path) || list_folder(path);
+  });
+  if (!names->empty())
+    error.what += fmt::format("; user '{}' cannot read these folders of the datadir: {}", settings.user,
+                              without_controls(join(*names, ", ")).substr(0, 80));
+  return error;
+}
+
 /// Runs mariadb-backup on this node's server. `meanwhile` returns the deadline for its exit.
 Result<void> run_backup(const Settings& settings, const std::string& scratch, const std::vector<std::string>& target,
                         Fd output, const std::function<Result<Time>()>& meanwhile) {
@@ -154,7 +170,9 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
     return not_started(command.argv.front(), begun.error());
   output.reset();
   const auto deadline = meanwhile();
-  return deadline ? await_exit(command.argv.front(), backup, *messages, *deadline) : deadline.error();
+  if (!deadline) return deadline.error();
+  const auto ended = await_exit(command.argv.front(), backup, *messages, *deadline);
+  return ended ? ended : with_unreadable_folders(ended.error(), settings);
 }
 
 /// Sends the program's output until it ends.
