@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Matches names against lists of patterns.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Quotes a text for SQL without a connection.
 #pragma once
 
 #include <string>
