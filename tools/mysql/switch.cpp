@@ -146,6 +146,8 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
     return exit_code::ok;
   }
   if (const auto fit = check_configuration(view, *target, options.yes); !fit) return refuse(fit.error());
+  if (const std::string risk = mysql::why_switchover_risks_data(facts_of(view), *target); options.yes && !risk.empty())
+    here.err += fmt::format("{}: warning: {}\n", switch_tool, risk);
 
   const bool will_follow = why_versions_forbid_switch(view, *target).empty();
   const InterruptMark mark;

@@ -118,7 +118,8 @@ class Helper {
       case InstanceState::primary:
         maintain_server(seen);
         send_copies();
-        if (sync_.leads() && !observer_.evidence().cursor.file.empty()) run_comparison({.is_primary = true});
+        if (sync_.leads() && (!role_.is_primary || observer_.evidence().occupies_primary()))
+          run_comparison({.is_primary = true});
         remove_unused_databases();
         break;
       case InstanceState::replica:
@@ -234,8 +235,7 @@ class Helper {
     const bool has_reported = primary != sync_.reports().end() && primary->second.kind == Report::Kind::primary;
     if (!has_reported || copied_in_epoch_ == sync_.record().epoch)
       return run_comparison(role_.is_primary ? ComparisonRole{} : role_);
-    const DataReport& data = primary->second.checks.data;
-    run_comparison({.unproven = data.unproven, .matched_release = data.matched_release});
+    run_comparison({.unproven = primary->second.checks.data.unproven});
   }
 
   void run_comparison(const ComparisonRole& role) {

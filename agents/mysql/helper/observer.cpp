@@ -60,9 +60,9 @@ void Observer::add_comparison(SeenServer& seen) {
     seen.omitted += (omitted_.empty() ? "" : ", ") + evidence_.unread_definitions;
   if (!seen.why_incomplete.empty()) return;
   seen.checks.data = {.unproven = words_for_report(report_of_tables(evidence_.unproven))};
-  if (sync_.leads()) {
-    seen.checks.data.matched_release = words_for_report(evidence_.matched_release);
-  } else {
+  seen.checks.data.damaged = words_for_report(named(damage_words(evidence_.damaged)));
+  if (!sync_.leads()) {
+    seen.checks.data.damaged_on_primary = words_for_report(named(damage_words(evidence_.damaged_on_primary)));
     seen.checks.data.why_unproven = words_for_report(evidence_.why_unproven);
     seen.checks.data.other_definitions = words_for_report(evidence_.other_definitions);
   }
@@ -77,6 +77,8 @@ void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, 
   clients_.step(seen, sync_.record(), faults_.disk_fails_since());
   std::optional<Fault> fault = probe_.step(seen, repair);
   if (!seen.alive) return;
+  if (definitions_check_.is_due())
+    instance_.ports().warn_unless(definitions_.step(), "new definitions are not flushed at once");
   if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
   faults_.step({.replication = std::move(fault),
                 .log_folder = sampler_.log_folder(),

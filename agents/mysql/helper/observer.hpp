@@ -12,6 +12,7 @@
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/check_watch.hpp"
+#include "agents/mysql/jobs/definition_flush.hpp"
 #include "agents/mysql/jobs/profile_watch.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 
@@ -55,6 +56,8 @@ class Observer {
   NodeReaders readers_{instance_.cluster};
   CheckWatch checks_{settings_, sampler_};
   ProfileWatch profiles_{settings_};
+  DefinitionFlush definitions_{settings_};
+  Interval definitions_check_{5s};
   ReleaseWatch releases_{settings_, sampler_};
   ClientView clients_{instance_};
   ClientWatch census_{instance_, log_};

@@ -216,6 +216,11 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     if (!outdated) return {.code = OcfCode::not_installed, .reason = outdated.error().what};
     old_tables_ = *outdated;
   }
+  if (record.exists()) {
+    const auto lost = mark_lost_definitions(settings_, record.primary != cluster_.self());
+    if (!lost) return failure(lost.error().what);
+    if (!lost->empty()) call_.log().warning("{}", *lost);
+  }
   // Keep what the stop after a failed start must withdraw.
   cluster_.remember([&](LastKnown& last_known) {
     last_known = {

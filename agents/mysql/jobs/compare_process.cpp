@@ -2,13 +2,12 @@
 // Both servers are read at the same position without locks and without delaying the applier, because each server
 // reports the exact position of its snapshot. The replica takes a snapshot as soon as it has applied everything in the
 // primary's. If it has applied more by then, both servers take new ones, which costs a millisecond. Engines without
-// snapshots are read between two writes.
+// snapshots are read between two writes to their table.
 #include "agents/mysql/jobs/compare_process.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <span>
 #include <utility>
@@ -32,8 +31,9 @@ constexpr Duration connect_timeout = 15s, answer_timeout = 30s, nap = 500ms;
 constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
 constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the next process reads again
-constexpr Duration between_reads = 100ms, quiet_log = 5s;
-constexpr unsigned catalog_limit_s = 25, logged_names_max = 100;
+constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s;
+constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
+constexpr unsigned table_denied = 1142;
 
 class Comparer {
  public:
@@ -56,7 +56,7 @@ class Comparer {
       }
       keep();
       // After a change of roles, a copy must wait for the proof that it destroys no rows.
-      if (!redefined_.empty() && round_.primary_is_right())
+      if (!redefined_.empty() && round_.primary_is_right() && !is_primary_in_doubt())
         return report_difference("these definitions differ: " + redefined_, false);
       for (const Comparison* const each : {proof_.pass(), &round_})
         if (each != nullptr && !each->difference().empty()) return report_rows(*each);
@@ -64,9 +64,20 @@ class Comparer {
   }
 
   int conclude() {
-    const auto read = read_log(applied_);
+    const bool was_replica = !evidence_.cursor.file.empty();  // then it has examined its tables already
+    const auto read = was_replica ? read_log(applied_) : Result<void>();
     if (!read) call_.log().info("the statements from before the promotion cannot be read now: {}", read.error().what);
+    evidence_.damaged_on_primary.clear();
     keep(read.has_value());
+    for (bool is_listed = was_replica; read; pause_for(reopen_after, never)) {
+      auto done = connect_here();
+      if (done) done = is_listed ? reopen(here_->connection()) : find_damaged_tables();
+      // A catalog that is too large for the time limit is not read again and again.
+      is_listed = is_listed || (here_ && !here_->connection().is_broken());
+      if (!done) here_.reset();
+      keep(true);
+      if (is_listed && evidence_.damaged.empty()) break;
+    }
     return 0;
   }
 
@@ -78,13 +89,59 @@ class Comparer {
     if (!record) return;
     next_record_ = boot_time() + quiet_log;
     round_.under(record->epoch);
-    const std::string offer = fmt::format("{} {} {}", record->epoch, role.unproven, role.matched_release);
+    const std::string offer = fmt::format("{} {}", record->epoch, role.unproven);
     if (round_.primary_is_right() || std::exchange(evidence_.inherited, offer) == offer) return;
     TableSet tables = tables_in_report(role.unproven);
     if (tables.erase(any_table) > 0)
       tables.insert(unread_log);  // only a named table justifies replacing a former primary
     proof_.add(tables);
-    if (!role.matched_release.empty()) evidence_.matched_release = role.matched_release;
+  }
+
+  /// Returns whether a copy could replace something intact by something damaged.
+  bool is_primary_in_doubt() const {
+    return doubts_definitions_ || std::ranges::any_of(evidence_.damaged_on_primary, [&](const auto& each) {
+             return !evidence_.damaged.contains(each.first);
+           });
+  }
+
+  static bool concerns_query(const sql::Failure& error, const sql::Connection& server) {
+    return error.number != 0 && !server.is_broken();
+  }
+
+  DamagedTables& damaged_on(const sql::Connection& server) {
+    return &server == &here_->connection() ? evidence_.damaged : evidence_.damaged_on_primary;
+  }
+
+  /// Notes whether the server can open the table. Returns the number of its error, or 0.
+  Result<unsigned> open_table(sql::Connection& server, const ComparedTable& table) {
+    const auto row =
+        server.query(fmt::format("SELECT 1 FROM {} LIMIT 1", table.quoted()), Deadline::in(answer_timeout));
+    if (!row && !concerns_query(row.error(), server)) return row.error();
+    const unsigned error = row ? 0 : row.error().number;
+    DamagedTables& damaged = damaged_on(server);
+    if (row || match_of_error(error) == RangeEnded::Match::changed)
+      damaged.erase(table);
+    else if (match_of_error(error) == RangeEnded::Match::failed && row.error().code != Errc::permission &&
+             error != table_denied && damaged.size() < damaged_max)
+      damaged.emplace(table, error);
+    return error;
+  }
+
+  Result<void> reopen(sql::Connection& server) {
+    for (const auto& [table, error] : DamagedTables(damaged_on(server)))
+      if (const auto opened = open_table(server, table); !opened) return opened.error();
+    return {};
+  }
+
+  Result<void> find_damaged_tables() {
+    if (const auto set = here_->run(time_limit_statement(catalog_limit_s), Deadline::in(answer_timeout)); !set)
+      return set;
+    const auto all = here_->ask(list_question(), Deadline::in(answer_timeout));
+    if (!all) return all.error();
+    for (const ListedTable& each : tables_in(*all))
+      if (each.engine.empty())
+        if (const auto opened = open_table(here_->connection(), each.name); !opened) return opened.error();
+    return {};
   }
 
   int report_rows(const Comparison& finder) {
@@ -94,9 +151,9 @@ class Comparer {
   }
 
   int report_difference(std::string difference, bool undecided) {
-    if (undecided)
-      difference =
-          fmt::format("{}, because the primary has changed since they were equal: {}", either_may_be_right, difference);
+    const char* const why = undecided ? "has changed since they were equal" : "may be damaged";
+    undecided = undecided || is_primary_in_doubt();
+    if (undecided) difference = fmt::format("{}, because the primary {}: {}", either_may_be_right, why, difference);
     call_.log().error("this database is not a complete copy of the primary's: {}", difference);
     // The helper reads the second mark, and the replica is no longer in sync. Without the first, it would be replaced.
     for (bool reported = false;; reported = true) {
@@ -161,6 +218,13 @@ class Comparer {
     proof_.attempted(boot_time().time_since_epoch() / 1s, done);
     if (!done || pass != nullptr) return done;
 
+    if (!(evidence_.damaged.empty() && evidence_.damaged_on_primary.empty()) && boot_time() >= next_reopen_) {
+      next_reopen_ = boot_time() + reopen_after;
+      done = reopen(here_->connection());
+      if (done) done = connect_primary();
+      if (done) done = reopen(*there_);
+      if (!done) return done;
+    }
     if (boot_time() >= definitions_expire_ && (is_in_round() || !evidence_.other_definitions.empty()))
       are_definitions_due_ = true;
     if (are_definitions_due_ && boot_time() >= next_definitions_) return check_definitions();
@@ -226,6 +290,7 @@ class Comparer {
     if (!other) return other.error();
     if (*own != *other) {  // each release prints definitions in its own way
       evidence_.matched_release = evidence_.other_definitions = redefined_ = "";
+      doubts_definitions_ = false;
       evidence_.unread_definitions = "definitions (the releases differ)";
       are_definitions_due_ = false;
       return {};
@@ -234,36 +299,55 @@ class Comparer {
     const Product product = here_->dialect().product();
     const std::string question = definitions_question(product, own_users(settings_));
     DefinitionCheck::Differences found;
-    const auto guarded = add_differences(guarded_definitions_question(product), true, found);
-    const auto plain = guarded ? add_differences(question, false, found) : guarded;
+    TableSet tables;
+    const auto guarded = add_differences(guarded_definitions_question(product), true, found, tables);
+    const auto plain = guarded ? add_differences(question, false, found, tables) : guarded;
     if (!plain) return plain.error();
     evidence_.unread_definitions = !plain->empty() ? fmt::format("definitions ({})", *plain)
                                    : !guarded->empty()
                                        ? fmt::format("views, triggers, events and constraints ({})", *guarded)
                                        : "";
-    const auto steady = found.empty() ? true : were_definitions_steady();
+    const bool has_unread = plain->empty() && !proof_.obstacle().empty();
+    const auto steady = found.empty() && !has_unread ? true : were_definitions_steady();
     if (!steady) return steady.error();
-    // A former primary may be the only one with the right definition. That of a database is what a power loss damages.
-    const auto is_of_database = [](const auto& each) { return std::get<0>(each).starts_with("database "); };
-    if (!round_.primary_is_right() && !std::ranges::all_of(found, is_of_database)) evidence_.matched_release.clear();
-    const auto names = *steady ? definitions_.judge(found) : std::nullopt;
-    if (!names) return {};
-    are_definitions_due_ = false;
-    if (names->empty() && !plain->empty()) return {};
-    if (names->empty()) evidence_.matched_release = to_string(*own);
-    if (named(*names) != evidence_.other_definitions)
-      for (const std::string& name : std::span(*names).first(std::min<std::size_t>(names->size(), logged_names_max)))
+    if (*steady && has_unread) proof_.forget_dropped(tables);
+    // After a promotion, the replica may be the only one with the right definition.
+    if (needs_copy(found) && !round_.primary_is_right()) evidence_.matched_release.clear();
+    if (!found.empty()) next_record_ = {};
+    const auto certain = *steady ? definitions_.judge(found) : std::nullopt;
+    if (!certain) return {};
+    are_definitions_due_ = certain->size() < found.size();  // another difference has appeared during the repetitions
+    if (!certain->empty() || plain->empty()) note_definitions(*certain, to_string(*own));
+    return {};
+  }
+
+  static bool needs_copy(const DefinitionCheck::Differences& found) {
+    return !std::ranges::all_of(found, &DefinitionDifference::is_only_safer_engine);
+  }
+
+  void note_definitions(const DefinitionCheck::Differences& certain, const std::string& release) {
+    if (!needs_copy(certain) && !are_definitions_due_) evidence_.matched_release = release;
+    const bool were_equal = evidence_.matched_release == release;
+    std::vector<std::string> names;
+    doubts_definitions_ = false;
+    for (const DefinitionDifference& each : certain) {
+      names.push_back(each.words());
+      // A power loss can remove a database's collation, which then passes on to its new tables.
+      if (each.is_unreadable_there() || (each.object.kind == DefinedObject::Kind::database && !were_equal))
+        doubts_definitions_ = true;
+    }
+    if (named(names) != evidence_.other_definitions)
+      for (const std::string& name : std::span(names).first(std::min<std::size_t>(names.size(), logged_names_max)))
         call_.log().notice("this definition differs from the primary's: {}", name);
     // A difference that has always been there may be intended, or may return with each copy.
-    evidence_.other_definitions = named(*names);
-    redefined_ = evidence_.matched_release == to_string(*own) ? evidence_.other_definitions : "";
-    return {};
+    evidence_.other_definitions = named(names);
+    redefined_ = were_equal && needs_copy(certain) ? evidence_.other_definitions : "";
   }
 
   /// Returns why a server does not answer this question; "" if both do. The replica never calls the procedure itself,
   /// because a client could have replaced it to get the rights of the agent.
-  Result<std::string> add_differences(const std::string& question, bool is_guarded,
-                                      DefinitionCheck::Differences& found) {
+  Result<std::string> add_differences(const std::string& question, bool is_guarded, DefinitionCheck::Differences& found,
+                                      TableSet& tables) {
     constexpr unsigned no_procedure = 1305, not_executable = 1370, no_definer = 1449;
     const std::string outdated = "systole mysql password gives access to them";
     const Deadline deadline = Deadline::in(answer_timeout);
@@ -281,14 +365,25 @@ class Comparer {
                  : fmt::format("error {}", number);
     }
     Definitions own = definitions_in(*here), other = definitions_in(*there);
-    if (own[question_row] != other[question_row]) return outdated;
+    if (own[DefinedObject{}] != other[DefinedObject{}]) return outdated;
+    for (const auto& [server, all] : {std::pair(&here_->connection(), &own), std::pair(&*there_, &other)})
+      for (const auto& [object, definition] : *all) {
+        if (object.kind != DefinedObject::Kind::table) continue;
+        tables.insert(table_key(object.owner, object.name));
+        if (definition.engine.empty())
+          if (const auto opened = open_table(*server, {object.owner, object.name}); !opened) return opened.error();
+      }
     found.merge(DefinitionCheck::between(own, other, here_->dialect().product()));
     return std::string{};
   }
 
   static Definitions definitions_in(const sql::Table& answer) {
     Definitions all;
-    for (std::size_t row = 0; row < answer.rows.size(); ++row) all[answer.text(row, "name")] = answer.text(row, "sum");
+    for (std::size_t row = 0; row < answer.rows.size(); ++row) {
+      const auto kind = static_cast<DefinedObject::Kind>(parse_int<int>(answer.text(row, "kind")).value_or(0));
+      all[{kind, answer.text(row, "owner"), answer.text(row, "name")}] = {answer.text(row, "sum"),
+                                                                          answer.text(row, "engine")};
+    }
     return all;
   }
 
@@ -324,12 +419,14 @@ class Comparer {
     auto remote = sql::Connection::open(primary, settings_.replication, deadline);
     if (!remote) return remote.error();
     const auto may = remote->query(
-        "SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'SELECT'", deadline);
+        "SELECT COUNT(*), SUBSTRING_INDEX(CURRENT_USER(), '@', -1) AS host FROM information_schema.USER_PRIVILEGES "
+        "WHERE PRIVILEGE_TYPE = 'SELECT'",
+        deadline);
     if (!may) return may.error();
     if (may->value() == "0")
       return Error{Errc::permission,
-                   fmt::format("user '{}' cannot read tables on the primary: grant it SELECT ON *.* there",
-                               settings_.replication.user)};
+                   fmt::format("the replication account needs GRANT SELECT ON *.* TO {}@{} on the primary",
+                               sql_identifier(settings_.replication.user), sql_identifier(may->text(0, "host")))};
     for (const std::string& statement : session_statements())
       if (const auto done = remote->query(statement, deadline); !done) return done.error();
     there_.emplace(std::move(*remote));
@@ -394,25 +491,32 @@ class Comparer {
   }
 
   /// Reads the table's definition into shape_. Match::equal: it is the same on both servers.
-  Result<RangeEnded::Match> learn_shape(const ComparedTable& table, Deadline deadline) {
+  Result<RangeEnded> learn_shape(const ComparedTable& table, Deadline deadline) {
     using Match = RangeEnded::Match;
-    if (shape_ && shape_->name == table) return Match::equal;
+    if (shape_ && shape_->name == table) return RangeEnded{};
+    shape_.reset();
     const auto there = there_->query(columns_question(table), deadline);
-    if (!there) return there.error();
+    if (!there) return meaning_of(there.error(), *there_, table);
     const auto caught_up = catch_up(deadline);
     if (!caught_up) return caught_up.error();
-    if (!*caught_up) return Match::apart;
+    if (!*caught_up) return RangeEnded{.match = Match::apart};
     const auto here = here_->ask(columns_question(table), deadline);
-    if (!here) return here.error();
-    const auto key = here_->ask(key_question(table), deadline);
-    if (!key) return key.error();
+    const auto key = here ? here_->ask(key_question(table), deadline) : here;
+    if (!key) return meaning_of(key.error(), here_->connection(), table);
     const std::vector<Column> columns = columns_in(*here);
+    if (there->rows.empty()) {  // the catalog also leaves out a table that cannot be opened
+      const auto error = open_table(*there_, table);
+      if (!error) return error.error();
+      if (*error == 0) return RangeEnded{.match = Match::changed};
+      if (match_of_error(*error) != Match::changed)
+        return meaning_of({Error{Errc::invalid, ""}, *error}, *there_, table);
+    }
     if (columns != columns_in(*there)) {
       const auto steady = were_definitions_steady();
       if (!steady) return steady.error();
-      return *steady ? Match::different : Match::apart;
+      return RangeEnded{.match = *steady ? Match::different : Match::apart};
     }
-    if (columns.empty()) return Match::changed;
+    if (columns.empty()) return RangeEnded{.match = Match::changed};
     std::vector<std::string> names;
     for (std::size_t row = 0; row < key->rows.size(); ++row) {
       if (!key->text(row, "part").empty()) break;  // a prefix of a column cannot delimit ranges
@@ -420,7 +524,7 @@ class Comparer {
     }
     shape_ = shape_of(table, columns, names);
     shape_->is_primary_key = key->text(0, "i") == "PRIMARY";
-    return Match::equal;
+    return RangeEnded{};
   }
 
   std::string logged_question() const { return fmt::format("SELECT {}", here_->dialect()[Phrase::logged]); }
@@ -448,9 +552,7 @@ class Comparer {
       if (!reached || !*reached) return reached;
       const auto own = take_snapshot(here_->connection(), deadline);
       if (!own) return own.error();
-      if (!*own || !is_same_position(**position, **own)) continue;
-      met_at_ = **position;
-      return true;
+      if (*own && is_same_position(**position, **own)) return true;
     }
     return false;
   }
@@ -460,15 +562,39 @@ class Comparer {
     return a && b && contains(*a, *b) && contains(*b, *a);
   }
 
-  /// Whether both servers are still at the position of their snapshots, so that a query of the present rows has
-  /// returned the rows at that position.
-  Result<bool> stood_still(Deadline deadline) {
-    const std::string question = logged_question();
+  /// Reads the log up to the primary's present position. Returns false if the replica is behind.
+  Result<bool> read_primarys_writes(Deadline deadline) {
+    const auto caught_up = catch_up(deadline);
+    if (!caught_up || !*caught_up) return caught_up;
+    const auto read = read_log(applied_);
+    return read ? Result<bool>(true) : read.error();
+  }
+
+  /// Without snapshots, a difference counts only if the log has no write to the table around both queries.
+  Result<RangeEnded> compare_between_writes(const ComparedTable& table, const std::string& question,
+                                            Deadline deadline) {
+    const RangeEnded apart{.match = RangeEnded::Match::apart};
+    const std::uint64_t before = redefinitions_;
+    auto read = read_primarys_writes(deadline);
+    if (!read || !*read || redefinitions_ != before) return read ? Result<RangeEnded>(apart) : read.error();
+    applied_.track(table);
+    pause_for(between_reads, never);  // the primary shows a new row only after the replica has acknowledged it
+    auto ended = compare_sums(table, question, deadline);
+    if (!ended || ended->match != RangeEnded::Match::different) return ended;
+    read = read_primarys_writes(deadline);
+    if (!read) return read.error();
+    return *read && !applied_.may_have_changed_table() ? *ended : apart;
+  }
+
+  Result<RangeEnded> compare_sums(const ComparedTable& table, const std::string& question, Deadline deadline) {
+    const Time begin = boot_time();
     const auto here = here_->ask(question, deadline);
-    if (!here) return here.error();
+    if (!here) return meaning_of(here.error(), here_->connection(), table);
+    const Duration took = boot_time() - begin;
     const auto there = there_->query(question, deadline);
-    if (!there) return there.error();
-    return is_same_position(here->value(), met_at_) && is_same_position(there->value(), met_at_);
+    if (!there) return meaning_of(there.error(), *there_, table);
+    const bool equal = here->text(0, "n") == there->text(0, "n") && here->text(0, "x") == there->text(0, "x");
+    return RangeEnded{.match = equal ? RangeEnded::Match::equal : RangeEnded::Match::different, .took = took};
   }
 
   Result<void> compare(Comparison& comparison, const Comparison::Range& range) {
@@ -484,57 +610,47 @@ class Comparer {
   }
 
   /// Returns the same error if it does not concern the table.
-  Result<RangeEnded> meaning_of(const sql::Failure& error) {
+  Result<RangeEnded> meaning_of(const sql::Failure& error, const sql::Connection& server, const ComparedTable& table) {
     using Match = RangeEnded::Match;
-    const bool whole = shape_ && shape_->key.empty();
-    constexpr unsigned er_statement_timeout = 1969, er_query_timeout = 3024;
-    constexpr std::array<unsigned, 3> redefined{1412, 1054, 1176};  // the table, a column, a key
-    if (error.number == er_statement_timeout || error.number == er_query_timeout)
-      return RangeEnded{.match = Match::too_long, .took = 2s, .whole = whole};
-    if (!error.is_missing_table() && std::ranges::count(redefined, error.number) == 0) return error;
+    if (!concerns_query(error, server)) return error;
+    const Match match = match_of_error(error.number);
+    if (match == Match::too_long) return RangeEnded{.match = match, .took = 2s, .whole = shape_ && shape_->key.empty()};
     shape_.reset();
-    return RangeEnded{.match = Match::changed};
+    if (match == Match::failed)
+      for (sql::Connection* const each : {&here_->connection(), &*there_})
+        if (const auto opened = open_table(*each, table); !opened) return opened.error();
+    return RangeEnded{
+        .match = match,
+        .why = fmt::format("error {} on the {}", error.number, &server == &*there_ ? "primary" : "replica")};
   }
 
   Result<RangeEnded> inspect(Comparison::Range range) {
     using Match = RangeEnded::Match;
     const Deadline deadline = Deadline::in(answer_timeout);
     const auto known = learn_shape(range.table, deadline);
-    if (!known) return known.error();
-    if (*known != Match::equal) return RangeEnded{.match = *known};
+    if (!known || known->match != Match::equal) return known;
     if (range.after.size() != shape_->key.size()) range.after.clear();  // the table has another key now
-    const auto met = meet(deadline);
+    const auto met = range.reading == Reading::snapshot ? meet(deadline) : catch_up(deadline);
     if (!met) return met.error();
     if (!*met) return RangeEnded{.match = Match::apart};
     std::vector<std::string> upto;
     if (!shape_->key.empty()) {
       const auto bound = here_->ask(bound_question(*shape_, range.after, range.rows), deadline);
-      if (!bound) return meaning_of(bound.error());
+      if (!bound) return meaning_of(bound.error(), here_->connection(), range.table);
       if (!bound->rows.empty()) {
         std::vector<std::string> cells;
         for (const auto& cell : bound->rows.front()) cells.push_back(cell.value_or(""));
         const auto literals = literals_of(*shape_, cells);
-        if (!literals)
-          return Error{Errc::invalid, fmt::format("the file with the state of the comparison has an invalid key for {}",
-                                                  range.table.words())};
+        if (!literals) return RangeEnded{.match = Match::failed, .why = "its key has an invalid value"};
         upto = *literals;
       }
     }
     const std::string question = sum_question(*shape_, range.after, upto, here_->dialect()[Phrase::hash]);
-    const Time begin = boot_time();
-    const auto here = here_->ask(question, deadline);
-    if (!here) return meaning_of(here.error());
-    const Duration took = boot_time() - begin;
-    const auto there = there_->query(question, deadline);
-    if (!there) return meaning_of(there.error());
-    if (range.reading == Reading::present) {
-      const auto stood = stood_still(deadline);
-      if (!stood) return stood.error();
-      if (!*stood) return RangeEnded{.match = Match::apart};
-    }
-    const bool equal = here->text(0, "n") == there->text(0, "n") && here->text(0, "x") == there->text(0, "x");
-    return RangeEnded{
-        .match = equal ? Match::equal : Match::different, .upto = upto, .took = took, .whole = shape_->key.empty()};
+    auto ended = compare_sums(range.table, question, deadline);
+    if (ended && ended->match == Match::different && range.reading == Reading::present)
+      ended = compare_between_writes(range.table, question, deadline);
+    if (ended) ended->upto = upto;
+    return ended;
   }
 
   agents::Call& call_;
@@ -550,14 +666,15 @@ class Comparer {
   bool are_definitions_due_ = true;  // at first, because a crash does not restore all of them
   std::uint64_t redefinitions_ = 0;  // counts the pages of the log with such a statement
   std::string redefined_;            // the definitions that were equal, and no longer are
-  Time next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{}, next_applied_{};
+  bool doubts_definitions_ = false;  // the primary's may be damaged
+  Time next_reopen_{}, next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{},
+      next_applied_{};
   ComparisonState kept_;
   bool is_stored_ = true;
   std::int64_t kept_at_ = 0;
   std::optional<LocalServer> here_;
   std::optional<sql::Connection> there_;
   std::optional<TableShape> shape_;  // of the table being compared
-  std::string met_at_;               // the position of both snapshots
 };
 
 }  // namespace

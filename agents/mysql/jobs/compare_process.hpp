@@ -23,10 +23,11 @@ class ComparedMark : public DatadirMark {
 };
 
 struct ComparisonRole {
-  /// A primary only completes its DataEvidence with what it has applied before its promotion.
+  /// A primary only completes its DataEvidence with what it has applied before its promotion, and with the tables
+  /// that it cannot open.
   bool is_primary = false;
   /// What the primary reports of that DataEvidence. It applies to the database that it was compared with, too.
-  std::string unproven = {}, matched_release = {};
+  std::string unproven = {};
   bool operator==(const ComparisonRole&) const = default;
 };
 /// Starts the process unless it is running with this role.

@@ -60,6 +60,12 @@ std::uint32_t event_fingerprint(const sql::Table& events, std::size_t row) {
   return text_fingerprint(events.text(row, "Server_id") + events.text(row, "Info"));
 }
 
+/// The rest of a name depends on character sets.
+std::string ascii_part(std::string text) {
+  std::erase_if(text, [](char c) { return c == '?' || (c & 0x80) != 0; });
+  return lower(text);
+}
+
 bool is_gap(const sql::Reply& events) {
   constexpr unsigned file_not_found = 29, cannot_list = 1220;
   return !events && (events.error().number == cannot_list || events.error().number == file_not_found);
@@ -103,6 +109,9 @@ Result<StatementLog::Page> StatementLog::read(LocalServer& server, const TableSe
     if (row == 0 && cursor_.event != 0) continue;
     if (type.starts_with("Query") || type == "Execute_load_query")
       if (std::string text = events->text(row, "Info"); !frames_rows(text)) statements.push_back(std::move(text));
+    if (!statements.empty() ||
+        (!tracked_.empty() && type == "Table_map" && ascii_part(events->text(row, "Info")).ends_with(tracked_)))
+      tracked_.clear();
     if (type == "Rotate") is_last = false;
   }
   if (next == cursor_) return turn_to_next_file(server, deadline);
@@ -112,7 +121,12 @@ Result<StatementLog::Page> StatementLog::read(LocalServer& server, const TableSe
   return Page{std::move(*effects), is_last};
 }
 
+void StatementLog::track(const ComparedTable& table) {
+  tracked_ = ascii_part(fmt::format("({}.{})", table.schema, table.table));
+}
+
 Result<StatementLog::Page> StatementLog::skip_gap(LocalServer& server, Deadline deadline) {
+  tracked_.clear();
   if (!is_relay_) {
     const auto end = end_of_log(server, deadline);
     if (!end) return end.error();

@@ -32,6 +32,9 @@ class StatementLog {
   Result<Page> read(LocalServer& server, const TableSet& unproven, Deadline deadline);
   /// Waits until the relay log grows. Returns false if it has not by the deadline, or if that is unknown.
   bool await_growth(Time deadline) const;
+  /// Begins to note whether the events that are read from now on may change this table.
+  void track(const ComparedTable& table);
+  bool may_have_changed_table() const { return tracked_.empty(); }
   const LogCursor& cursor() const { return cursor_; }
 
  private:
@@ -48,6 +51,7 @@ class StatementLog {
   bool is_active_ = false;  // the server was writing to the cursor's file; one from before a crash ends without a sign
   std::string next_file_;   // it existed before the cursor's file was last read
   std::string watched_;     // the file whose changes `growth_` reports
+  std::string tracked_;     // how an event names the table; empty after a change
   Fd growth_;
 };
 

@@ -16,7 +16,7 @@ constexpr Duration range_target = 50ms;
 constexpr unsigned rows_min = 16, rows_usual = 1000, rows_max = 100'000;
 constexpr int rest_per_work = 9;
 constexpr Duration pause_max = 5s, obstacle_pause = 10s;
-constexpr unsigned apart_max = 60, changed_max = 5;
+constexpr unsigned apart_max = 60, changed_max = 5, failed_max = 2;
 // The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
 // but for a large one the disk may have to be read completely.
 constexpr std::int64_t rest_min_s = 30, rest_max_s = 86'400, rest_per_round = 99;
@@ -87,7 +87,8 @@ std::optional<std::string> literal_of(const Column& column, const std::string& c
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ComparedTable, schema, table)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(LogCursor, file, position, event)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(DataEvidence, cursor, received, unproven, why_unproven, matched_release,
-                                                other_definitions, unread_definitions, inherited)
+                                                other_definitions, unread_definitions, inherited, damaged,
+                                                damaged_on_primary)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ComparisonState, finished, rest_until, work_ms, after, rows, left_out,
                                                 obstacle, epoch, confirmed, evidence)
 
@@ -126,6 +127,19 @@ std::string comparison_words(const ComparisonState& state, std::int64_t now) {
   return text;
 }
 
+std::vector<std::string> damage_words(const DamagedTables& tables) {
+  std::vector<std::string> all;
+  for (const auto& [table, error] : tables) all.push_back(fmt::format("{} (error {})", table.words(), error));
+  return all;
+}
+
+RangeEnded::Match match_of_error(unsigned number) {
+  constexpr std::array<unsigned, 5> aborted{1969, 3024, 1205, 1213, 1317};    // time limits, locks, KILL QUERY
+  constexpr std::array<unsigned, 5> redefined{1146, 1049, 1412, 1054, 1176};  // the table, a column, a key
+  if (std::ranges::count(aborted, number) > 0) return RangeEnded::Match::too_long;
+  return std::ranges::count(redefined, number) > 0 ? RangeEnded::Match::changed : RangeEnded::Match::failed;
+}
+
 Comparison Comparison::urgent(TableSet tables) {
   Comparison comparison({});
   comparison.only_ = std::move(tables);
@@ -156,9 +170,11 @@ void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, 
   const auto counts = [&](const ListedTable& each) { return only_.empty() || covers(only_, each.name.key()); };
   for (const ListedTable& each : here)
     if (counts(each)) engines[each.name] = each.engine;
-  for (const ListedTable& each : there)
-    if (counts(each) && !engines.contains(each.name))
-      return suspect(fmt::format("table {} is missing", each.name.words()));
+  for (const ListedTable& each : there) {
+    if (!counts(each) || each.engine.empty()) continue;  // a damaged view is listed as a table without an engine
+    if (!engines.contains(each.name)) return suspect(fmt::format("table {} is missing", each.name.words()));
+    if (reading_of(each.engine) > reading_of(engines[each.name])) engines[each.name] = each.engine;
+  }
   for (const ListedTable& each : here)
     if (counts(each) && std::ranges::find(there, each.name, &ListedTable::name) == there.end())
       return suspect(fmt::format("the primary has no table {}", each.name.words()));
@@ -191,7 +207,7 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
   state_.work_ms += to_ms(range.work);
   using Match = RangeEnded::Match;
   if (range.match != Match::apart) apart_ = 0;
-  if (range.match != Match::changed) changed_ = 0;
+  if (range.match != Match::changed && range.match != Match::failed) changed_ = 0;
   switch (range.match) {
     case Match::equal: {
       suspicion_.clear();
@@ -219,6 +235,10 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
       pause_ = check_again_after;
       if (++changed_ >= changed_max) leave_out(now, "it cannot be read");
       return;
+    case Match::failed:
+      pause_ = check_again_after;
+      if (++changed_ >= failed_max) leave_out(now, range.why);
+      return;
   }
 }
 
@@ -236,7 +256,7 @@ void Comparison::suspect(std::string what) {
 
 void Comparison::leave_out(std::int64_t now, std::string_view why) {
   state_.left_out.push_back(fmt::format("{} ({})", state_.table->words(), why));
-  if (explains(only_, state_.table->key())) unread_.insert(state_.table->key());
+  if (explains(only_, state_.table->key())) unread_[state_.table->key()] = state_.left_out.back();
   apart_ = changed_ = 0;
   state_.rows = ComparisonState{}.rows;
   next_table(now);
@@ -261,19 +281,19 @@ void Comparison::finish(std::int64_t now) {
 TableSet TableProof::unproven() const {
   TableSet all = waiting_;
   add_tables(all, current_);
-  add_tables(all, unread_);
+  for (const auto& [key, why] : unread_) add_tables(all, {key});
   return all;
+}
+
+void TableProof::forget_dropped(const TableSet& existing) {
+  std::erase_if(unread_, [&](const auto& each) { return !existing.contains(each.first); });
 }
 
 void TableProof::advance(std::int64_t now) {
   if (pass_ && pass_->state().finished != 0) {
-    std::erase_if(unread_, [&](const std::string& key) { return covers(current_, key); });
-    add_tables(unread_, pass_->unread());
-    if (!pass_->unread().empty()) {
-      why_unread_ = pass_->state().left_out.front();
-      retry_at_ = now + pass_retry_s;
-    }
-    if (unread_.empty()) why_unread_.clear();
+    std::erase_if(unread_, [&](const auto& each) { return covers(current_, each.first); });
+    unread_.insert(pass_->unread().begin(), pass_->unread().end());
+    if (!pass_->unread().empty()) retry_at_ = now + pass_retry_s;
     rest_until_ = now + std::clamp<std::int64_t>(now - begun_, 1, pass_retry_s);  // the rounds need time, too
     current_.clear();
     pass_.reset();
@@ -285,7 +305,7 @@ void TableProof::advance(std::int64_t now) {
   }
   if (pass_ || now < rest_until_) return;
   current_ = std::exchange(waiting_, {});
-  if (now >= retry_at_) add_tables(current_, unread_);
+  if (now >= retry_at_) current_ = unproven();
   if (!current_.empty()) pass_ = Comparison::urgent(current_);
   begun_ = now;
   may_grow_ = true;
@@ -317,7 +337,7 @@ std::string ComparedTable::quoted() const {
 
 Reading reading_of(std::string_view engine) {
   const std::string name = lower(engine);
-  if (name == "innodb") return Reading::snapshot;
+  if (name == "innodb" || name.empty()) return Reading::snapshot;  // the query shows why the engine is unknown
   return name == "myisam" || name == "aria" ? Reading::present : Reading::none;
 }
 

@@ -44,7 +44,11 @@ struct ListedTable {
   std::string engine;
 };
 
-/// What a query of a table returns.
+/// The tables that a server cannot open, with the numbers of the errors.
+using DamagedTables = std::map<ComparedTable, unsigned>;
+std::vector<std::string> damage_words(const DamagedTables& tables);
+
+/// What a query of a table returns, from the best to the worst.
 enum class Reading {
   snapshot,  // the rows as of the beginning of the transaction: InnoDB
   present,   // the rows as they are now: MyISAM and Aria
@@ -108,6 +112,9 @@ struct DataEvidence {
   std::string other_definitions = {};   // that differ, and may always have
   std::string unread_definitions = {};  // that were left out, with the reason
   std::string inherited = {};           // what was last taken over from a primary's report
+  DamagedTables damaged = {}, damaged_on_primary = {};
+  /// Returns whether the comparison has work to do on a primary.
+  bool occupies_primary() const { return !cursor.file.empty() || !damaged.empty(); }
   bool operator==(const DataEvidence&) const = default;
 };
 
@@ -143,12 +150,17 @@ struct RangeEnded {
     apart,     // the servers were never read at the same position, because too much is being written
     too_long,  // the server aborted the query
     changed,   // the table's definition changed
+    failed,    // with another error that concerns only this table
   } match = Match::equal;
   std::vector<std::string> upto = {};  // equal: the end of the range; empty: the end of the table
   Duration took = {};                  // duration of the query on one server
   Duration work = {};                  // duration of all queries for this range, on both servers
   bool whole = false;                  // the table was read at once, because it has no usable key
+  std::string why = {};                // it has failed
 };
+
+/// Returns what an error of the server means for the table that was being read.
+RangeEnded::Match match_of_error(unsigned number);
 
 class Comparison {
  public:
@@ -183,8 +195,9 @@ class Comparison {
   /// the primary. Otherwise the replica may have rows that the primary lacks.
   bool primary_is_right() const { return state_.confirmed; }
   const ComparisonState& state() const { return state_; }
-  /// The tables that an urgent comparison has failed to read.
-  const TableSet& unread() const { return unread_; }
+  /// The tables that an urgent comparison has failed to read: their keys, and their names with the reasons.
+  using Unread = std::map<std::string, std::string>;
+  const Unread& unread() const { return unread_; }
 
  private:
   void suspect(std::string what);
@@ -198,7 +211,8 @@ class Comparison {
   std::string suspicion_, difference_;
   unsigned suspected_ = 0, apart_ = 0, changed_ = 0;
   Duration pause_{};
-  TableSet only_, unread_;  // of an urgent comparison
+  TableSet only_;  // of an urgent comparison
+  Unread unread_;
 };
 
 /// Keeps the unproven tables, and compares them in passes. A statement during a pass leads to another pass.
@@ -207,7 +221,9 @@ class TableProof {
   void add(const TableSet& tables) { add_tables(waiting_, tables); }
   TableSet unproven() const;
   /// Returns why they stay unproven; "" if that will end by itself.
-  const std::string& obstacle() const { return hindrance_.empty() ? why_unread_ : hindrance_; }
+  std::string obstacle() const { return !hindrance_.empty() || unread_.empty() ? hindrance_ : unread_.begin()->second; }
+  /// Forgets the tables that could not be read and no longer exist. Call this only after all of the log has been added.
+  void forget_dropped(const TableSet& existing);
 
   /// Ends a pass that is complete, and begins one that is due. Call this only after all of the log has been added: a
   /// table may have been equal only because it was renamed.
@@ -218,12 +234,13 @@ class TableProof {
   void attempted(std::int64_t now, const Result<void>& result);
 
  private:
-  TableSet waiting_, current_, unread_;
+  TableSet waiting_, current_;
+  Comparison::Unread unread_;
   std::optional<Comparison> pass_;
   bool may_grow_ = false;  // the pass has not compared any rows yet
   std::int64_t begun_ = 0, rest_until_ = 0, retry_at_ = 0;
   std::optional<std::int64_t> failing_since_;
-  std::string hindrance_, why_unread_;
+  std::string hindrance_;
 };
 
 }  // namespace systole::mysql

@@ -164,6 +164,7 @@ class RequestSteps {
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
     if (const std::string why = objection_of_clients(); !why.empty()) return fail(why);
+    if (const std::string why = objection_of_data(*target); !why.empty()) return fail(why);
     if (const std::string why = request_.yields() ? objection_in_reports(*target) : ""; !why.empty()) return wait(why);
     return enter(request_.skips_checks ? switching() : Stage::checking, *target);
   }
@@ -171,6 +172,11 @@ class RequestSteps {
   std::string objection_of_clients() const {
     const std::string why = request_.skips_checks ? "" : why_clients_would_be_stranded(database_);
     return why.empty() ? why : why + how_to_skip();
+  }
+
+  std::string objection_of_data(const std::string& target) const {
+    const std::string why = request_.skips_checks ? "" : why_switchover_risks_data(database_, target);
+    return why.empty() ? why : "only systole mysql switch --yes accepts this risk: " + why;
   }
 
   /// What the dry run can know without asking the servers.
@@ -189,6 +195,8 @@ class RequestSteps {
   AdminRequest continue_restart() {
     if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
     if (const std::string why = needs_restart(facts_.self) ? objection_of_clients() : ""; !why.empty())
+      return fail(why);
+    if (const std::string why = needs_restart(facts_.self) ? objection_of_data(record_.in_sync) : ""; !why.empty())
       return fail(why);
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     const auto target = switch_target(database_, "", "");
@@ -295,9 +303,8 @@ class RequestSteps {
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
     if (!facts_.objection->empty()) return fail(*facts_.objection + how_to_skip());
-    // Tables that cannot be compared are a finding, and waiting would not help.
-    if (!unproven_words(database_, request_.node).empty() &&
-        database_.reports.at(request_.node).checks.data.why_unproven.empty())
+    if (const std::string why = objection_of_data(request_.node); !why.empty()) return fail(why);
+    if (!unproven_words(database_, request_.node).empty())
       return wait(fmt::format("tables on {} have not been compared since a statement changed them{}", request_.node,
                               how_to_skip()));
     request_.skips_checks = true;

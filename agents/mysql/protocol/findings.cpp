@@ -26,6 +26,15 @@ constexpr std::array<CheckWords, 9> check_words{{{"row_images", "the format of t
                                                  {"replica", "the capacity of the replica"},
                                                  {"settings", "the settings of the servers"}}};
 
+/// A primary examines its tables only after its start. Its replicas do so with each round.
+std::string damaged_tables(const DatabaseFacts& facts, const std::string& node) {
+  std::string tables = facts.reports.contains(node) ? facts.reports.at(node).checks.data.damaged : "";
+  for (const auto& [other, report] : facts.reports)
+    if (node == facts.record.primary && other != node && !report.checks.data.damaged_on_primary.empty())
+      tables = report.checks.data.damaged_on_primary;
+  return tables;
+}
+
 void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
   const std::string& primary = facts.record.primary;
   const Capacity &own = facts.reports.at(node).checks.capacity, &other = facts.reports.at(primary).checks.capacity;
@@ -125,6 +134,16 @@ std::vector<std::string> comparisons_under_way(const DatabaseFacts& facts) {
   return all;
 }
 
+std::string why_switchover_risks_data(const DatabaseFacts& facts, const std::string& node) {
+  if (!facts.reports.contains(node)) return {};
+  const DataReport& data = facts.reports.at(node).checks.data;
+  if (!data.damaged.empty() && data.damaged != damaged_tables(facts, facts.record.primary))
+    return fmt::format("{} cannot open {}", node, data.damaged);
+  if (data.why_unproven.empty()) return {};
+  return fmt::format("{}. They cannot be compared, and a switchover keeps those of {}", unproven_words(facts, node),
+                     node);
+}
+
 std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource) {
   std::vector<std::string> all = client_findings(facts, resource);
   if (const std::string tables = uncovered_tables(facts); !tables.empty()) all.push_back(uncovered_words(tables));
@@ -139,9 +158,18 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
     if (const DataReport& data = report.checks.data; !data.why_unproven.empty() && node != facts.record.primary)
       all.push_back(fmt::format("{}. They cannot be compared: {}. Correct that, or run {}", unproven_words(facts, node),
                                 data.why_unproven, reseed_command(resource, node)));
+    if (const std::string tables = damaged_tables(facts, node); !tables.empty())
+      all.push_back(
+          fmt::format("the server on {} cannot open {}. If another server can, run {}{}. Otherwise repair, "
+                      "restore or drop these tables",
+                      node, tables,
+                      node == facts.record.primary ? fmt::format("'systole mysql switch {}', and then ", resource) : "",
+                      reseed_command(resource, node)));
     if (!report.checks.data.other_definitions.empty())
-      all.push_back(fmt::format("these definitions on {} differ from the primary's: {}. Make them equal, or run {}",
-                                node, report.checks.data.other_definitions, reseed_command(resource, node)));
+      all.push_back(
+          fmt::format("these definitions on {} differ from the primary's: {}. Make them equal, or if the primary's are "
+                      "right, run {}",
+                      node, report.checks.data.other_definitions, reseed_command(resource, node)));
     if (!report.checks.unchecked.empty())
       all.push_back(
           fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, report.checks.unchecked, resource));

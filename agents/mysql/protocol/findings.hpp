@@ -61,7 +61,8 @@ struct Capacity {
 /// What a node publishes of its DataEvidence (policy/comparison.hpp). That of a primary is from before its promotion.
 struct DataReport {
   std::string unproven = {};  // see report_of_tables()
-  std::string why_unproven = {}, matched_release = {}, other_definitions = {};
+  std::string why_unproven = {}, other_definitions = {};
+  std::string damaged = {}, damaged_on_primary = {};  // the tables that cannot be opened
   bool operator==(const DataReport&) const = default;
 };
 
@@ -91,6 +92,9 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts);
 std::string unproven_words(const DatabaseFacts& facts, const std::string& node);
 /// Returns that clause for each replica that needs no help to compare them.
 std::vector<std::string> comparisons_under_way(const DatabaseFacts& facts);
+/// Returns what the primary may have that a switchover to this replica would lose, and that no waiting cures; "" if
+/// nothing.
+std::string why_switchover_risks_data(const DatabaseFacts& facts, const std::string& node);
 /// Returns a sentence for each serious finding that the nodes have published.
 std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource);
 

@@ -47,7 +47,8 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("omits", report.omitted);
   field("unproven", report.checks.data.unproven);
   field("why-unproven", report.checks.data.why_unproven);
-  field("matched", report.checks.data.matched_release);
+  field("damaged", report.checks.data.damaged);
+  field("primary-damaged", report.checks.data.damaged_on_primary);
   field("definitions", report.checks.data.other_definitions);
   field("uncovered", report.uncovered);
   field("keyless", report.checks.keyless);

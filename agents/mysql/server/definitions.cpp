@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <utility>
 
@@ -13,12 +14,16 @@
 namespace systole::mysql {
 namespace {
 
+using ObjectKind = DefinedObject::Kind;
+
 /// Rows of a catalog that belong to the definitions of objects.
 struct Catalog {
-  std::string_view kind, from;
+  ObjectKind kind;
+  std::string_view from;
   std::string_view owner, name;  // the columns with the schema and the name, or with the user and the host
   std::string cells;             // expressions, separated by blanks
   std::string condition = "TRUE";
+  std::string_view engine = "''";
 };
 
 std::string sums_question(const std::vector<Catalog>& catalogs, std::string_view local_users = {}) {
@@ -26,19 +31,19 @@ std::string sums_question(const std::vector<Catalog>& catalogs, std::string_view
   for (const Catalog& each : catalogs) {
     std::vector<std::string> cells;
     for (const std::string& cell : words(each.cells)) cells.push_back(fmt::format("IFNULL(CRC32({}),'')", cell));
-    const bool is_account = each.kind == "account";
-    const std::string name =
-        each.name.empty() ? "" : fmt::format(", '{}', CAST({} AS BINARY)", is_account ? '@' : '.', each.name);
+    const bool is_account = each.kind == ObjectKind::account;
     const std::string is_compared = is_account ? fmt::format("NOT ({} = 'localhost' AND CAST({} AS BINARY) IN ({}))",
                                                              each.name, each.owner, local_users)
                                                : fmt::format("{} NOT IN {}", each.owner, system_schemas);
     parts.push_back(fmt::format(
-        "SELECT CONCAT('{} ', CAST({} AS BINARY){}) AS name, CRC32(CONCAT_WS(',', {})) AS part FROM {}{} WHERE {} AND "
-        "{}",
-        each.kind, each.owner, name, join(cells, ","), each.from.starts_with("mysql.") ? "" : "information_schema.",
-        each.from, is_compared, each.condition));
+        "SELECT {} AS kind, CAST({} AS BINARY) AS owner, CAST({} AS BINARY) AS name, CAST({} AS BINARY) AS e, "
+        "CRC32(CONCAT_WS(',', {})) AS part FROM {}{} WHERE {} AND {}",
+        static_cast<int>(each.kind), each.owner, each.name, each.engine, join(cells, ","),
+        each.from.starts_with("mysql.") ? "" : "information_schema.", each.from, is_compared, each.condition));
   }
-  return fmt::format("SELECT name, SUM(part) AS sum FROM ({}) AS parts GROUP BY name", join(parts, " UNION ALL "));
+  return fmt::format(
+      "SELECT kind, owner, name, SUM(part) AS sum, MAX(e) AS engine FROM ({}) AS parts GROUP BY kind, owner, name",
+      join(parts, " UNION ALL "));
 }
 
 std::string privilege_columns(std::string_view more) {
@@ -62,26 +67,26 @@ std::vector<Catalog> catalogs_of_mariadb() {
     account += fmt::format(" JSON_VALUE(Priv,'$.{}')", key);
   // With these plugins, each server draws its own salt.
   account += " IF(REGEXP_INSTR(Priv,'parsec|caching_sha2'),'',JSON_EXTRACT(Priv,'$**.authentication_string'))";
-  return {{"routine", "mysql.proc", "db", "name",
+  return {{ObjectKind::routine, "mysql.proc", "db", "name",
            "type param_list returns body definer security_type is_deterministic sql_data_access sql_mode"},
-          {"account", "mysql.global_priv", "User", "Host", account},
-          {"account", "mysql.roles_mapping", "User", "Host", "Role Admin_option"}};
+          {ObjectKind::account, "mysql.global_priv", "User", "Host", account},
+          {ObjectKind::account, "mysql.roles_mapping", "User", "Host", "Role Admin_option"}};
 }
 
 std::vector<Catalog> catalogs_of_mysql() {
-  return {{"routine", "ROUTINES", "ROUTINE_SCHEMA", "ROUTINE_NAME",
+  return {{ObjectKind::routine, "ROUTINES", "ROUTINE_SCHEMA", "ROUTINE_NAME",
            "ROUTINE_TYPE ROUTINE_DEFINITION DEFINER SECURITY_TYPE IS_DETERMINISTIC SQL_DATA_ACCESS SQL_MODE"},
-          {"routine", "PARAMETERS", "SPECIFIC_SCHEMA", "SPECIFIC_NAME",
+          {ObjectKind::routine, "PARAMETERS", "SPECIFIC_SCHEMA", "SPECIFIC_NAME",
            "ORDINAL_POSITION PARAMETER_MODE PARAMETER_NAME DTD_IDENTIFIER COLLATION_NAME"},
-          {"account", "mysql.user", "User", "Host",
+          {ObjectKind::account, "mysql.user", "User", "Host",
            "plugin authentication_string account_locked password_expired password_lifetime ssl_type ssl_cipher "
            "x509_issuer x509_subject max_questions max_updates max_connections max_user_connections "
            "JSON_EXTRACT(User_attributes,'$.Restrictions') " +
                privilege_columns("Reload Shutdown Process File Show_db Super Repl_slave Repl_client Create_user "
                                  "Create_tablespace Create_role Drop_role")},
-          {"account", "mysql.global_grants", "USER", "HOST", "PRIV WITH_GRANT_OPTION"},
-          {"account", "mysql.role_edges", "TO_USER", "TO_HOST", "FROM_USER FROM_HOST WITH_ADMIN_OPTION"},
-          {"account", "mysql.default_roles", "USER", "HOST", "DEFAULT_ROLE_USER DEFAULT_ROLE_HOST"}};
+          {ObjectKind::account, "mysql.global_grants", "USER", "HOST", "PRIV WITH_GRANT_OPTION"},
+          {ObjectKind::account, "mysql.role_edges", "TO_USER", "TO_HOST", "FROM_USER FROM_HOST WITH_ADMIN_OPTION"},
+          {ObjectKind::account, "mysql.default_roles", "USER", "HOST", "DEFAULT_ROLE_USER DEFAULT_ROLE_HOST"}};
 }
 
 }  // namespace
@@ -91,26 +96,28 @@ std::string definitions_question(Product product, const std::vector<std::string>
   std::vector<Catalog> all = is_mysql ? catalogs_of_mysql() : catalogs_of_mariadb();
   all.insert(
       all.end(),
-      {{"database", "SCHEMATA", "SCHEMA_NAME", "", "DEFAULT_COLLATION_NAME"},
-       {"table", "TABLES", "TABLE_SCHEMA", "TABLE_NAME", "TABLE_TYPE ENGINE TABLE_COLLATION", "TABLE_TYPE <> 'VIEW'"},
+      {{ObjectKind::database, "SCHEMATA", "SCHEMA_NAME", "''", "DEFAULT_COLLATION_NAME"},
+       {ObjectKind::table, "TABLES", "TABLE_SCHEMA", "TABLE_NAME", "TABLE_TYPE TABLE_COLLATION", "TABLE_TYPE <> 'VIEW'",
+        "ENGINE"},
        // The types of a view's columns depend on the server's settings.
-       {"table", "COLUMNS", "TABLE_SCHEMA", "TABLE_NAME",
+       {ObjectKind::table, "COLUMNS", "TABLE_SCHEMA", "TABLE_NAME",
         "ORDINAL_POSITION COLUMN_NAME COLUMN_TYPE COLLATION_NAME IS_NULLABLE COLUMN_DEFAULT EXTRA "
         "GENERATION_EXPRESSION",
         "(TABLE_SCHEMA, TABLE_NAME) NOT IN (SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE "
         "TABLE_TYPE = 'VIEW')"},
-       {"table", "PARTITIONS", "TABLE_SCHEMA", "TABLE_NAME",
+       {ObjectKind::table, "PARTITIONS", "TABLE_SCHEMA", "TABLE_NAME",
         "PARTITION_NAME SUBPARTITION_NAME PARTITION_METHOD PARTITION_EXPRESSION PARTITION_DESCRIPTION",
         "PARTITION_METHOD <> 'SYSTEM_TIME'"},  // each server adds those by itself
-       {"the indexes of", "STATISTICS", "TABLE_SCHEMA", "TABLE_NAME",
+       {ObjectKind::indexes, "STATISTICS", "TABLE_SCHEMA", "TABLE_NAME",
         fmt::format("INDEX_NAME SEQ_IN_INDEX COLUMN_NAME NON_UNIQUE SUB_PART INDEX_TYPE COLLATION {}",
                     is_mysql ? "EXPRESSION IS_VISIBLE" : "CONCAT(''/*M!100600,IGNORED*/)")},
-       {"account", "mysql.db", "User", "Host", "Db " + privilege_columns("")},
-       {"account", "mysql.tables_priv", "User", "Host", "Db Table_name Table_priv", "Table_priv <> ''"},
-       {"account", "mysql.columns_priv", "User", "Host", "Db Table_name Column_name Column_priv"},
-       {"account", "mysql.proxies_priv", "User", "Host", "Proxied_user Proxied_host With_grant", "User <> 'root'"},
+       {ObjectKind::account, "mysql.db", "User", "Host", "Db " + privilege_columns("")},
+       {ObjectKind::account, "mysql.tables_priv", "User", "Host", "Db Table_name Table_priv", "Table_priv <> ''"},
+       {ObjectKind::account, "mysql.columns_priv", "User", "Host", "Db Table_name Column_name Column_priv"},
+       {ObjectKind::account, "mysql.proxies_priv", "User", "Host", "Proxied_user Proxied_host With_grant",
+        "User <> 'root'"},
        // The primary grants a new routine to its creator, and a replica to its definer (automatic_sp_privileges).
-       {"account", "mysql.procs_priv", "User", "Host", "Db Routine_name Routine_type Proc_priv",
+       {ObjectKind::account, "mysql.procs_priv", "User", "Host", "Db Routine_name Routine_type Proc_priv",
         fmt::format("Proc_priv NOT LIKE '%Alter%' AND CAST(CONCAT(User, '@', Host) AS BINARY) NOT IN (SELECT "
                     "CAST(DEFINER AS BINARY) FROM {})",
                     is_mysql ? "information_schema.ROUTINES" : "mysql.proc")}});
@@ -122,23 +129,24 @@ std::string definitions_question(Product product, const std::vector<std::string>
 std::string guarded_definitions_question(Product product) {
   const bool is_mysql = product == Product::mysql;
   const std::string question = sums_question(
-      {{"view", "VIEWS", "TABLE_SCHEMA", "TABLE_NAME", "VIEW_DEFINITION CHECK_OPTION DEFINER SECURITY_TYPE"},
-       {"trigger", "TRIGGERS", "TRIGGER_SCHEMA", "TRIGGER_NAME",
+      {{ObjectKind::view, "VIEWS", "TABLE_SCHEMA", "TABLE_NAME", "VIEW_DEFINITION CHECK_OPTION DEFINER SECURITY_TYPE"},
+       {ObjectKind::trigger, "TRIGGERS", "TRIGGER_SCHEMA", "TRIGGER_NAME",
         "EVENT_OBJECT_TABLE EVENT_MANIPULATION ACTION_TIMING ACTION_ORDER ACTION_STATEMENT DEFINER SQL_MODE"},
        // A server that starts drops the events that have expired.
-       {"event", "EVENTS", "EVENT_SCHEMA", "EVENT_NAME",
+       {ObjectKind::event, "EVENTS", "EVENT_SCHEMA", "EVENT_NAME",
         "EVENT_DEFINITION DEFINER EXECUTE_AT INTERVAL_VALUE INTERVAL_FIELD STARTS ENDS ON_COMPLETION",
         "(ON_COMPLETION = 'PRESERVE' OR IFNULL(EXECUTE_AT, ENDS) IS NULL)"},
        // Whether a rule is called RESTRICT or NO ACTION depends on the algorithm that has added it.
-       {"the foreign keys of", "REFERENTIAL_CONSTRAINTS", "CONSTRAINT_SCHEMA", "TABLE_NAME",
+       {ObjectKind::foreign_keys, "REFERENTIAL_CONSTRAINTS", "CONSTRAINT_SCHEMA", "TABLE_NAME",
         "CONSTRAINT_NAME UPDATE_RULE='CASCADE' DELETE_RULE='CASCADE' LOCATE('SET',UPDATE_RULE) "
         "LOCATE('SET',DELETE_RULE)"},
-       {"the foreign keys of", "KEY_COLUMN_USAGE", "TABLE_SCHEMA", "TABLE_NAME",
+       {ObjectKind::foreign_keys, "KEY_COLUMN_USAGE", "TABLE_SCHEMA", "TABLE_NAME",
         "CONSTRAINT_NAME ORDINAL_POSITION COLUMN_NAME REFERENCED_TABLE_NAME REFERENCED_COLUMN_NAME",
         "REFERENCED_TABLE_NAME IS NOT NULL"},
-       {is_mysql ? "check" : "the checks of", "CHECK_CONSTRAINTS", "CONSTRAINT_SCHEMA",
+       {is_mysql ? ObjectKind::check : ObjectKind::checks, "CHECK_CONSTRAINTS", "CONSTRAINT_SCHEMA",
         is_mysql ? "CONSTRAINT_NAME" : "TABLE_NAME", "CONSTRAINT_NAME CHECK_CLAUSE"}});
-  return fmt::format("{} UNION ALL SELECT '{}', {}", question, question_row, text_fingerprint(question));
+  return fmt::format("{} UNION ALL SELECT {}, '', '', {}, ''", question, static_cast<int>(ObjectKind::question),
+                     text_fingerprint(question));
 }
 
 std::string redefining_question() {
@@ -155,31 +163,47 @@ std::string indirect_question() {
          "ROUTINE_TYPE <> 'PROCEDURE'";
 }
 
+std::string DefinitionDifference::words() const {
+  constexpr std::array<std::string_view, 12> kinds{
+      "question", "database", "table",   "the indexes of", "the foreign keys of", "the checks of", "check", "view",
+      "trigger",  "event",    "routine", "account"};
+  const char* const separator = object.kind == ObjectKind::database  ? ""
+                                : object.kind == ObjectKind::account ? "@"
+                                                                     : ".";
+  const std::string name = without_controls(object.owner + separator + object.name);
+  if (is_only_safer_engine()) return fmt::format("the engine of {} (convert it to InnoDB on the primary)", name);
+  const auto kind = static_cast<std::size_t>(object.kind);
+  return fmt::format("{} {}", kind < kinds.size() ? kinds[kind] : "object", name);
+}
+
 DefinitionCheck::Differences DefinitionCheck::between(const Definitions& here, const Definitions& there,
                                                       Product product) {
   Differences all;
-  const auto sum_in = [](const Definitions& of, const std::string& name) {
-    return of.contains(name) ? of.at(name) : "";
+  const auto both_of = [&](const DefinedObject& object) {
+    const auto in = [&](const Definitions& side) { return side.contains(object) ? side.at(object) : Definition{}; };
+    return DefinitionDifference{object, in(here), in(there)};
   };
   for (const Definitions* const side : {&here, &there})
-    for (const auto& [name, sum] : *side) {
-      const std::string own = sum_in(here, name), other = sum_in(there, name);
+    for (const auto& [object, definition] : *side) {
+      const DefinitionDifference both = both_of(object);
+      if (both.here == both.there) continue;
       // MariaDB lists every folder in its datadir as a database.
-      const bool may_be_folder =
-          product == Product::mariadb && name.starts_with("database ") && (own.empty() || other.empty());
-      if (own != other && !may_be_folder) all.emplace(name, own, other);
+      if (product == Product::mariadb && object.kind == ObjectKind::database &&
+          (both.here.sum.empty() || both.there.sum.empty()))
+        continue;
+      // Each engine has its own types of indexes.
+      const DefinitionDifference table = both_of({ObjectKind::table, object.owner, object.name});
+      if (object.kind != ObjectKind::indexes || table.here.engine == table.there.engine) all.insert(both);
     }
   return all;
 }
 
-std::optional<std::vector<std::string>> DefinitionCheck::judge(const Differences& found) {
+std::optional<DefinitionCheck::Differences> DefinitionCheck::judge(const Differences& found) {
   std::erase_if(suspected_, [&](const auto& each) { return !found.contains(each); });
   times_ = suspected_.empty() ? 1 : times_ + 1;
   if (times_ == 1) suspected_ = found;
   if (!found.empty() && times_ < suspicions) return std::nullopt;
-  std::vector<std::string> names;
-  for (const auto& each : std::exchange(suspected_, {})) names.push_back(without_controls(std::get<0>(each)));
-  return names;
+  return std::exchange(suspected_, {});
 }
 
 }  // namespace systole::mysql

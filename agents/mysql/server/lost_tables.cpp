@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/server/lost_tables.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <map>
 #include <span>
+#include <utility>
 
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/server/checks.hpp"
@@ -59,6 +63,59 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
   return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
 }
 
+/// Returns the files in the folders of the users' databases, as "shop/orders.frm".
+Result<std::vector<std::filesystem::path>> files_of_databases(const Settings& settings) {
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  const auto databases = list_folder(settings.datadir);
+  if (!databases) return databases.error();
+  std::vector<std::filesystem::path> all;
+  for (const std::string& database : *databases) {
+    if (database == "mysql" || database == "sys" || database.starts_with('.') || database == "lost+found") continue;
+    const std::string folder = fmt::format("{}/{}/", settings.datadir, database);
+    if (!may_exist(folder)) continue;  // it is a file
+    const auto files = list_folder(folder);
+    if (!files && files.error().code == Errc::permission) continue;  // the server cannot use it either
+    if (!files) return files.error();
+    for (const std::string& file : *files)
+      if (!file.starts_with("#sql")) all.emplace_back(database + "/" + file);
+  }
+  return all;
+}
+
+Result<bool> has_crashed(const Settings& settings) {
+  // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
+  if (!may_exist(settings.datadir + "/ddl_recovery.log") && !may_exist(settings.datadir + "/ibtmp1")) return false;
+  const auto copied = copied_at(settings);
+  return copied ? Result<bool>(!*copied) : copied.error();
+}
+
+/// Files from before the last start do not count, if its time is known: a copy has an empty db.opt in each empty
+/// folder.
+Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
+  const auto files = files_of_databases(settings);
+  if (!files) return files.error();
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  struct statx about {};
+  const auto examine = [&](const std::string& name, unsigned what) {
+    return ::statx(AT_FDCWD, (settings.datadir + "/" + name).c_str(), 0, what, &about) == 0;
+  };
+  const auto moment = [](const statx_timestamp& at) { return std::pair(at.tv_sec, at.tv_nsec); };
+  const bool is_dated = (examine("ibtmp1", STATX_BTIME) || examine("ddl_recovery.log", STATX_BTIME)) &&
+                        (about.stx_mask & STATX_BTIME) != 0;
+  const auto started = moment(is_dated ? about.stx_btime : statx_timestamp{});
+  std::vector<std::string> all;
+  for (const std::filesystem::path& file : *files) {
+    if (file.filename() != "db.opt" && file.extension() != ".par") continue;
+    const bool is_known = examine(file, STATX_SIZE | STATX_MTIME);
+    if (!is_known && errno != ENOENT && errno != EACCES)
+      return errno_error(fmt::format("examining '{}'", file.string()));
+    if (is_known && about.stx_size == 0 && moment(about.stx_mtime) >= started) all.push_back(file);
+  }
+  return all;
+}
+
 }  // namespace
 
 Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
@@ -83,33 +140,36 @@ Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Dea
 Result<std::vector<std::string>> unrecovered_tables(const Settings& settings) {
   static const std::map<std::string, std::string_view> engines{
       {".MYD", "MyISAM"}, {".MAD", "Aria"}, {".CSV", "CSV"}, {".ARZ", "ARCHIVE"}};
-  const auto rights = Owner(settings).rights();
-  if (!rights) return rights.error();
-  const auto databases = list_folder(settings.datadir);
-  if (!databases) return databases;
+  const auto files = files_of_databases(settings);
+  if (!files) return files.error();
   std::vector<std::string> all;
-  for (const std::string& database : *databases) {
-    if (database == "mysql" || database == "sys" || database.starts_with('.') || database == "lost+found") continue;
-    const std::string folder = fmt::format("{}/{}/", settings.datadir, database);
-    if (!may_exist(folder)) continue;  // it is a file
-    const auto files = list_folder(folder);
-    if (!files && files.error().code == Errc::permission) continue;  // the server cannot use it either
-    if (!files) return files;
-    for (const std::filesystem::path file : *files)
-      if (const auto engine = engines.find(file.extension());
-          engine != engines.end() && !file.native().starts_with("#sql"))
-        all.push_back(fmt::format("{}.{} ({})", database, file.stem().string(), engine->second));
-  }
+  for (const std::filesystem::path& file : *files)
+    if (const auto engine = engines.find(file.extension()); engine != engines.end())
+      all.push_back(fmt::format("{}.{} ({})", file.parent_path().string(), file.stem().string(), engine->second));
   return all;
 }
 
+bool has_definition_files(const Settings& settings) {
+  return settings.product == Product::mariadb;
+}
+
+Result<std::string> mark_lost_definitions(const Settings& settings, bool is_replica) {
+  const auto crashed = has_definition_files(settings) ? has_crashed(settings) : false;
+  if (!crashed) return crashed.error();
+  if (!*crashed) return std::string{};
+  const auto files = emptied_definitions(settings);
+  if (!files) return files.error();
+  if (files->empty()) return std::string{};
+  const std::string why = "a crash has emptied the definitions in " + named(*files);
+  if (is_replica)
+    if (const auto set = IncompleteMark(settings).set_once(why); !set) return set.error();
+  return why;
+}
+
 Result<std::string> mark_unrecovered_tables(const Settings& settings) {
-  // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
-  if (!may_exist(settings.datadir + "/ddl_recovery.log") && !may_exist(settings.datadir + "/ibtmp1"))
-    return std::string{};
-  const auto copied = copied_at(settings);
-  if (!copied) return copied.error();
-  if (*copied) return std::string{};
+  const auto crashed = has_crashed(settings);
+  if (!crashed) return crashed.error();
+  if (!*crashed) return std::string{};
   const auto tables = unrecovered_tables(settings);
   if (!tables) return tables.error();
   if (tables->empty()) return std::string{};

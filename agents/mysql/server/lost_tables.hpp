@@ -34,6 +34,12 @@ Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
 /// Call this before each launch of the server. Marks the database as incomplete if it has such tables and the last
 /// server did not shut down cleanly. Returns the reason; "" if there is none.
 Result<std::string> mark_unrecovered_tables(const Settings& settings);
+/// MySQL keeps its definitions in InnoDB.
+bool has_definition_files(const Settings& settings);
+/// Call this before each launch, too. Returns which definitions the last server had written, but a power loss has
+/// emptied, as a clause; "" if none. A replica is marked as incomplete. A primary is not, because its data would then
+/// replace that of an intact replica when it resumes.
+Result<std::string> mark_lost_definitions(const Settings& settings, bool is_replica);
 
 /// Returns why this database cannot follow a primary as it is, whatever its position; "": it can.
 std::string why_a_copy_is_needed(const Settings& settings);

@@ -219,6 +219,48 @@ class Cases:
         self.sql(self.primary, "SET binlog_format = STATEMENT; DELETE FROM goods")
         self.until_copied(self.replica, "table shop.audit differs after a statement")
 
+    def test_myisam_is_compared_while_another_table_is_written(self):
+        self.create("busy")
+        self.replicate("SET default_storage_engine = MyISAM; CREATE TABLE old (id INT PRIMARY KEY, a CHAR(36));"
+                       "INSERT INTO old (id) VALUES (1), (2)")
+        self.wait(lambda: "the engine of shop.old (convert" in self.status(), "the finding")
+        self.replicate("ALTER TABLE old ENGINE=MyISAM;\nDELIMITER //\nCREATE PROCEDURE writer() WHILE "
+                       "(SELECT COUNT(*) FROM busy) DO UPDATE busy SET a = UUID(); DO SLEEP(0.005); END WHILE//")
+        self.shop.background("writer", self.primary, *MARIADB, "-e", "CALL shop.writer()")
+        self.wait(lambda: self.sql(self.replica, "SELECT a FROM busy WHERE a IS NOT NULL"), "the writer")
+        # The queries of a range take longer than the pause between two writes.
+        self.replicate("ALTER TABLE old ADD b LONGTEXT; UPDATE old SET b = REPEAT('x', 3000000);"
+                       "ALTER TABLE old MODIFY a TEXT")
+        self.assertNotIn("not a complete copy", self.log(self.replica))
+        self.logged[self.replica] += len(self.log(self.replica))
+        self.until_compared_again()
+        self.sql(self.primary, "SET binlog_format = STATEMENT; UPDATE old SET a = UUID()")
+        self.wait(lambda: "table shop.old differs" in self.log(self.replica), "the difference")
+        self.sql(self.primary, "DELETE FROM busy; DROP TABLE old")  # MySQL cannot copy that table
+        self.shop.at(self.replica, "systole", "mysql", "reseed", "--yes", check=False)  # unless a copy has begun
+
+    def test_a_table_that_cannot_be_read_is_named(self):
+        self.create("lost")
+        self.create("next")
+        self.replicate("ALTER TABLE lost DISCARD TABLESPACE; ALTER TABLE next MODIFY a TEXT")
+        self.wait(lambda: "cannot be compared: shop.lost (error 1814" in self.status(), "the finding")
+        self.wait(lambda: self.evidence()["unproven"] == ["shop.lost"], "the other table")
+        for node in NODES:
+            self.assertIn(f"{node} cannot open shop.lost", self.status())
+        refused = self.shop.at(self.primary, "systole", "mysql", "switch", check=False)
+        self.assertRegex(refused.stderr, "not switched.* --yes.* shop.lost")
+        self.replicate("DROP TABLE lost")
+        self.until_well()
+
+    def test_a_missing_privilege_is_named_with_its_cure(self):
+        self.create("secret")
+        account = self.sql(self.primary, "SELECT CONCAT(User, '@', QUOTE(Host)) FROM mysql.db WHERE Db = 'systole'")
+        self.replicate(f"REVOKE SELECT ON *.* FROM {account}")
+        self.kill("comparison")
+        self.replicate("ALTER TABLE secret MODIFY a TEXT")
+        self.replicate(self.wait(lambda: re.search("(GRANT .*) on the primary", self.status()), "the cure")[1])
+        self.until_well()
+
     def test_each_kind_of_definition_is_compared(self):
         self.replicate(";".join(both for both, _ in DEFINITIONS.values()))
         # The primary, because MySQL's replica refuses every write.
@@ -257,12 +299,49 @@ class OnMariaDB(Cases, unittest.TestCase):
     def test_a_collation_that_a_power_loss_has_removed_returns(self):
         self.replicate("CREATE DATABASE app COLLATE utf8mb4_unicode_ci")
         former = self.primary
-        self.shop.at(former, "truncate", "--size=0", "/var/lib/mysql/app/db.opt")  # the server does not flush it
+        self.shop.at(former, "truncate", "--size=0", "/var/lib/mysql/app/db.opt")
         self.shop.rig.poweroff(former)
         self.wait(lambda: self.shop.primary() == self.replica, "a failover")
         self.boot(former)
-        self.until_copied(former, "database app")
+        self.until_copied(former, "emptied the definitions in app/db.opt")
         self.assertIn("utf8mb4_unicode_ci", self.sql(former, "SHOW CREATE DATABASE app"))
+
+    def test_a_primary_with_lost_definitions_does_not_win(self):
+        self.replicate("CREATE DATABASE torn COLLATE latin2_bin;"
+                       "CREATE TABLE torn.t (id INT KEY) PARTITION BY HASH (id); INSERT INTO torn.t VALUES (7)")
+        damaged, intact = self.primary, self.replica
+        self.shop.rig.poweroff(intact)
+        self.sql(damaged, "INSERT INTO torn.t VALUES (8)")
+        self.shop.rig.poweroff(damaged)
+        for name in ("db.opt", "t.par"):
+            os.truncate(self.shop.rig.disk(damaged, f"var/lib/mysql/torn/{name}"), 0)
+        self.boot(damaged)
+        self.wait(lambda: f"{damaged} cannot open torn.t (error 1696)" in self.status(), "the finding")
+        self.boot(intact)
+        self.wait(lambda: "database torn" in self.status(), "the difference")
+        self.wait(lambda: (now := self.comparison())["confirmed"] and "torn.t" in str(now["left_out"]), "a round")
+        self.shop.at(damaged, "systole", "mysql", "switch")
+        self.assertEqual(self.sql(intact, "SELECT SUM(id) FROM torn.t"), "15\n")
+        self.shop.at(damaged, "systole", "mysql", "reseed", "--yes")
+        self.until_well()
+        self.assertIn("latin2_bin", self.sql(damaged, "SHOW CREATE DATABASE torn"))
+
+    def test_definitions_reach_the_disk_at_once(self):
+        """Without a journal, the image of a file system has only what was flushed, until the kernel writes the rest."""
+        for node in NODES:
+            self.shop.at(node, "sh", "-ec", "cd /var/tmp; mkfs.ext4 -q -O ^has_journal image 16M; mkdir disk;"
+                         "mount -o loop,noauto_da_alloc image disk; install -d -o mysql disk/db;"
+                         "ln -s /var/tmp/disk/db /var/lib/mysql/flushed")
+            self.addCleanup(self.shop.at, node, "sh", "-c", "rm -f /var/lib/mysql/flushed; umount -l /var/tmp/disk")
+        self.replicate("ALTER DATABASE flushed COLLATE latin2_bin; CREATE TABLE flushed.t (id INT KEY) "
+                       "PARTITION BY HASH (id); ALTER TABLE flushed.t PARTITION BY KEY (id) (PARTITION only)")
+
+        def is_flushed():
+            return all(text in self.shop.at(node, "sh", "-c", f"debugfs -c -R 'cat db/{name}' /var/tmp/image |"
+                                            "tr -cd '[:print:]'").stdout
+                       for node in NODES for name, text in (("db.opt", "latin2_bin"), ("t.par", "only")))
+        wait_until(is_flushed, 20, "the files to be flushed before the kernel does it")
+        self.replicate("DROP TABLE flushed.t")
 
 
 class OnMySQL(Cases, unittest.TestCase):

@@ -41,6 +41,22 @@ TEST(Comparison, goes_through_all_tables_and_then_rests) {
             "compared completely 3 h ago: equal; not compared: shop.cache (MEMORY)");
 }
 
+TEST(Comparison, names_a_table_with_an_unknown_error_and_continues) {
+  Comparison comparison({});
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(range_of(comparison, 1).table.table, "items");
+    comparison.ended(1, {.match = match_of_error(3854), .why = "error 3854"});
+  }
+  EXPECT_EQ(range_of(comparison, 1).table.table, "orders");
+  EXPECT_EQ(comparison.state().left_out.back(), "shop.items (error 3854)");
+}
+
+TEST(Comparison, uses_snapshots_only_if_both_servers_have_them) {
+  Comparison comparison({});
+  comparison.listed(1, {{{"s", "t"}, "InnoDB"}}, {{{"s", "t"}, "MyISAM"}});
+  EXPECT_EQ(range_of(comparison, 1).reading, Reading::present);
+}
+
 TEST(Comparison, says_which_tables_have_no_snapshot) {
   const std::vector<ListedTable> old{
       {{"a", "a"}, "Aria"}, {{"a", "b"}, "CSV"}, {{"a", "i"}, "InnoDB"}, {{"a", "m"}, "MyISAM"}};

@@ -43,6 +43,27 @@ TEST_F(AdminRequests, switch_only_after_the_check_has_passed) {
   EXPECT_EQ(step("e=4 q=0 p=n2 s=-", "replica 3.1", "primary 4.0"), Stage::done);
 }
 
+TEST_F(AdminRequests, fail_at_once_for_tables_that_cannot_be_compared) {
+  using Kind = AdminRequest::Kind;
+  const AdminRequest filed = request;
+  const auto outcome = [&](Kind kind, bool skips_checks, const char* replica) {
+    request = filed;
+    request.kind = kind;
+    request.skips_checks = skips_checks;
+    step(before, "primary 3.1", replica);
+    return step(before, "primary 3.1", replica);
+  };
+  for (const char* const replica :
+       {"replica 3.1 streams unproven=s.t why-unproven=large", "replica 3.1 streams damaged=s.t"}) {
+    for (const Kind kind : {Kind::switchover, Kind::standby, Kind::restart}) {
+      EXPECT_EQ(outcome(kind, false, replica), Stage::failed);
+      EXPECT_NE(request.why.find("s.t"), std::string::npos);
+    }
+    EXPECT_EQ(outcome(Kind::switchover, true, replica), Stage::switching);
+  }
+  EXPECT_EQ(outcome(Kind::switchover, false, "replica 3.1 streams damaged=s.t primary-damaged=s.t"), Stage::checking);
+}
+
 TEST_F(AdminRequests, for_a_standby_exclude_others_until_the_promotion) {
   request.kind = AdminRequest::Kind::standby;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));

@@ -146,17 +146,47 @@ TEST_F(TableProofs, name_only_an_obstacle_that_lasts) {
   EXPECT_EQ(proof.obstacle(), "");
 }
 
+TEST_F(TableProofs, forget_an_unread_table_when_it_is_dropped) {
+  proof.add(table);
+  compare_at(10, RangeEnded::Match::too_long);
+  proof.advance(10);
+  proof.forget_dropped({"s.a", "s.t"});
+  EXPECT_EQ(proof.unproven(), table);
+  proof.forget_dropped({"s.a"});
+  EXPECT_TRUE(proof.unproven().empty());
+  EXPECT_EQ(proof.obstacle(), "");
+}
+
+const DefinedObject a_view{DefinedObject::Kind::view, "s", "v"}, a_table{DefinedObject::Kind::table, "s", "t"};
+
 TEST(DefinitionCheck, believes_only_a_difference_that_stays_the_same) {
   DefinitionCheck check;
   const auto judge = [&](const char* view, const char* table) {
-    return check.judge(DefinitionCheck::between({{"view", view}, {"table", table}, {"database lost+found", "1"}},
-                                                {{"view", "0"}, {"table", "0"}}, Product::mariadb));
+    return check.judge(DefinitionCheck::between(
+        {{a_view, {view}}, {a_table, {table}}, {{DefinedObject::Kind::database, "lost+found"}, {"1"}}},
+        {{a_view, {"0"}}, {a_table, {"0"}}}, Product::mariadb));
   };
   for (const char* const table : {"1", "2", "3", "4"}) EXPECT_FALSE(judge("0", table));
-  EXPECT_EQ(judge("0", "0"), std::vector<std::string>{});
+  EXPECT_EQ(judge("0", "0"), DefinitionCheck::Differences{});
   EXPECT_FALSE(judge("1", "1"));
   EXPECT_FALSE(judge("1", "2"));
-  EXPECT_EQ(judge("1", "3"), std::vector<std::string>{"view"});
+  EXPECT_EQ(judge("1", "3"), (DefinitionCheck::Differences{{a_view, {"1"}, {"0"}}}));
+}
+
+TEST(DefinitionCheck, excuses_only_innodb_on_the_replica) {
+  const DefinedObject indexes{DefinedObject::Kind::indexes, "s", "t"};
+  const auto between = [&](const Definition& here, const Definition& there) {
+    const auto all = DefinitionCheck::between({{a_table, here}, {indexes, {"1"}}}, {{a_table, there}, {indexes, {"2"}}},
+                                              Product::mariadb);
+    EXPECT_EQ(all.size(), 1U);
+    return all.empty() ? DefinitionDifference{} : *all.begin();
+  };
+  EXPECT_TRUE(between({"1", "InnoDB"}, {"1", "MEMORY"}).is_only_safer_engine());
+  EXPECT_FALSE(between({"1", "BLACKHOLE"}, {"1", "InnoDB"}).is_only_safer_engine());
+  EXPECT_FALSE(between({"2", "InnoDB"}, {"1", "MyISAM"}).is_only_safer_engine());
+  EXPECT_EQ(between({"1", "InnoDB"}, {"1", "InnoDB"}).words(), "the indexes of s.t");
+  EXPECT_TRUE(between({"1", "InnoDB"}, {"2", ""}).is_unreadable_there());
+  EXPECT_FALSE(between({"1", "InnoDB"}, {}).is_unreadable_there());
 }
 
 }  // namespace
