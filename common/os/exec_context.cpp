@@ -4,11 +4,13 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <linux/mount.h>
+#include <linux/seccomp.h>
 #include <sched.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -78,10 +80,13 @@ bool mount_all(MountIterator begin, MountIterator end) {
   return mount.kind == bind || make_read_only(path.c_str());
 }
 
+bool unshare_mounts() {
+  return ::unshare(CLONE_NEWNS) == 0 && mount_at("/", nullptr, MS_REC | MS_SLAVE);
+}
+
 bool enter_mounts(const std::map<std::string, Mount>& mounts) {
   if (mounts.empty()) return true;
-  if (::unshare(CLONE_NEWNS) != 0 || !mount_at("/", nullptr, MS_REC | MS_SLAVE))
-    return errno == EPERM || errno == EACCES;
+  if (!unshare_mounts()) return false;
   ::umask(022);
   return mount_all(mounts.begin(), mounts.end()) && ::chdir("/") == 0;
 }
@@ -93,7 +98,23 @@ void set_limit(int resource, const rlimit& wanted) {
   ::setrlimit(resource, &closest);
 }
 
+/// Without CAP_SYS_ADMIN, the kernel takes a filter only from a process that can gain no privileges.
+bool install_filter(const std::vector<sock_filter>& filter) {
+  const sock_fprog program{static_cast<unsigned short>(filter.size()), const_cast<sock_filter*>(filter.data())};
+  const auto install = [&] { return ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0; };
+  return filter.empty() || install() ||
+         (errno == EACCES && ::prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL) == 0 && install());
+}
+
 }  // namespace
+
+bool are_mounts_forbidden() {
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(!unshare_mounts() && (errno == EPERM || errno == EACCES) ? 1 : 0);
+  int status = 0;
+  while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
+  return WIFEXITED(status) && WEXITSTATUS(status) == 1;
+}
 
 bool ExecContext::enter() const {
   if (!oom_score_adjust.empty()) {
@@ -101,9 +122,9 @@ bool ExecContext::enter() const {
     static_cast<void>(::write(file.get(), oom_score_adjust.data(), oom_score_adjust.size()) > 0);
   }
   if (nice) ::setpriority(PRIO_PROCESS, 0, *nice);
-  if (!enter_mounts(mounts)) return false;
+  if (!enter_mounts(mounts) || !install_filter(filter)) return false;
   for (const auto& [resource, limit] : limits) set_limit(resource, limit);
-  ::umask(umask);
+  if (umask) ::umask(*umask);
   for (unsigned long bit = 0; bit < capability_bits; ++bit)
     if ((bounding_set >> bit & 1) == 0) ::prctl(PR_CAPBSET_DROP, bit, 0UL, 0UL, 0UL);
   if (ambient != 0) ::prctl(PR_SET_KEEPCAPS, 1UL, 0UL, 0UL, 0UL);

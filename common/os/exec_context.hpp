@@ -2,6 +2,7 @@
 // The limits and the sandbox of a program that is about to be executed. The terms are those of systemd.exec(5).
 #pragma once
 
+#include <linux/filter.h>
 #include <sys/resource.h>
 #include <sys/types.h>
 
@@ -9,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace systole {
 
@@ -23,16 +25,20 @@ struct Mount {
 struct ExecContext {
   std::map<int, rlimit> limits = {};         // by RLIMIT_*; one that the caller may not set is set as high as possible
   std::map<std::string, Mount> mounts = {};  // by path, without links; the longest path decides
-  mode_t umask = 022;
+  std::optional<mode_t> umask = {};
   std::optional<int> nice = {};
   std::string oom_score_adjust = {};  // "": unchanged
   bool no_new_privileges = false;
   std::uint64_t bounding_set = UINT64_MAX, ambient = 0;  // capabilities, as bits
+  std::vector<sock_filter> filter = {};                  // of system calls, see seccomp(2)
 
   /// For a forked child, before and after it changes its user. Both are async-signal-safe, and return false with errno.
-  /// What the caller has no right to do, as in some containers, is left out; systemd does the same.
+  /// Priorities and capabilities that the caller has no right to set are left out, but mounts never are.
   bool enter() const;
   bool raise_ambient() const;
 };
+
+/// Returns true only if the kernel has refused a mount namespace to a child, as it does in some containers.
+bool are_mounts_forbidden();
 
 }  // namespace systole

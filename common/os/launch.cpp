@@ -53,7 +53,6 @@ int execute(const Launch& program, pid_t caller) {
   ::syscall(SYS_close_range, 3U, ~0U, CLOSE_RANGE_CLOEXEC);
   for (const int fd : program.inherits) ::fcntl(fd, F_SETFD, 0);
   reset_signals();
-  if (program.prepare != nullptr) program.prepare();
   if (program.context != nullptr && !program.context->enter()) return errno;
   if (program.user != nullptr && ::geteuid() == 0 && !become_user(*program.user)) return errno;
   if (program.context != nullptr && !program.context->raise_ambient()) return errno;

@@ -43,7 +43,6 @@ struct Launch {
   /// control. A program that changes its user cancels this.
   bool dies_with_caller = false;
   const ProcessUser* user = nullptr;  // gets no capabilities; only root can choose one
-  void (*prepare)() = nullptr;        // runs in the child before it changes its user; must be async-signal-safe
   const ExecContext* context = nullptr;
 };
 

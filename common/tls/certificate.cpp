@@ -13,6 +13,7 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <memory>
@@ -114,6 +115,18 @@ bool certifies(std::string_view pem, const std::string& host) {
   const bool valid = certificate && X509_check_host(certificate.get(), host.data(), host.size(), 0, nullptr) == 1;
   ERR_clear_error();
   return valid;
+}
+
+std::string certificate_authority(std::string_view pem) {
+  const Signed first = parse(pem), last = parse(pem.substr(std::min(pem.rfind("-----BEGIN CERTIFICATE"), pem.size())));
+  std::array<char, 200> name{};
+  std::array<unsigned char, EVP_MAX_MD_SIZE> key{};
+  if (last) X509_NAME_oneline(X509_get_issuer_name(last.get()), name.data(), name.size());
+  const bool is_own = first && X509_verify(first.get(), X509_get0_pubkey(first.get())) == 1 &&
+                      X509_pubkey_digest(first.get(), EVP_sha256(), key.data(), nullptr) == 1;
+  ERR_clear_error();
+  return is_own ? fmt::format("{} with key {:02x}{:02x}{:02x}{:02x}", name.data(), key[0], key[1], key[2], key[3])
+                : name.data();
 }
 
 std::optional<std::int64_t> certificate_end(std::string_view pem) {

@@ -23,6 +23,10 @@ Result<Certificate> make_certificate(const std::vector<std::string>& hosts);
 /// Returns when the first certificate in a PEM text expires, in seconds since 1970; nullopt if there is none.
 std::optional<std::int64_t> certificate_end(std::string_view pem);
 
+/// Returns what a client must trust to accept the chain in a PEM text: the name of the last issuer. A server's
+/// self-signed certificate is its own authority, so the beginning of its key's digest follows.
+std::string certificate_authority(std::string_view pem);
+
 /// Returns whether the first certificate in a PEM text is valid for this host.
 bool certifies(std::string_view pem, const std::string& host);
 

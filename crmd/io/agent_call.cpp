@@ -66,7 +66,7 @@ void AgentCall::begin(AgentCommand command) {
                       .standard = {input.get(), output->write.get(), errors->write.get()},
                       .cgroup = cgroup.get(),
                       .dies_with_caller = true,
-                      .prepare = &restore_limits_for_child},
+                      .context = &context_for_agents()},
                      [self = shared_from_this()](const Subprocess::Exit& exit) { self->child_ended(exit); });
   if (error != 0) return post_ending(cannot_run(command.program, error));
   output_.end.assign(output->read.release());

@@ -35,9 +35,7 @@ constexpr int capabilities_needed[] = {
 
 constexpr const char* oom_score_file = "/proc/self/oom_score_adj";
 
-rlimit first_descriptor_limit{};
-bool limit_raised = false;
-bool score_changed = false;
+ExecContext agents_context;
 
 bool write_oom_score(const char* score) {
   const int fd = ::open(oom_score_file, O_WRONLY | O_CLOEXEC);
@@ -59,14 +57,13 @@ bool ask_for_privileges(Log& log) {
   const bool is_realtime = ::sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &parameters) == 0;
   const std::string realtime = granted(is_realtime);
   const std::string memory = granted(::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0);
-  if (::getrlimit(RLIMIT_NOFILE, &first_descriptor_limit) == 0 &&
-      first_descriptor_limit.rlim_cur < descriptors_wanted) {
-    rlimit more = first_descriptor_limit;
-    more.rlim_cur = std::min(descriptors_wanted, more.rlim_max);
-    limit_raised = ::setrlimit(RLIMIT_NOFILE, &more) == 0;
+  if (rlimit first{}; ::getrlimit(RLIMIT_NOFILE, &first) == 0 && first.rlim_cur < descriptors_wanted) {
+    const rlimit more{std::min(descriptors_wanted, first.rlim_max), first.rlim_max};
+    if (::setrlimit(RLIMIT_NOFILE, &more) == 0) agents_context.limits[RLIMIT_NOFILE] = first;
   }
-  score_changed = write_oom_score("-1000");
-  const std::string spared = granted(score_changed);
+  const bool is_spared = write_oom_score("-1000");
+  const std::string spared = granted(is_spared);
+  if (is_spared) agents_context.oom_score_adjust = "0";
   log.info("granted: real-time scheduling {}, locked memory {}, protection from the OOM killer {}", realtime, memory,
            spared);
   return is_realtime;
@@ -77,9 +74,8 @@ void drop_capabilities(Log& log) {
     log.warning("{}", dropped.error().what);
 }
 
-void restore_limits_for_child() {
-  if (limit_raised) ::setrlimit(RLIMIT_NOFILE, &first_descriptor_limit);
-  if (score_changed) write_oom_score("0");
+const ExecContext& context_for_agents() {
+  return agents_context;
 }
 
 Result<void> make_directory(const std::string& path, unsigned mode) {

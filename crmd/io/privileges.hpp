@@ -5,6 +5,7 @@
 #include <string>
 #include "common/base/result.hpp"
 #include "common/log/log.hpp"
+#include "common/os/exec_context.hpp"
 
 namespace systole::io {
 
@@ -17,8 +18,8 @@ bool ask_for_privileges(Log& log);
 /// have all capabilities again, because root executes them. Only an error is logged.
 void drop_capabilities(Log& log);
 
-/// Restores the OOM score and the descriptor limit in a child before exec. It is async-signal-safe.
-void restore_limits_for_child();
+/// Returns what undoes the OOM score and the descriptor limit of ask_for_privileges() in a child.
+const ExecContext& context_for_agents();
 
 // Creates the run directory (default /run/systole), which has the lock and the socket, and the state directory.
 

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <set>
 
+#include "agents/mysql/protocol/dependencies.hpp"
 #include "agents/mysql/protocol/unit_summary.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -113,18 +114,22 @@ Result<Adoption> loading_plugins(const OwnServer& server, const MysqlClient& mod
 }
 
 /// Returns a sentence for each setting that applications can depend on, but that is not taken over.
-std::vector<std::string> local_exceptions(mysql::Profile model, bool is_local, const std::vector<std::string>& own) {
+std::vector<std::string> local_exceptions(mysql::Profile model, bool is_local, const std::vector<std::string>& own,
+                                          const mysql::Dependencies& dependencies) {
   std::vector<std::string> all;
   if (const std::string& engine = model.variables["default_storage_engine"]; is_local && engine != "InnoDB")
     all.push_back(
         fmt::format("default_storage_engine changes from {} to InnoDB, which loses nothing in a crash", engine));
+  if (const auto file = mysql::option_value(own, "init-file"))
+    all.push_back(
+        fmt::format("init_file = {} still runs at each start, but no longer changes your tables on disk, because "
+                    "the servers would differ. It can fill MEMORY tables",
+                    *file));
   if (is_local) return all;
-  for (const std::string option : {"ssl-cert", "ssl-ca", "init-file"})
-    // The agent's own files have this word in their paths.
-    if (const std::string& path = model.variables[join(split(option, '-'), "_")];
-        path.starts_with('/') && path.find("systole") == std::string::npos && !mysql::sets_option(own, option))
+  for (const auto& [option, each] : dependencies)
+    if (each.is_local && !mysql::sets_option(own, option))
       all.push_back(fmt::format("{} = {} is NOT copied: set it here, or clients that need it fail after a failover",
-                                option, path));
+                                option, each.path));
   for (const auto& [name, library] : model.plugins)
     if (matches_one_of("*pam* *ldap* gssapi *kerberos", name))
       all.push_back(fmt::format("the users and files that the plugin {} uses are NOT copied: provide them here", name));
@@ -230,7 +235,8 @@ Result<AdoptionPlan> plan_adoption(const OwnServer& server, const MysqlClient& m
   const auto modes = plugins ? plugin_modes(*plugins, *configured, server.options) : plugins.error();
   if (!modes) return modes.error();
 
-  AdoptionPlan plan{*loading, local_exceptions(*profile, model.is_local(), server.options)};
+  AdoptionPlan plan{*loading, local_exceptions(*profile, model.is_local(), server.options,
+                                               mysql::parse_dependencies(facts.dependencies))};
   for (const auto& [name, value] : of_cluster) profile->variables.erase(name);
   for (const auto& [name, value] : *persisted) {
     if (!model.is_local())

@@ -23,6 +23,7 @@ struct AdoptionFacts {
   std::vector<std::string> given = {};   // further options with which the server will start
   std::string variables = {};            // the parameter server_variables; they stay out of the file
   std::vector<std::string> hidden = {};  // the model's hidden_options()
+  std::string dependencies = {};         // as the model's node reports them
 };
 struct AdoptionPlan {
   Adoption options;

@@ -39,7 +39,6 @@ Result<SideServer> SideServer::start(const OwnServer& server, const std::string&
                                    "--relay-log-index=relay.index",
                                    "--skip-general-log",
                                    "--skip-slow-query-log",
-                                   "--init-file=/dev/null",
                                    "--innodb-buffer-pool-size=256M",
                                    "--innodb-buffer-pool-load-at-startup=OFF",
                                    "--innodb-buffer-pool-dump-at-shutdown=OFF",

@@ -188,6 +188,8 @@ void check_settings_of(Joining& it, const std::string& node) {
   if (!hidden && hidden.error().code != Errc::not_found) return it.faults.push_back(hidden.error().what);
   AdoptionFacts facts{resource.settings.additional, resource.settings.variables,
                       split(hidden ? (*hidden)[node] : "", ';')};
+  if (const auto& reports = it.cluster.view.reports; reports.contains(node))
+    facts.dependencies = reports.at(node).checks.dependencies;
   if (!it.server.names_needed) facts.given.emplace_back("--skip-name-resolve");
   it.server.settings.unit = resource.settings.unit;
   check_unit(it, node);

@@ -246,6 +246,7 @@ void check_unit(SetupState& it, const std::string& primary) {
   std::string& plan = it.unit.plan;
   plan = fmt::format("the server keeps the environment, the limits and the sandbox of {}", name);
   if (!own->ignored.empty()) plan += ", EXCEPT for " + join(own->ignored, ", ");
+  for (const std::string& fault : own->faults) plan += "\n     BUT " + fault;
   if (!it.cluster.view.reports.contains(primary)) return;
   const mysql::UnitSummary model = mysql::parse_summary(it.cluster.view.reports.at(primary).checks.unit);
   it.unit.path = fmt::format("/etc/systemd/system/{}.d/90-systole-settings.conf", name);
@@ -256,7 +257,8 @@ void check_unit(SetupState& it, const std::string& primary) {
         fmt::format("\n     {} gets these settings of {}:\n       {}", it.unit.path, primary, join(lines, "\n       "));
   }
   for (const auto& [setting, value] : model)
-    if (!own->summary.contains(setting) && mysql::lines_to_adopt({}, {{setting, value}}).empty())
+    if (setting != mysql::unit_fault && !own->summary.contains(setting) &&
+        mysql::lines_to_adopt({}, {{setting, value}}).empty())
       plan +=
           fmt::format("\n     {} is set on {}, and NOT copied: see 'systemctl cat {}' there", setting, primary, name);
 }

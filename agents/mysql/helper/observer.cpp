@@ -17,7 +17,6 @@ SeenServer Observer::sample(bool is_alive, Duration timeout) {
   readers_.check(seen.readers, members_, sync_.record().in_sync);
   seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
   checks_.step(process_, seen);
-  profiles_.step(seen);
   seen.release = releases_.sample(process_, seen);
   seen.archives = archives_;
   census_.step(seen, sync_);
@@ -29,6 +28,7 @@ SeenServer Observer::sample(bool is_alive, Duration timeout) {
   seen.metrics = publisher_.metrics();
   seen.pid = process_.pid();
   seen.checks.unit = unit_;
+  profiles_.step(seen);
   // A primary that was taken over from another agent serves until the administrator moves it.
   seen.tasks.awaits_restart =
       awaits_restart_ || (seen.answers && !seen.writable && has_own_options_ && !*has_own_options_);
@@ -71,6 +71,7 @@ void Observer::add_comparison(SeenServer& seen) {
 void Observer::note(const SeenCluster& cluster) {
   members_ = cluster.members;
   clients_.hear(cluster.reports);
+  profiles_.hear(cluster.reports);
 }
 
 void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, const std::string& manifest_error) {

@@ -15,6 +15,7 @@
 #include "agents/mysql/jobs/definition_flush.hpp"
 #include "agents/mysql/jobs/profile_watch.hpp"
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/server/unit.hpp"
 
 namespace systole::mysql {
 
@@ -51,7 +52,7 @@ class Observer {
   HelperLog& log_;
   const bool awaits_restart_ = instance_.cluster.has_old_parameters();
   const Result<bool> has_own_options_ = process_.has_options_of_agent();
-  const std::string unit_ = process_.unit_summary();
+  const std::string unit_ = running_summary(settings_, process_.unit_summary());
 
   NodeReaders readers_{instance_.cluster};
   CheckWatch checks_{settings_, sampler_};

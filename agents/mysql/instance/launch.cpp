@@ -12,6 +12,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
+#include "agents/mysql/policy/init_script.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -73,6 +74,8 @@ Result<void> run_server(const Settings& settings, ServerOptions& options, Call& 
   if (!log) return log.error();
   const auto context = prepare_context(settings);
   if (!context) return context.error();
+  for (const std::string& fault : context->faults)
+    call.log().warning("the server lacks settings of its unit: {}", fault);
   auto process = ServerProcess::spawn(command_line(options), *log, *context);
   if (!process) return process.error();
   for (int starts = 1;;) {
@@ -121,8 +124,25 @@ Result<void> check_new_copy(const Variables& variables, const Settings& settings
   if (position_of(variables.replicated) != position || first_lost(position, variables.binlog_state))
     return Error{Errc::io,
                  "the server has not set the position of its new copy: see its log, and let the cluster start it"};
-  const auto removed = Owner(settings).remove_file(fmt::format("{}/{}", settings.datadir, first_start_file));
-  return removed ? forget_copied(settings) : removed;
+  return forget_copied(settings);
+}
+
+/// Has the server run `script`, and then its own init_file as far as a replica may.
+Result<void> provide_start_script(const Settings& settings, const std::vector<std::string>& configured,
+                                  std::string script, ServerOptions& options) {
+  const auto own = options.replicates ? option_value(configured, "init-file") : std::nullopt;
+  if (!own && script.empty()) return {};
+  const auto context = prepare_context(settings);  // the file may be readable for a group of the unit
+  const auto rights = context ? agents::Rights::of(context->user) : context.error();
+  if (!rights) return rights.error();
+  const std::filesystem::path datadir = settings.datadir;
+  if (own) {
+    const auto text = read_file(datadir / *own, 64 << 20);
+    if (!text) return Error{Errc::invalid, "the server's init_file cannot be read: " + text.error().what};
+    script += confined_script(*text);
+    options.init_files.push_back(*own);
+  }
+  return write_file(options.init_files.emplace_back(datadir / start_script_file), script, false, 0600);
 }
 
 /// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
@@ -268,8 +288,10 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
     options.additional.push_back(limit);
   }
   const auto primary = [&] { return cluster_.server_of(launch.primary); };
-  const Preparation what{settings_, options, configured, primary, cluster_.archives()};
+  std::string script;
+  const Preparation what{settings_, options, configured, primary, cluster_.archives(), script};
   if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;
+  if (const auto provided = provide_start_script(settings_, configured, script, options); !provided) return provided;
   return run_server(settings_, options, call_, Deadline(deadline));
 }
 
@@ -310,6 +332,8 @@ Reply SqlServer::make_ready(const Lock& lock, Time until) {
     if (const auto closed = server.make_read_only(settings_, deadline, false); !closed)
       return failure("the server is running, but cannot be made read-only: " + closed.error().what);
   if (const auto checked = check_new_copy(*variables, settings_); !checked) return failure(checked.error().what);
+  if (const auto gone = Owner(settings_).remove_file(fmt::format("{}/{}", settings_.datadir, start_script_file)); !gone)
+    call_.log().info("{}", gone.error().what);
   const auto id = server.take_fresh_server_id(deadline);
   if (!id) return failure(id.error().what);
   // Sessions that are open already keep the former id.

@@ -69,9 +69,9 @@ Result<sql::Connection> log_in(const std::string& socket, Deadline deadline) {
 /// server. Its root has no password, because only the server's user can reach its socket.
 Result<PrivateServer> start_recipient(const std::string& home, const Settings& settings, const DonorServer& donor,
                                       Deadline deadline) {
-  std::vector<std::string> options{
-      "--skip-log-bin",     "--innodb-buffer-pool-size=128M", "--relay-log=relay",    "--relay-log-index=relay.index",
-      "--skip-general-log", "--skip-slow-query-log",          "--init-file=/dev/null"};
+  std::vector<std::string> options{"--skip-log-bin",     "--innodb-buffer-pool-size=128M",
+                                   "--relay-log=relay",  "--relay-log-index=relay.index",
+                                   "--skip-general-log", "--skip-slow-query-log"};
   for (std::string& option : flat_layout_options()) options.push_back(std::move(option));
   options.insert(options.end(), {"--innodb-directories=", "--loose-innodb-redo-log-capacity=100M"});
   options.emplace_back("--default-time-zone=SYSTEM");  // a new database knows no names of zones

@@ -1,11 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/jobs/profile_watch.hpp"
 
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+
 #include <utility>
 
+#include "agents/mysql/policy/unproven.hpp"
+#include "agents/mysql/protocol/unit_summary.hpp"
+#include "agents/mysql/server/dependency_check.hpp"
 #include "agents/mysql/server/profile.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/wire/codec.hpp"
 
 namespace systole::mysql {
@@ -15,15 +26,14 @@ constexpr Duration profiles_every = 15s, difference_confirmed_after = 1s, profil
 constexpr int failures_tolerated = 4;
 
 struct ComparedProfiles {
-  std::string differing = {}, failure = {};
+  std::string differing = {}, failure = {}, dependencies = {};
 
-  void fields(auto& archive) { archive(differing)(failure); }
+  void fields(auto& archive) { archive(differing)(failure)(dependencies); }
 };
 
-Result<std::string> differences_from_primary(const Settings& settings, Deadline deadline) {
-  auto server = LocalServer::connect(settings, deadline, false);
-  if (!server) return server.error();
-  const auto replication = server->replication(deadline);
+Result<ComparedProfiles> compare_with_primary(LocalServer& server, const Profile& here, const Settings& settings,
+                                              Deadline deadline) {
+  const auto replication = server.replication(deadline);
   if (!replication) return replication.error();
   if (!*replication) return Error{Errc::not_connected, "this server follows no primary"};
   auto primary =
@@ -31,28 +41,80 @@ Result<std::string> differences_from_primary(const Settings& settings, Deadline 
   const auto dialect = primary ? dialect_of(*primary, deadline) : primary.error();
   if (!dialect) return dialect.error();
   // Each series has other defaults, and the status already asks to complete the upgrade.
-  if (dialect->version().series() != server->dialect().version().series()) return std::string{};
+  if (dialect->version().series() != server.dialect().version().series()) return ComparedProfiles{};
   const auto there = read_profile(checked_server(*primary, *dialect, deadline));
-  const auto here = there ? read_profile(checked_server(*server, settings, deadline)) : there;
+  if (!there) return there.error();
+  std::string paths;  // see ProfileWatch::hear()
+  for (const auto& [name, path] : files_in(*there)) paths += name + path;
+  ComparedProfiles outcome{.dependencies = std::to_string(text_fingerprint(paths))};
+  for (const Finding& each : compare_profiles(here, *there, ""))
+    if (each.severity == Severity::serious) outcome.differing = words_for_report(named(each.subjects));
+  return outcome;
+}
+
+/// The server's unit may have given it further groups.
+Result<void> take_rights_of_server(const Settings& settings, pid_t pid) {
+  auto user = unprivileged_user(settings);
+  if (!user) return {};
+  const auto status = read_file(fmt::format("/proc/{}/status", pid));
+  if (!status) return status.error();
+  for (const char* const line : {"\nGid:", "\nGroups:"})
+    for (const std::string& word : words(without_controls(between(*status, line, "\n").value_or(""))))
+      user->groups.push_back(parse_int<gid_t>(word).value_or(user->group));
+  if (!become_user(*user)) return errno_error("changing to the user " + settings.user);
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // the change has cancelled it
+  return {};
+}
+
+Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServer& seen, Deadline deadline) {
+  auto server = LocalServer::connect(settings, deadline, false);
+  if (!server) return server.error();
+  const CheckedServer checked = checked_server(*server, settings, deadline);
+  const auto here = read_profile(checked);
   if (!here) return here.error();
-  for (const Finding& each : compare_profiles(*here, *there, ""))
-    if (each.severity == Severity::serious) return words_for_report(named(each.subjects));
-  return std::string{};
+  auto outcome = seen.writable ? ComparedProfiles{} : compare_with_primary(*server, *here, settings, deadline);
+  if (!outcome) return outcome;
+  const auto pid = static_cast<pid_t>(seen.pid);
+  const auto needs = read_needs(checked, *here, settings, pid, parse_summary(seen.checks.unit)["$LD_PRELOAD"]);
+  const auto confined = needs ? take_rights_of_server(settings, pid) : needs.error();
+  const auto dependencies = confined ? examine_needs(*needs) : confined.error();
+  if (!dependencies) return dependencies.error();
+  outcome->dependencies += dependencies_text(*dependencies);
+  return outcome;
 }
 
 }  // namespace
 
 void ProfileWatch::step(SeenServer& seen) {
   if (const auto answer = worker_.answer()) collect(*answer);
-  if (seen.writable) return;
-  if (seen.streams && !worker_.is_busy() && boot_time() >= next_)
-    worker_.run([this] {
-      const auto names = differences_from_primary(settings_, Deadline::in(profiles_timeout));
-      return wire::encode(names ? ComparedProfiles{.differing = *names}
-                                : ComparedProfiles{.failure = names.error().what});
+  const bool is_due = !worker_.is_busy() && (boot_time() >= next_ || (seen.writable && has_news_));
+  if (is_due && (seen.writable ? seen.answers && has_signs_of_change() : seen.streams))
+    worker_.run([this, seen] {
+      const auto outcome = examine_server(settings_, seen, Deadline::in(profiles_timeout));
+      return wire::encode(outcome ? *outcome : ComparedProfiles{.failure = outcome.error().what});
     });
-  seen.checks.other_settings = confirmed_;
+  if (!seen.writable) seen.checks.other_settings = confirmed_;
+  seen.checks.dependencies = dependencies_;
   if (failures_ > failures_tolerated && seen.checks.unchecked.empty()) seen.checks.unchecked = failure_;
+}
+
+void ProfileWatch::hear(const std::map<std::string, Report>& reports) {
+  std::string all;
+  for (const auto& [node, report] : reports)
+    if (report.kind == Report::Kind::replica) all += report.checks.dependencies;
+  if (!all.empty() && std::exchange(heard_, all) != all) has_news_ = true;
+}
+
+bool ProfileWatch::has_signs_of_change() {
+  next_ = boot_time() + profiles_every;
+  has_news_ = false;
+  std::string signs = heard_;
+  for (const auto& [name, each] : parse_dependencies(dependencies_)) {
+    struct statx file {};
+    ::statx(AT_FDCWD, each.path.c_str(), AT_STATX_DONT_SYNC, STATX_CTIME, &file);  // a failure is a sign, too
+    signs += fmt::format(" {}.{}", file.stx_ctime.tv_sec, file.stx_ctime.tv_nsec);
+  }
+  return std::exchange(signs_, signs) != signs || dependencies_.empty() || failures_ > 0;
 }
 
 /// An administrator changes two servers one after the other, and the agent raises max_connections for a moment.
@@ -61,6 +123,7 @@ void ProfileWatch::collect(const Result<std::string>& answer) {
                            .value_or(ComparedProfiles{.failure = "its process has failed"});
   next_ = boot_time() + profiles_every;
   failures_ = outcome.failure.empty() ? 0 : failures_ + 1;
+  if (failures_ == 0) dependencies_ = outcome.dependencies;
   if (failures_ > 0)
     failure_ = words_for_report(could_not_check(Check::settings, outcome.failure).text);
   else if (std::exchange(found_, outcome.differing).empty() && !found_.empty())

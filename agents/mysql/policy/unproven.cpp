@@ -53,11 +53,8 @@ std::size_t token_length(std::string_view text) {
 /// Quoted names and strings keep their quotes, so that they are never taken for keywords.
 std::vector<std::string_view> sql_tokens(std::string_view text) {
   std::vector<std::string_view> all;
-  while (!text.empty() && all.size() < tokens_max) {
-    std::size_t length = static_cast<unsigned char>(text.front()) <= ' ' ? 1 : comment_length(text);
-    if (length == 0) length = all.emplace_back(text.substr(0, token_length(text))).size();
-    text.remove_prefix(std::min(length, text.size()));
-  }
+  for (std::string_view token; all.size() < tokens_max && !(token = take_sql_token(text)).empty();)
+    all.push_back(token);
   return all;
 }
 
@@ -236,6 +233,16 @@ TableSet tables_in_report(std::string_view text) {
 void add_effects(StatementEffects& effects, std::string_view statement, const TableSet& unproven,
                  const TableSet& indirect) {
   StatementReader(statement, effects, unproven, indirect).read();
+}
+
+std::string_view take_sql_token(std::string_view& text) {
+  std::string_view token;
+  while (!text.empty() && token.empty()) {
+    const std::size_t skipped = static_cast<unsigned char>(text.front()) <= ' ' ? 1 : comment_length(text);
+    if (skipped == 0) token = text.substr(0, token_length(text));
+    text.remove_prefix(std::min(skipped + token.size(), text.size()));
+  }
+  return token;
 }
 
 std::uint32_t text_fingerprint(std::string_view text) {

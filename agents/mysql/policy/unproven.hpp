@@ -38,6 +38,9 @@ struct StatementEffects {
 void add_effects(StatementEffects& effects, std::string_view statement, const TableSet& unproven,
                  const TableSet& indirect);
 
+/// Removes the next token from the text, with the comments before it, and returns it with its quotes; "" at the end.
+std::string_view take_sql_token(std::string_view& text);
+
 /// Returns a hash that is never 0, and is the same in every process.
 std::uint32_t text_fingerprint(std::string_view text);
 

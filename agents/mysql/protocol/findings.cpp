@@ -5,6 +5,7 @@
 
 #include <array>
 
+#include "agents/mysql/protocol/dependencies.hpp"
 #include "agents/mysql/protocol/takeover.hpp"
 #include "agents/mysql/protocol/unit_summary.hpp"
 #include "common/base/text.hpp"
@@ -103,11 +104,22 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
   std::vector<Finding> all;
   bool has_replica = false;
   for (const auto& [node, report] : facts.reports) {
+    UnitSummary unit = parse_summary(report.checks.unit);
+    if (const auto fault = unit.extract(unit_fault))
+      all.push_back({Check::settings,
+                     Severity::serious,
+                     fmt::format("the server on {} lacks settings of its systemd unit: {}. Correct that, then run "
+                                 "'systole mysql restart'",
+                                 node, fault.mapped()),
+                     {node}});
     if (report.kind != Report::Kind::replica || node == facts.record.primary) continue;
     has_replica = true;
     compare_capacity(facts, node, all);
-    const UnitSummary model = parse_summary(facts.reports.at(facts.record.primary).checks.unit);
-    for (const Finding& each : compare_units(parse_summary(report.checks.unit), model, node)) all.push_back(each);
+    const CheckReport& model = facts.reports.at(facts.record.primary).checks;
+    for (const Finding& each : compare_units(unit, parse_summary(model.unit), node)) all.push_back(each);
+    if (const auto found =
+            compare_dependencies(report.checks.dependencies, model.dependencies, node, facts.record.primary))
+      all.push_back(*found);
   }
   if (!has_replica) all.push_back(could_not_check(Check::replica, "no replica runs"));
   return all;

@@ -148,6 +148,7 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
   if (key == "runs") report.release.running = parse_version(value);
   if (key == "installed") report.release.installed = parse_version(value);
   if (key == "unit") report.checks.unit = percent_decoded(value);
+  if (key == "needs") report.checks.dependencies = percent_decoded(value);
   if (key == "fault") report.fault = parse_fault(percent_decoded(value));
   for (const auto& [state, name] : canary_keys)
     if (name == key) report.canary = {state, value};
@@ -198,6 +199,7 @@ std::string to_string(const Report& report) {
   if (report.release.running) add("runs", to_string(*report.release.running));
   if (report.release.installed) add("installed", to_string(*report.release.installed));
   add("unit", percent_encoded(report.checks.unit));
+  add("needs", percent_encoded(report.checks.dependencies));
   if (report.fault) add("fault", percent_encoded(to_string(*report.fault)));
   for (const auto& [state, key] : canary_keys)
     if (report.canary.state == state) text += fmt::format(" {}={}", key, as_word(report.canary.why));

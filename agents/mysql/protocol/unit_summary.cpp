@@ -16,7 +16,7 @@ constexpr std::string_view tuning_environment =
     "$LD_PRELOAD $LD_LIBRARY_PATH $MALLOC_* $TCMALLOC_* $GLIBC_TUNABLES $TMPDIR $PATH $HOME $RES_OPTIONS";
 constexpr std::string_view adopted_settings =
     "$* Limit* UMask Nice OOMScoreAdjust Protect* PrivateTmp NoNewPrivileges Read*Paths InaccessiblePaths "
-    "RuntimeDirectory";
+    "RuntimeDirectory Restrict* LockPersonality MemoryDenyWriteExecute SystemCallArchitectures";
 
 std::string value_in(const UnitSummary& summary, const std::string& name) {
   return summary.contains(name) ? fmt::format("'{}'", summary.at(name)) : "not set";
@@ -58,6 +58,7 @@ std::vector<Finding> compare_units(const UnitSummary& replica, const UnitSummary
   UnitSummary both = replica;
   both.insert(primary.begin(), primary.end());
   both.erase("$TZ");
+  both.erase(unit_fault);
   std::vector<Finding> all;
   for (const Severity severity : {Severity::serious, Severity::note}) {
     std::vector<std::string> names, values;

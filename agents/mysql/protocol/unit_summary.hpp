@@ -14,6 +14,8 @@ namespace systole::mysql {
 /// What administrators have set, by "$VARIABLE" or by the name of the directive. "$TZ" is always there, and defaults to
 /// the machine's time zone; so an empty summary is an unknown one.
 using UnitSummary = std::map<std::string, std::string>;
+/// The entry that says why the server has not got all settings.
+inline constexpr const char* unit_fault = "Fault";
 /// Stands for a value that may be secret, or that is too long.
 inline constexpr std::string_view unpublished_value = "(not shown)";
 

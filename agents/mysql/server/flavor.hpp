@@ -20,6 +20,7 @@ struct Preparation {
   /// For Role::replica: the server that has every acknowledged transaction. It is called only if it is needed.
   std::function<Result<PrimaryAddress>()> primary;
   ArchivePlace archives;
+  std::string& script;  // gets the statements that the server must run before it admits clients
 };
 
 class Flavor {

@@ -42,6 +42,7 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
                              "--replica-net-timeout=10", "--replica-transaction-retries=1000000", dump_share});
   add_certificate(options, argv);
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
+  for (const std::string& file : options.init_files) argv.push_back("--init-file=" + file);
   if (options.replicates && !options.relay_log.empty()) argv.push_back("--relay-log=" + options.relay_log);
   for (std::string& option : fixed_options_of_mysql(options)) argv.push_back(std::move(option));
   return argv;
@@ -116,7 +117,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   for (const std::string& folder : options.hidden_folders) argv.push_back("--ignore-db-dirs=" + folder);
   add_certificate(options, argv);
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
-  if (!options.init_file.empty()) argv.push_back("--init-file=" + options.init_file);
+  for (const std::string& file : options.init_files) argv.push_back("--init-file=" + file);
   if (!options.log_bin_configured) argv.emplace_back("--log-bin=mysql-bin");
   // The server's default name depends on the name of the host or of the pid file, and may change.
   if (!options.relay_log.empty()) argv.push_back("--relay-log=" + options.relay_log);

@@ -34,12 +34,12 @@ struct ServerOptions {
   std::optional<bool> instrumented = {};  // performance_schema in the configuration; nullopt: it is not set
   bool sync_relay_log = false;            // flush the relay log before acknowledging
   Product product = Product::mariadb;
-  std::string certificate = {};  // file with the server's certificate and key; "": as configured
-  std::string init_file = {};    // "": as configured
+  std::string certificate = {};              // file with the server's certificate and key; "": as configured
+  std::vector<std::string> init_files = {};  // the last one runs, and those before it show what it was made from
 };
 
-/// The init_file of a new copy, in its datadir.
-inline constexpr std::string_view first_start_file = "systole_first_start.sql";
+/// The init_file that the agent writes for one start, in the datadir.
+inline constexpr std::string_view start_script_file = "systole_start.sql";
 
 /// Returns the words of the command line, the binary first.
 std::vector<std::string> command_line(const ServerOptions& options);

@@ -86,6 +86,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
                                 "--pid-file=" + wanted.folder + "/pid",
                                 "--log-error=" + wanted.folder + std::string(log_name),
                                 "--skip-networking=1",
+                                "--init-file=/dev/null",
                                 "--event-scheduler=OFF",
                                 "--read-only=OFF"};
   if (settings.product == Product::mysql)

@@ -218,12 +218,13 @@ Result<bool> ServerProcess::has_options_of_agent() const {
               : line.error();
 }
 
-std::string ServerProcess::unit_summary() const {
+Result<std::string> ServerProcess::unit_summary() const {
   const auto environment = file_of_process(pid_, "environ");
+  if (!environment) return environment;
   const std::string prefix = fmt::format("{}=", summary_variable);
-  for (const std::string& each : split(environment ? *environment : "", '\0'))
+  for (const std::string& each : split(*environment, '\0'))
     if (each.starts_with(prefix)) return each.substr(prefix.size());
-  return {};
+  return std::string{};
 }
 
 std::string ServerProcess::halted() const {

@@ -51,8 +51,8 @@ class ServerProcess {
   bool runs_replaced_program() const;
   /// Returns false if something else has started the server, and so without the options that a primary needs.
   Result<bool> has_options_of_agent() const;
-  /// Returns the text of the UnitSummary that the server was started with; "": unknown.
-  std::string unit_summary() const;
+  /// Returns the text of the UnitSummary that the server was started with; "": it has none.
+  Result<std::string> unit_summary() const;
 
  private:
   ServerProcess(pid_t pid, Fd pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}

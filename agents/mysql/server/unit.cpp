@@ -19,6 +19,7 @@
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
+#include "common/os/restrictions.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -27,12 +28,12 @@ namespace {
 constexpr std::array unit_folders{"/etc/systemd/system.control",   "/etc/systemd/system",     "/run/systemd/system",
                                   "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"};
 constexpr std::string_view list_directives =
-    "*Environment* *Paths *Directory TemporaryFileSystem SupplementaryGroups *Capabilit* Exec*";
+    "*Environment* *Paths *Directory TemporaryFileSystem SupplementaryGroups *Capabilit* Exec* *Families";
 /// The cluster decides these itself.
 constexpr std::string_view supervision_directives =
     "Type User ExecStart ExecStop ExecReload PIDFile Kill* Send* Restart* Timeout* Syslog* Standard* Notify* "
     "Permissions* "
-    "SuccessExitStatus OOMPolicy WorkingDirectory *DirectoryMode *DirectoryPreserve *Accounting TasksMax";
+    "SuccessExitStatus OOMPolicy WorkingDirectory *DirectoryMode *DirectoryPreserve *Accounting";
 // In the order of their numbers.
 constexpr std::string_view limit_names =
     "CPU FSIZE DATA STACK CORE RSS NPROC NOFILE MEMLOCK AS LOCKS SIGPENDING MSGQUEUE NICE RTPRIO RTTIME";
@@ -41,6 +42,10 @@ constexpr std::string_view capability_names =
     "net_broadcast net_admin net_raw ipc_lock ipc_owner sys_module sys_rawio sys_chroot sys_ptrace sys_pacct sys_admin "
     "sys_boot sys_nice sys_resource sys_time sys_tty_config mknod lease audit_write audit_control setfcap mac_override "
     "mac_admin syslog wake_alarm block_suspend audit_read perfmon bpf checkpoint_restore";
+constexpr std::string_view family_names =
+    "unspec unix inet ax25 ipx appletalk netrom bridge atmpvc x25 inet6 rose decnet netbeui security key netlink "
+    "packet ash econet atmsvc rds sna irda pppox wanpipe llc ib mpls can tipc bluetooth iucv rxrpc isdn phonet "
+    "ieee802154 caif alg nfc vsock kcm qipcrtr smc xdp mctp";
 static_assert(RLIMIT_NOFILE == 7 && RLIMIT_AS == 9);
 
 struct Assignment {
@@ -101,6 +106,7 @@ Result<std::vector<std::string>> unit_files(const std::string& unit, const std::
   std::vector<std::string> names{unit};
   if (const auto aliases = words("mariadb.service mysql.service mysqld.service"); has(aliases, unit))
     names.insert(names.end(), aliases.begin(), aliases.end());
+  if (const std::size_t at = unit.find('@'); at != std::string::npos) names.push_back(unit.substr(0, at) + "@.service");
   std::map<std::string, std::string> paths;  // by the name of the drop-in
   for (const std::string& name : names)
     for (const char* const folder : unit_folders) {
@@ -118,11 +124,9 @@ Result<std::vector<std::string>> unit_files(const std::string& unit, const std::
   return all;
 }
 
-Result<Directives> read_directives(const std::string& unit, const std::string& root) {
-  const auto files = unit_files(unit, root);
-  if (!files) return files.error();
+Result<Directives> read_directives(const std::vector<std::string>& files) {
   Directives all;
-  for (const std::string& path : *files) {
+  for (const std::string& path : files) {
     const auto text = read_file(path);
     if (!text) return text.error();
     std::string section;
@@ -150,12 +154,12 @@ mode_t parse_mode(const std::vector<Assignment>& all, mode_t mode) {
   return mode;
 }
 
-std::uint64_t capabilities_in(const std::vector<Assignment>& all) {
+std::uint64_t bits_in(const std::vector<Assignment>& all, std::string_view names) {
   std::optional<std::uint64_t> set;
   for (const auto& [value, is_local] : all) {
     std::uint64_t named = 0;
     for (const std::string& word : words(lower(value)))
-      if (const auto number = number_of(word.substr(word.find('_') + 1), capability_names)) named |= 1ULL << *number;
+      if (const auto number = number_of(word.substr(word.find('_') + 1), names)) named |= 1ULL << *number;
     set = value == "~"             ? UINT64_MAX
           : value.starts_with('~') ? set.value_or(UINT64_MAX) & ~named
                                    : set.value_or(0) | named;
@@ -174,7 +178,7 @@ bool apply_limit(const std::string& name, const std::vector<Assignment>& all, Ex
     return resource && soft && hard;
   }
   if (name == "UMask")
-    context.umask = parse_mode(all, context.umask);
+    context.umask = parse_mode(all, 022);
   else if (name == "Nice")
     context.nice = parse_int<int>(value);
   else if (name == "OOMScoreAdjust")
@@ -182,11 +186,14 @@ bool apply_limit(const std::string& name, const std::vector<Assignment>& all, Ex
   else if (name == "NoNewPrivileges")
     context.no_new_privileges = parse_bool(value).value_or(false);
   else if (name == "CapabilityBoundingSet")
-    context.bounding_set = capabilities_in(all);
+    context.bounding_set = bits_in(all, capability_names);
   else if (name == "AmbientCapabilities")
-    context.ambient = capabilities_in(all);
+    context.ambient = bits_in(all, capability_names);
+  else if (name == "RestrictAddressFamilies" && !value.empty())  // an empty value resets the list
+    return restrict_address_families(bits_in({all.begin() + all.front().value.empty(), all.end()}, family_names),
+                                     context);
   else
-    return false;
+    return parse_bool(value).value_or(value == "native") && apply_restriction(name, context);
   return true;
 }
 
@@ -229,10 +236,18 @@ bool apply_sandbox(const std::string& name, const std::string& value, mode_t mod
     if (is_on) add("/home /root /run/user", value == "read-only" ? read_only : value == "tmpfs" ? empty : inaccessible);
   } else if (name == "ProtectControlGroups" || name == "ProtectKernelTunables") {
     if (is_on) add(name == "ProtectControlGroups" ? "/sys/fs/cgroup" : "/sys /proc/sys", read_only);
+  } else if (name == "ProtectKernelLogs" || name == "ProtectKernelModules") {
+    if (is_on) add(name == "ProtectKernelLogs" ? "/dev/kmsg /proc/kmsg" : "/lib/modules", inaccessible);
   } else if (name == "PrivateTmp") {
     unit.has_private_tmp = is_on;
   } else if (name == "Group" || name == "SupplementaryGroups") {
-    for (std::string& group : unit_words(value)) unit.groups.push_back(std::move(group));
+    for (const std::string& word : unit_words(value)) {
+      const group* const found = ::getgrnam(word.c_str());
+      if (const auto number = found != nullptr ? found->gr_gid : parse_int<gid_t>(word))
+        unit.groups.push_back(*number);
+      else
+        unit.faults.push_back(fmt::format("the group {} was not found", word));
+    }
   } else {
     return false;
   }
@@ -307,13 +322,29 @@ void keep_writable(ExecContext& context, const std::string& folder) {
     add_mount(context, real, Mount::Kind::bind);
 }
 
+/// In a container that forbids mounts, systemd leaves the sandbox out, too. So the status shows that only if an
+/// administrator has asked for one.
+void conclude_faults(ServerUnit& unit) {
+  bool is_shown = !unit.faults.empty();
+  if ((unit.has_private_tmp || !unit.context.mounts.empty()) && are_mounts_forbidden()) {
+    unit.faults.emplace_back("it has no sandbox, because this machine forbids mount namespaces");
+    unit.context.mounts.clear();
+    unit.has_private_tmp = false;
+    for (const auto& [name, value] : unit.summary)
+      if (matches_one_of("Protect* Private* *Paths", name) && parse_bool(value).value_or(!value.empty()))
+        is_shown = true;
+  }
+  if (is_shown) unit.summary[unit_fault] = join(unit.faults, "; ");
+}
+
 }  // namespace
 
 Result<ServerUnit> read_unit(const Settings& settings, const std::string& root) {
   ServerUnit unit;
   if (settings.unit.empty()) return unit;
   unit.summary["$TZ"] = zone_of_machine(root);
-  auto directives = read_directives(settings.unit, root);
+  const auto files = unit_files(settings.unit, root);
+  auto directives = files ? read_directives(*files) : files.error();
   if (const auto read = directives ? read_environment(*directives, settings, root, unit) : directives.error(); !read)
     return Error{Errc::io, fmt::format("the settings of {}: {}", settings.unit, read.error().what)};
   for (const auto& [name, all] : *directives) {
@@ -325,13 +356,19 @@ Result<ServerUnit> read_unit(const Settings& settings, const std::string& root) 
       if (each.is_local) local.push_back(each.value);
     }
     if (is_applied && !local.empty()) unit.summary[name] = trim(join(local, " "));
-    // The package's own commands prepare folders and upgrade tables, as the agent does.
+    // The package's own commands prepare folders and upgrade tables, as the agent does. Its TasksMax only lifts a
+    // default.
     const bool is_replaced =
-        matches_one_of(supervision_directives, name) || (name.starts_with("Exec") && local.empty());
+        matches_one_of(supervision_directives, name) || (matches_one_of("Exec* TasksMax", name) && local.empty());
     const std::string& value = all.back().value;
     if (!is_applied && !is_replaced && !has({"", "no", "false", "off", "infinity"}, value))
       unit.ignored.push_back(name);
   }
+  // systemd makes up a unit for an init script.
+  if ((files->empty() || files->front().ends_with(".conf")) &&
+      !may_exist(fmt::format("{}/etc/init.d/{}", root, settings.unit.substr(0, settings.unit.rfind('.')))))
+    unit.faults.push_back(fmt::format("{} does not exist (parameter unit)", settings.unit));
+  conclude_faults(unit);
   return unit;
 }
 
@@ -342,15 +379,19 @@ std::string mount_point_of_unit(std::string_view text) {
   return point;
 }
 
+std::string running_summary(const Settings& settings, const Result<std::string>& of_process) {
+  if (of_process) return *of_process;
+  const auto unit = read_unit(settings);
+  return summary_text(unit ? unit->summary : UnitSummary{{unit_fault, unit.error().what}});
+}
+
 Result<ServerContext> prepare_context(const Settings& settings) {
   const auto user = Owner(settings).user();
   auto unit = user ? read_unit(settings) : user.error();
   if (!unit) return unit.error();
-  ServerContext context{.user = *user, .exec = unit->context};
-  for (const std::string& name : unit->groups)
-    if (const group* const found = ::getgrnam(name.c_str());
-        found != nullptr && std::ranges::count(context.user.groups, found->gr_gid) == 0)
-      context.user.groups.push_back(found->gr_gid);
+  ServerContext context{.user = *user, .exec = unit->context, .faults = unit->faults};
+  for (const gid_t group : unit->groups)
+    if (std::ranges::count(context.user.groups, group) == 0) context.user.groups.push_back(group);
 
   for (const auto& [name, value] : process_environment())
     if (!name.starts_with("OCF_RESKEY_")) unit->environment.try_emplace(name, value);

@@ -17,12 +17,13 @@ namespace systole::mysql {
 
 struct ServerUnit {
   std::map<std::string, std::string> environment = {};
-  std::vector<std::string> groups = {};
+  std::vector<gid_t> groups = {};
   std::map<std::string, mode_t> folders = {};  // that are created for the server's user
-  ExecContext context = {};
+  ExecContext context = {.umask = 022};
   bool has_private_tmp = false;
   UnitSummary summary = {};
   std::vector<std::string> ignored = {};  // the directives that have an effect only under systemd
+  std::vector<std::string> faults = {};   // why others cannot be applied on this machine
 };
 /// Reads Settings::unit and its drop-ins. Without one, the result has the defaults. Like systemd, this skips invalid
 /// lines, and fails if a required EnvironmentFile cannot be read. `root` precedes the paths in tests.
@@ -36,9 +37,13 @@ struct ServerContext {
   ProcessUser user = {};
   std::vector<std::string> environment = {};  // NAME=value; without the agent's parameters, which include passwords
   ExecContext exec = {};
+  std::vector<std::string> faults = {};  // see ServerUnit
 };
 /// The variable in which a running server keeps the summary of its unit, as it was at the start.
 inline constexpr std::string_view summary_variable = "SYSTOLE_UNIT";
+/// Takes ServerProcess::unit_summary(). If that has failed, as it does in a container without CAP_SYS_PTRACE, the
+/// unit's present files stand in for it.
+std::string running_summary(const Settings& settings, const Result<std::string>& of_process);
 /// Also creates the folders that the sandbox needs.
 Result<ServerContext> prepare_context(const Settings& settings);
 

@@ -53,7 +53,7 @@ DROP DATABASE scratch;
 """
 # What the unit does to the server's process.
 PROCESS = r"""pid=$(cat /run/mysqld/mysqld.pid); cd /proc/$pid
-grep -E 'open files|locked memory|core file' limits; grep -E '^(Umask|NoNewPrivs|CapAmb|CapEff|Groups)' status
+grep -E 'open files|locked memory|core file' limits; grep -E '^(Umask|NoNewPrivs|CapAmb|CapEff|Groups|Seccomp:)' status
 cat oom_score_adj; cut -d' ' -f19 stat; grep -zE '^(SHOP_|LD_|MALLOC_)' environ | sort -z | tr '\0' '\n'
 for folder in /etc /usr /home /srv /var /tmp; do
   install -m 666 /dev/null $folder/probe
@@ -119,7 +119,10 @@ class OldServer(ShopCase):
         for node, command in zip(("db2", "mon"), re.findall(r"systole join (?:--witness )?\S+", said)):
             said += self.at(node, command)
         print(*re.findall(r"(?m)^.*(?:gets these settings|sandbox|^ {7}\w+ ?=).*$", said), sep="\n")
-        self.assertEqual(re.findall("EXCEPT for (.*)", said), re.findall(r"Restrict\w+", SERVER["unit"]))
+        self.assertEqual(re.findall("EXCEPT for (.*)", said), re.findall("SystemCallFilter", SERVER["unit"]))
+        if "lacks" in SERVER:
+            self.until_status("db1", 0, "2 usable copies", *map(re.escape, SERVER["lacks"]))
+            self.at("db2", f"{SERVER['shell']}; sync; systole standby db2; systole standby --off db2; true")
         self.until_equal()
         self.assertEqual(self.view("db1", ADDRESS), known, "after the setup")
         self.assert_quiet_and_lasting()

@@ -210,8 +210,8 @@ Result<bool> ServerProcess::has_options_of_agent() const {
   return true;
 }
 
-std::string ServerProcess::unit_summary() const {
-  return {};
+Result<std::string> ServerProcess::unit_summary() const {
+  return std::string{};
 }
 
 bool ServerProcess::runs_replaced_program() const {

@@ -162,16 +162,8 @@ Result<void> write_positions_of_copy(const Preparation& what) {
   if (!*state || !what.options.replicates) return {};
   const auto revocations = Revocations(what.settings).script();
   if (!revocations) return revocations.error();
-  const auto rights = Owner(what.settings).rights();
-  if (!rights) return rights.error();
-  const std::filesystem::path datadir = what.settings.datadir;
-  const auto configured = option_value(what.configured, "init-file");
-  const auto own = configured ? read_file(datadir / *configured, 64 << 20) : std::string{};
-  if (!own) return own.error();
-  what.options.init_file = datadir / first_start_file;
-  // What the configured file logs would be errant.
-  return write_file(what.options.init_file,
-                    positioning_of(**state) + "SET SESSION sql_log_bin=0;\n" + *revocations + *own, false, 0600);
+  what.script = positioning_of(**state) + "SET SESSION sql_log_bin=0;\n" + *revocations;
+  return {};
 }
 
 /// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops

@@ -5,7 +5,7 @@ systole_test(mysql_rules_test
           unproven_test.cpp
   USES mysql_server)
 systole_test(mysql_settings_test SOURCES settings_test.cpp tls_test.cpp same_data_test.cpp credentials_test.cpp copy_test.cpp
-  copy_places_test.cpp labels_test.cpp unit_test.cpp USES agent_mysql)
+  copy_places_test.cpp dependencies_test.cpp labels_test.cpp unit_test.cpp USES agent_mysql)
 systole_test(mysql_record_test SOURCES connection_test.cpp cluster_manager_test.cpp stores_test.cpp USES mysql_store mysql_server mysql_sql)
 systole_test(mysql_durability_test SOURCES durability_test.cpp disk_check_test.cpp USES agent_mysql)
 systole_test(mysql_checks_test SOURCES checks_test.cpp USES agent_mysql)

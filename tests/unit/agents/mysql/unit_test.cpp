@@ -3,6 +3,8 @@
 #include "agents/mysql/server/unit.hpp"
 
 #include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -10,6 +12,7 @@
 #include <filesystem>
 
 #include "agents/mysql/protocol/report.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
@@ -24,6 +27,7 @@ class UnitFiles : public testing::Test {
     ::chmod(root_.c_str(), 0755);
     settings_.unit = "mariadb.service";
     settings_.user = "nobody";
+    put("/lib/systemd/system/mariadb.service", "");
   }
   void TearDown() override { std::filesystem::remove_all(root_); }
 
@@ -96,6 +100,52 @@ TEST_F(UnitFiles, a_joining_server_gets_the_same_values_through_the_report) {
   EXPECT_EQ(with_drop_in(join(lines_to_adopt({}, published), "\n")).summary, primary);
   EXPECT_TRUE(lines_to_adopt(primary, primary).empty());
 }
+
+TEST_F(UnitFiles, a_missing_unit_or_group_is_a_serious_finding) {
+  EXPECT_EQ(with_drop_in("SupplementaryGroups=root 77").groups, (std::vector<gid_t>{0, 77}));
+  std::filesystem::remove(root_ + "/lib/systemd/system/mariadb.service");
+  DatabaseFacts facts;
+  facts.record.primary = "n1";
+  facts.reports["n1"].checks.unit = summary_text(with_drop_in("SupplementaryGroups=no-such").summary);
+  EXPECT_EQ(between(join(serious_findings(facts, "db"), ""), "unit: ", " (parameter"),
+            "the group no-such was not found; mariadb.service does not exist");
+}
+
+TEST_F(UnitFiles, the_files_stand_in_for_an_unreadable_process) {
+  EXPECT_TRUE(parse_summary(running_summary(settings_, Error{Errc::permission, ""})).contains("$TZ"));
+}
+
+#if defined(__x86_64__) || defined(__AARCH64EL__)
+/// Runs the function in a child that has entered the context.
+bool is_true_in(const ExecContext& context, const auto& function) {
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(context.enter() && function() ? 0 : 1);
+  int status = 1;
+  return ::waitpid(child, &status, 0) == child && status == 0;
+}
+
+TEST_F(UnitFiles, a_refused_sandbox_is_never_left_out_silently) {
+  const ExecContext container = with_drop_in("RestrictNamespaces=yes").context;
+  EXPECT_TRUE(is_true_in(container, [] { return !ExecContext{.mounts = {{"/srv", {Mount::Kind::empty}}}}.enter(); }));
+  EXPECT_TRUE(is_true_in(container, [&] {
+    const ServerUnit unit = with_drop_in("ProtectHome=yes");
+    return unit.summary.contains(unit_fault) && unit.context.enter();
+  }));
+}
+
+TEST_F(UnitFiles, restrictions_forbid_only_their_system_calls) {
+  const ServerUnit unit =
+      with_drop_in("RestrictAddressFamilies=AF_UNIX\nMemoryDenyWriteExecute=yes\nRestrictNamespaces=net\nTasksMax=9");
+  EXPECT_EQ(unit.ignored, words("RestrictNamespaces TasksMax"));
+  const auto maps = [](int rights) {
+    return ::mmap(nullptr, 1, rights, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED;
+  };
+  const auto opens = [](int family) { return ::socket(family, SOCK_DGRAM, 0) >= 0; };
+  EXPECT_TRUE(is_true_in({}, [&] { return opens(AF_NETLINK) && maps(PROT_WRITE | PROT_EXEC); }));
+  EXPECT_TRUE(is_true_in(unit.context, [&] { return !opens(AF_NETLINK) && !maps(PROT_WRITE | PROT_EXEC); }));
+  EXPECT_TRUE(is_true_in(unit.context, [&] { return opens(AF_INET) && maps(PROT_WRITE) && maps(PROT_EXEC); }));
+}
+#endif
 
 TEST(Units, differ_seriously_in_what_is_not_known_to_be_tuning) {
   const auto all =

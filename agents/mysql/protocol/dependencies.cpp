@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/protocol/dependencies.hpp"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+std::string dependencies_text(const Dependencies& all) {
+  std::string text = "\n";
+  for (const auto& [name, each] : all)
+    text += fmt::format("{}\t{}\t{}\t{:d}\n", without_controls(name), without_controls(each.state),
+                        without_controls(each.path), each.is_local);
+  return text;
+}
+
+Dependencies parse_dependencies(std::string_view text) {
+  Dependencies all;
+  for (const std::string& line : split(text, '\n'))
+    if (const auto cells = split(without_controls(line, "\t"), '\t'); cells.size() >= 4)
+      all[cells[0]] = {cells[1], cells[2], cells[3] == "1"};
+  return all;
+}
+
+std::optional<Finding> compare_dependencies(std::string_view of_replica, std::string_view of_primary,
+                                            std::string_view replica, std::string_view primary) {
+  if (of_replica.empty() || of_primary.empty()) return std::nullopt;
+  const Dependencies here = parse_dependencies(of_replica), there = parse_dependencies(of_primary);
+  Dependencies both = there;
+  both.insert(here.begin(), here.end());
+  const auto state_in = [](const Dependencies& all, const std::string& name) {
+    return all.contains(name) ? all.at(name).state : "not set";
+  };
+  std::vector<std::string> names, clauses;
+  for (const auto& [name, each] : both) {
+    if (!each.is_local && !(here.contains(name) && there.contains(name))) continue;
+    if (state_in(here, name) == state_in(there, name)) continue;
+    names.push_back(name);
+    clauses.push_back(fmt::format("{}{} is {} on {}, but {} on {}", name,
+                                  each.path.empty() ? "" : fmt::format(" ({})", each.path), state_in(there, name),
+                                  primary, state_in(here, name), replica));
+  }
+  if (names.empty()) return std::nullopt;
+  return Finding{Check::settings, Severity::serious,
+                 fmt::format("what works on one server can fail on the other: {}. Copy or install these, and add what "
+                             "is not set to my.cnf. Then run 'systole mysql restart', unless only PAM was concerned",
+                             join(clauses, "; ")),
+                 names};
+}
+
+}  // namespace systole::mysql

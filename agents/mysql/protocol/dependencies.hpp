@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a server depends on outside its data and its settings: files, libraries and Unix users. Each node publishes the
+// state of its own, and they must be equal (ADR 75). Pure.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "agents/mysql/protocol/findings.hpp"
+
+namespace systole::mysql {
+
+struct Dependency {
+  std::string state;      // follows "is", as in "is missing"; it is all that is compared, and is never secret
+  std::string path = {};  // on this node
+  /// Each node configures it by itself. For any other, replication or the comparison of settings makes the lists equal.
+  bool is_local = false;
+  bool operator==(const Dependency&) const = default;
+};
+/// By a name such as "ssl_ca" or "the library udf.so".
+using Dependencies = std::map<std::string, Dependency>;
+
+/// The text has a line for each one, and is never empty. Parsing skips other lines.
+std::string dependencies_text(const Dependencies& all);
+Dependencies parse_dependencies(std::string_view text);
+
+/// Takes the texts of two nodes. An empty one has not been published yet.
+std::optional<Finding> compare_dependencies(std::string_view of_replica, std::string_view of_primary,
+                                            std::string_view replica, std::string_view primary);
+
+}  // namespace systole::mysql
