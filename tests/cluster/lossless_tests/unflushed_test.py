@@ -51,6 +51,7 @@ class OnMariadb(unittest.TestCase):
             self.write(200)
             self.pair.sql(self.replica, "FLUSH LOCAL RELAY LOGS", PATIENCE)
         self.write(200)
+        logs = "\n".join(self.pair.log_of(node)[-3000:] for node in (self.primary, self.replica))  # they are lost, too
         disk = os.open(f"/proc/{self.pair.rig.pid(self.replica)}/root/var", os.O_RDONLY)
         fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSHING_THE_JOURNAL))
         self.pair.rig.cut(self.replica)
@@ -59,7 +60,8 @@ class OnMariadb(unittest.TestCase):
             self.pair.rig.poweroff(node)
         self.pair.end_children("writers", seconds=PATIENCE)
         self.pair.rig.poweron(self.replica)
-        self.wait(self.pair.primary, "the replica to take over")
+        wait_until(self.pair.primary, PATIENCE, "the replica to take over", 0.2,
+                   lambda: logs + self.pair.at(self.replica, "systole", "mysql", "status", check=False).stdout)
         return self.pair.verify(nodes=[self.replica])[self.replica]["lost"]
 
     def proxy(self):
