@@ -33,12 +33,15 @@ class OnMariadb(unittest.TestCase):
         self.pair.settings = {"ack_timeout": "20s", "apply_lag_max": "0", **settings}
         self.addCleanup(self.pair.stop)
         self.pair.build_up()
+        self.await_sync()
+        self.pair.start_writers()
+
+    def await_sync(self):
         self.primary = self.wait(self.pair.redundant, "a replica in sync")
         self.replica = self.pair.other(self.primary)
         state = ("sh", "-c", "cat /run/resource-agents/*.state")
         self.wait(lambda: "in sync" in self.pair.at(self.replica, *state).stdout,
                   "the replica to know that")
-        self.pair.start_writers()
 
     def write(self, count):
         wanted = len(self.pair.acknowledged()) + count
@@ -87,7 +90,11 @@ class OnMariadb(unittest.TestCase):
                           for user in ("root", "nobody")], ["40\n", "0\n"])
         os.kill(first, signal.SIGKILL)
         self.wait(lambda: self.pair.log_of(self.replica).count("replicating from") > 1, "a new proxy")
-        self.wait(self.pair.redundant, "a replica in sync")
+        # A primary that counts the dead connection beside the new one holds writes until it has ended the sync.
+        self.write(50)
+        self.wait(lambda: self.pair.semi_sync_clients(self.primary) == 1, "the end of the dead connection")
+        self.write(200)
+        self.await_sync()
         self.assertEqual(self.lost_by_power_failure(), 0)
 
     def test_writes_are_lost_without_the_flush(self):
