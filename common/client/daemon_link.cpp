@@ -96,7 +96,8 @@ Result<void> SocketLink::connect() {
   Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!fd) return errno_error("cannot make a socket");
   // connect() blocks while the backlog of a daemon that hangs is full.
-  const timeval limit{.tv_sec = to_ms(timeout_) / 1000 + 1, .tv_usec = 0};
+  const auto limit_ms = to_ms(std::max<Duration>(timeout_, 1ms));  // 0 would mean no limit
+  const timeval limit{.tv_sec = limit_ms / 1000, .tv_usec = limit_ms % 1000 * 1000};
   ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     const int why = errno;
@@ -176,9 +177,9 @@ Result<ipc::Reply> SocketLink::ask(const ipc::Request& request) {
 }
 
 Result<ipc::Reply> SocketLink::converse(const ipc::Request& request) {
+  const Time until = boot_time() + timeout_;
   if (!socket_)
     if (const auto connected = connect(); !connected) return connected.error();
-  const Time until = boot_time() + timeout_;
   const auto frame = ipc::make_frame(wire::encode(request));
   if (!frame) return frame.error();
   if (const auto sent = send(*frame, until); !sent) return sent.error();

@@ -60,6 +60,7 @@ Result<Fd> open_input(std::string_view input) {
 
 /// `name` stands for the program in messages.
 Result<Ran> launch_and_collect(const Launch& program, Pipe& out, Pipe& err, Time deadline, std::string_view name) {
+  if (boot_time() >= deadline) return Error{Errc::timeout, fmt::format("no time was left to run '{}'", name)};
   const Launched child = launch_and_wait(program);
   if (child.error != 0) return errno_error(fmt::format("run '{}'", program.program), child.error);
   out.write.reset();

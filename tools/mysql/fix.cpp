@@ -69,12 +69,7 @@ Result<void> run_on_primary(const OwnServer& server, const std::string& statemen
                      "0 */; {}@@global.read_only + 0{} {}",
                      server.dialect[refuse_if], server.dialect[refuse_end], statements),
                  cure_timeout);
-  if (done) return {};
-  // The message begins with the first statement, which is not the cure's.
-  Error error = done.error();
-  if (const std::size_t at = error.what.find(fmt::format("error {}: ", done.error().number)); at != std::string::npos)
-    error.what.erase(0, at);
-  return error;
+  return done ? Result<void>() : Error(done.error());
 }
 
 Result<void> apply_cure(const OwnServer& server, const mysql::Cure& cure, std::uint64_t bytes) {

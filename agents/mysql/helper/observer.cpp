@@ -29,6 +29,9 @@ SeenServer Observer::sample(bool is_alive, Duration timeout) {
   seen.pid = process_.pid();
   seen.checks.unit = unit_;
   profiles_.step(seen);
+  if (const std::string why = definitions_.lasting_failure(); !why.empty() && seen.checks.unchecked.empty())
+    seen.checks.unchecked =
+        words_for_report("a power loss can damage new definitions, because they are not flushed: " + why);
   // A primary that was taken over from another agent serves until the administrator moves it.
   seen.tasks.awaits_restart =
       awaits_restart_ || (seen.answers && !seen.writable && has_own_options_ && !*has_own_options_);

@@ -69,14 +69,22 @@ class Comparer {
     if (!read) call_.log().info("the statements from before the promotion cannot be read now: {}", read.error().what);
     evidence_.damaged_on_primary.clear();
     keep(read.has_value());
-    for (bool is_listed = was_replica; read; pause_for(reopen_after, never)) {
+    Time next_list = was_replica ? never : boot_time();
+    for (Duration list_pause = reopen_after; read; pause_for(reopen_after, never)) {
       auto done = connect_here();
-      if (done) done = is_listed ? reopen(here_->connection()) : find_damaged_tables();
-      // A catalog that is too large for the time limit is not read again and again.
-      is_listed = is_listed || (here_ && !here_->connection().is_broken());
+      if (done && boot_time() >= next_list) {
+        done = find_damaged_tables();
+        if (!done)
+          call_.log().warning("the search for damaged tables has failed; retrying in {} s: {}", list_pause / 1s,
+                              done.error().what);
+        next_list = done ? never : boot_time() + list_pause;
+        list_pause = std::min<Duration>(list_pause * 4, 24h);  // the catalog may be too large for the time limit
+      } else if (done) {
+        done = reopen(here_->connection());
+      }
       if (!done) here_.reset();
       keep(true);
-      if (is_listed && evidence_.damaged.empty()) break;
+      if (next_list == never && evidence_.damaged.empty()) break;
     }
     return 0;
   }

@@ -127,6 +127,7 @@ Result<void> DefinitionFlush::step() {
   const auto answer = worker_.answer();
   if (!worker_.is_busy()) worker_.run([datadir = settings_.datadir] { return DefinitionWatch(datadir).run(); });
   const std::string why = !answer ? "" : *answer ? **answer : answer->error().what;
+  has_failed_again_ = !failure_.empty() && !why.empty();
   return std::exchange(failure_, why) == why || why.empty() ? Result<void>() : Error{Errc::io, why};
 }
 

@@ -16,11 +16,14 @@ class DefinitionFlush {
 
   /// Starts the process unless it runs. Returns why the last one has ended, once for each reason.
   Result<void> step();
+  /// Returns "" unless two processes in a row have failed, because each makes up for the one before.
+  std::string lasting_failure() const { return has_failed_again_ ? failure_ : ""; }
 
  private:
   const Settings& settings_;
   Worker worker_{std::nullopt, unprivileged_user(settings_)};
   std::string failure_;
+  bool has_failed_again_ = false;
 };
 
 }  // namespace systole::mysql

@@ -83,12 +83,23 @@ Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServ
   return outcome;
 }
 
+/// Takes a path on each line. The answer changes whenever one of the files does.
+std::string times_of_files(const std::string& paths) {
+  std::string times;
+  for (const std::string& path : split(paths, '\n')) {
+    struct statx file {};
+    ::statx(AT_FDCWD, path.c_str(), 0, STATX_CTIME, &file);  // a failure is a sign, too
+    times += fmt::format(" {}.{}", file.stx_ctime.tv_sec, file.stx_ctime.tv_nsec);
+  }
+  return std::to_string(text_fingerprint(times));
+}
+
 }  // namespace
 
 void ProfileWatch::step(SeenServer& seen) {
   if (const auto answer = worker_.answer()) collect(*answer);
-  const bool is_due = !worker_.is_busy() && (boot_time() >= next_ || (seen.writable && has_news_));
-  if (is_due && (seen.writable ? seen.answers && has_signs_of_change() : seen.streams))
+  if (!worker_.is_busy() && (seen.writable ? seen.answers && has_signs_of_change(static_cast<pid_t>(seen.pid))
+                                           : seen.streams && boot_time() >= next_))
     worker_.run([this, seen] {
       const auto outcome = examine_server(settings_, seen, Deadline::in(profiles_timeout));
       return wire::encode(outcome ? *outcome : ComparedProfiles{.failure = outcome.error().what});
@@ -105,16 +116,31 @@ void ProfileWatch::hear(const std::map<std::string, Report>& reports) {
   if (!all.empty() && std::exchange(heard_, all) != all) has_news_ = true;
 }
 
-bool ProfileWatch::has_signs_of_change() {
-  next_ = boot_time() + profiles_every;
-  has_news_ = false;
-  std::string signs = heard_;
-  for (const auto& [name, each] : parse_dependencies(dependencies_)) {
-    struct statx file {};
-    ::statx(AT_FDCWD, each.path.c_str(), AT_STATX_DONT_SYNC, STATX_CTIME, &file);  // a failure is a sign, too
-    signs += fmt::format(" {}.{}", file.stx_ctime.tv_sec, file.stx_ctime.tv_nsec);
+bool ProfileWatch::has_signs_of_change(pid_t server) {
+  const auto times = file_times_.answer();
+  if (!times) {
+    if (boot_time() < next_ && (!has_news_ || file_times_.is_busy())) return false;
+    next_ = boot_time() + profiles_every;
+    std::string paths;
+    for (const auto& [name, each] : parse_dependencies(dependencies_))
+      if (!each.path.empty()) paths += each.path + "\n";
+    if (file_times_.is_busy())
+      note_failure("the file system hangs for one of " + paths);
+    else if (!paths.empty())
+      file_times_.ask(paths, [this, server](const std::string& question) {
+        return take_rights_of_server(settings_, server) ? times_of_files(question) : "";
+      });
+    if (file_times_.is_busy()) return false;
   }
+  has_news_ = false;
+  if (times && (!*times || (*times)->empty())) return true;
+  const std::string signs = heard_ + (times ? **times : "");
   return std::exchange(signs_, signs) != signs || dependencies_.empty() || failures_ > 0;
+}
+
+void ProfileWatch::note_failure(const std::string& why) {
+  ++failures_;
+  failure_ = words_for_report(could_not_check(Check::settings, why).text);
 }
 
 /// An administrator changes two servers one after the other, and the agent raises max_connections for a moment.
@@ -122,11 +148,10 @@ void ProfileWatch::collect(const Result<std::string>& answer) {
   const auto outcome = wire::decode<ComparedProfiles>(answer ? *answer : "")
                            .value_or(ComparedProfiles{.failure = "its process has failed"});
   next_ = boot_time() + profiles_every;
-  failures_ = outcome.failure.empty() ? 0 : failures_ + 1;
-  if (failures_ == 0) dependencies_ = outcome.dependencies;
-  if (failures_ > 0)
-    failure_ = words_for_report(could_not_check(Check::settings, outcome.failure).text);
-  else if (std::exchange(found_, outcome.differing).empty() && !found_.empty())
+  if (!outcome.failure.empty()) return note_failure(outcome.failure);
+  failures_ = 0;
+  dependencies_ = outcome.dependencies;
+  if (std::exchange(found_, outcome.differing).empty() && !found_.empty())
     next_ = boot_time() + difference_confirmed_after;
   else
     confirmed_ = found_;

@@ -17,18 +17,20 @@ class ProfileWatch {
   explicit ProfileWatch(const Settings& settings) : settings_(settings) {}
 
   /// Call this after each sample, and after CheckWatch::step(), with the pid and the unit in `seen`. It never waits for
-  /// a server.
+  /// a server or a file.
   void step(SeenServer& seen);
   /// A new function or account, or another path on the primary, shows in the replicas' reports.
   void hear(const std::map<std::string, Report>& reports);
 
  private:
   void collect(const Result<std::string>& answer);
-  bool has_signs_of_change();
+  void note_failure(const std::string& why);
+  bool has_signs_of_change(pid_t server);
 
   const Settings& settings_;
   Worker worker_{30s};
-  std::string found_, confirmed_;  // the names of what differs: at the last comparison, and twice in a row
+  Worker file_times_{std::nullopt};  // the files may be on a mount that hangs
+  std::string found_, confirmed_;    // the names of what differs: at the last comparison, and twice in a row
   std::string dependencies_;
   std::string heard_,
       signs_;  // the replicas' dependencies; and those with the times of the own files, as last examined

@@ -13,6 +13,7 @@
 #include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/server/definitions.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/wire/codec.hpp"
 
@@ -66,6 +67,12 @@ std::string ascii_part(std::string text) {
   return lower(text);
 }
 
+/// The server names the table only in this text, which it cuts if it is long. Any other form can mean any table.
+bool may_map_table(const std::string& info, const std::string& table) {
+  const std::string text = ascii_part(info);
+  return text.ends_with(table) || !matches_one_of("table_id:*(*.*)", text);
+}
+
 bool is_gap(const sql::Reply& events) {
   constexpr unsigned file_not_found = 29, cannot_list = 1220;
   return !events && (events.error().number == cannot_list || events.error().number == file_not_found);
@@ -110,7 +117,7 @@ Result<StatementLog::Page> StatementLog::read(LocalServer& server, const TableSe
     if (type.starts_with("Query") || type == "Execute_load_query")
       if (std::string text = events->text(row, "Info"); !frames_rows(text)) statements.push_back(std::move(text));
     if (!statements.empty() ||
-        (!tracked_.empty() && type == "Table_map" && ascii_part(events->text(row, "Info")).ends_with(tracked_)))
+        (!tracked_.empty() && type == "Table_map" && may_map_table(events->text(row, "Info"), tracked_)))
       tracked_.clear();
     if (type == "Rotate") is_last = false;
   }

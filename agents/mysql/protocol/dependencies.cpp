@@ -3,17 +3,37 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <vector>
 
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
+namespace {
 
+constexpr std::string_view further_dependencies = "the rest of the files and libraries";
+
+}  // namespace
+
+// A Worker's answer and a report must hold the text. Paths have a limit of their own, because they may differ between
+// the nodes, and so must not decide where the list ends.
 std::string dependencies_text(const Dependencies& all) {
+  constexpr std::size_t part_bytes_max = 5 << 10;
   std::string text = "\n";
-  for (const auto& [name, each] : all)
-    text += fmt::format("{}\t{}\t{}\t{:d}\n", without_controls(name), without_controls(each.state),
-                        without_controls(each.path), each.is_local);
+  std::size_t state_bytes = 0, path_bytes = 0;
+  std::uint32_t rest = 0;
+  for (const auto& [name, each] : all) {
+    const std::string state = fmt::format("{}\t{}\t", without_controls(name), without_controls(each.state)),
+                      path = without_controls(each.path), end = fmt::format("\t{:d}\n", each.is_local);
+    state_bytes += state.size() + end.size();
+    path_bytes += path.size();
+    if (state_bytes <= part_bytes_max)
+      text += state + (path_bytes <= part_bytes_max ? path : "") + end;
+    else
+      for (const char c : state) rest = rest * 65599 + static_cast<unsigned char>(c);
+  }
+  if (state_bytes > part_bytes_max)
+    text += fmt::format("{}\ta list with checksum {:08x}\t\t0\n", further_dependencies, rest);
   return text;
 }
 
@@ -36,7 +56,7 @@ std::optional<Finding> compare_dependencies(std::string_view of_replica, std::st
   };
   std::vector<std::string> names, clauses;
   for (const auto& [name, each] : both) {
-    if (!each.is_local && !(here.contains(name) && there.contains(name))) continue;
+    if (!each.is_local && name != further_dependencies && !(here.contains(name) && there.contains(name))) continue;
     if (state_in(here, name) == state_in(there, name)) continue;
     names.push_back(name);
     clauses.push_back(fmt::format("{}{} is {} on {}, but {} on {}", name,

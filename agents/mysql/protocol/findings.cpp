@@ -112,6 +112,13 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
                                  "'systole mysql restart'",
                                  node, fault.mapped()),
                      {node}});
+    if (unit.contains(unit_unconfirmed))
+      all.push_back({Check::settings,
+                     Severity::note,
+                     fmt::format("it is unknown whether the server on {} runs with the present settings of its systemd "
+                                 "unit, so only the unit's files are compared: {}",
+                                 node, unit.at(unit_unconfirmed)),
+                     {node}});
     if (report.kind != Report::Kind::replica || node == facts.record.primary) continue;
     has_replica = true;
     compare_capacity(facts, node, all);

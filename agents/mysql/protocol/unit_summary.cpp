@@ -59,6 +59,7 @@ std::vector<Finding> compare_units(const UnitSummary& replica, const UnitSummary
   both.insert(primary.begin(), primary.end());
   both.erase("$TZ");
   both.erase(unit_fault);
+  both.erase(unit_unconfirmed);
   std::vector<Finding> all;
   for (const Severity severity : {Severity::serious, Severity::note}) {
     std::vector<std::string> names, values;

@@ -16,6 +16,8 @@ namespace systole::mysql {
 using UnitSummary = std::map<std::string, std::string>;
 /// The entry that says why the server has not got all settings.
 inline constexpr const char* unit_fault = "Fault";
+/// The entry that says why the others are those of the unit's files, and perhaps not those of the running server.
+inline constexpr const char* unit_unconfirmed = "Unconfirmed";
 /// Stands for a value that may be secret, or that is too long.
 inline constexpr std::string_view unpublished_value = "(not shown)";
 

@@ -65,9 +65,15 @@ Errc code_of(unsigned number) {
   }
 }
 
-Failure error_of(MYSQL* mysql, std::string_view tried) {
+Failure error_of(MYSQL* mysql) {
   const unsigned number = mysql_errno(mysql);
-  return {{code_of(number), fmt::format("{}: error {}: {}", tried, number, mysql_error(mysql))}, number};
+  return {{code_of(number), fmt::format("error {}: {}", number, mysql_error(mysql))}, number};
+}
+
+Failure error_of(MYSQL* mysql, std::string_view tried) {
+  Failure failure = error_of(mysql);
+  failure.what = fmt::format("{}: {}", tried, failure.what);
+  return failure;
 }
 
 /// Shuts down the socket of a call that was given up, so that closing the connection cannot block.
@@ -388,8 +394,12 @@ Reply Connection::script(const std::string& statements, Deadline deadline) {
     status = mysql_next_result_start(&failed, mysql);
     if (!drive(mysql, status, waiting, [&](int ready) { return mysql_next_result_cont(&failed, mysql, ready); }))
       return too_late(statements);
-    const Reply next = failed > 0 ? error_of(mysql, fmt::format("after '{}'", opening(statements)))
-                                  : fetch(mysql, statements, waiting);
+    if (failed > 0) {
+      Failure failure = error_of(mysql);
+      failure.what += fmt::format(" (in a statement after '{}')", opening(statements));
+      return failure;
+    }
+    const Reply next = fetch(mysql, statements, waiting);
     if (!next) return next;
     all->rows.insert(all->rows.end(), next->rows.begin(), next->rows.end());
   }

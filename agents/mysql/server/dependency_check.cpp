@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <glob.h>
 #include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <ctime>
 #include <filesystem>
 #include <set>
+#include <utility>
 
 #include "agents/mysql/policy/init_script.hpp"
 #include "agents/mysql/policy/unproven.hpp"
@@ -38,25 +40,33 @@ std::string with_checksum(std::string_view text) {
   return fmt::format("present with checksum {:08x}", text_fingerprint(text));
 }
 
-Result<std::string> presence_of(const std::string& path) {
-  if (::access(path.c_str(), R_OK) == 0) return std::string(is_present);
-  if (errno == EACCES) return std::string("not readable for the server");
-  if (errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG) return std::string("missing");
+struct FileAccess {
+  bool is_readable;
+  std::string state;
+};
+
+Result<FileAccess> presence_of(const std::string& path) {
+  if (::access(path.c_str(), R_OK) == 0) return FileAccess{true, is_present};
+  if (errno == EACCES) return FileAccess{false, "not readable for the server"};
+  if (errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG) return FileAccess{false, "missing"};
   return errno_error(fmt::format("examining '{}'", path));
 }
 
 Result<std::string> state_of_file(const std::string& variable, const std::string& path) {
   const auto presence = presence_of(path);
-  if (!presence || *presence != is_present) return presence;
+  if (!presence) return presence.error();
+  if (!presence->is_readable) return presence->state;
   if (matches_one_of("*ssl_c*path", variable)) {  // OpenSSL finds these files by hashes of their subjects
     auto names = list_folder(path);
     if (!names) return names.error();
     std::erase_if(*names, [](const std::string& name) { return !matches_one_of("????????.*[0-9]", name); });
     return with_checksum(join(*names, "/"));
   }
-  if (!matches_one_of(equal_files, variable)) return presence;
+  if (!matches_one_of(equal_files, variable)) return presence->state;
+  if (struct stat file{}; ::stat(path.c_str(), &file) == 0 && std::cmp_greater(file.st_size, examined_bytes_max))
+    return fmt::format("present with {} bytes", file.st_size);
   const auto text = read_file(path, examined_bytes_max);
-  if (!text) return text.error().code == Errc::too_big ? presence : text;
+  if (!text) return text;
   if (!variable.ends_with("ssl_cert")) return with_checksum(variable == "init_file" ? script_outline(*text) : *text);
   const auto end = certificate_end(*text);
   return !end ? "not valid" : *end < std::time(nullptr) ? "expired" : "issued by " + certificate_authority(*text);
@@ -82,7 +92,7 @@ Result<void> add_pam_service(const std::string& service, const std::string& fold
   const std::string name = "the PAM service " + last_part(service), path = folder + "/" + last_part(service);
   const auto presence = presence_of(path);
   if (!presence) return presence.error();
-  if (!all.try_emplace(name, Dependency{*presence, path}).second || *presence != is_present) return {};
+  if (!all.try_emplace(name, Dependency{presence->state, path}).second || !presence->is_readable) return {};
   const auto text = read_file(path);
   if (!text) return text.error();
   std::string outline;
@@ -190,10 +200,10 @@ Result<Dependencies> examine_needs(const ServerNeeds& needs, const std::string& 
     all[variable] = {*state, path, matches_one_of(local_files, variable)};
   }
   for (const std::string& path : needs.libraries) {
-    const auto state = presence_of(path);
-    if (!state) return state.error();
-    const bool is_unused = *state == is_present && needs.mapped && !is_mapped(path, *needs.mapped);
-    all["the library " + last_part(path)] = {is_unused ? "not loaded" : *state, path};
+    const auto presence = presence_of(path);
+    if (!presence) return presence.error();
+    const bool is_unused = presence->is_readable && needs.mapped && !is_mapped(path, *needs.mapped);
+    all["the library " + last_part(path)] = {is_unused ? "not loaded" : presence->state, path};
   }
   for (const std::string& name : needs.preloaded)
     all[fmt::format("the library {} of LD_PRELOAD", name)] = {!needs.mapped                    ? "unknown"

@@ -300,7 +300,8 @@ std::vector<std::string> redo_log_limits(const Settings& settings, const std::ve
   std::vector<std::string> all;
   for (const std::string& name : words(redo_size_variables)) {
     const auto value = option_value(options, join(split(name, '_'), "-"));
-    if (!value || check_redo_room(settings, options, name, *value)) continue;
+    const auto room = value ? check_redo_room(settings, options, name, *value) : Result<void>();
+    if (room || room.error().code != Errc::refused) continue;
     std::uint64_t bytes = redo_log_bytes(redo_folder(settings, options));
     if (bytes < redo_bytes_min)  // as in a new copy
       bytes = std::min(redo_bytes_usual, parse_int<std::uint64_t>(plain_number(*value).value()).value());

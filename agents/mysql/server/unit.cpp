@@ -381,7 +381,8 @@ std::string mount_point_of_unit(std::string_view text) {
 
 std::string running_summary(const Settings& settings, const Result<std::string>& of_process) {
   if (of_process) return *of_process;
-  const auto unit = read_unit(settings);
+  auto unit = read_unit(settings);
+  if (unit && !unit->summary.empty()) unit->summary[unit_unconfirmed] = of_process.error().what;
   return summary_text(unit ? unit->summary : UnitSummary{{unit_fault, unit.error().what}});
 }
 

@@ -42,7 +42,7 @@ struct ServerContext {
 /// The variable in which a running server keeps the summary of its unit, as it was at the start.
 inline constexpr std::string_view summary_variable = "SYSTOLE_UNIT";
 /// Takes ServerProcess::unit_summary(). If that has failed, as it does in a container without CAP_SYS_PTRACE, the
-/// unit's present files stand in for it.
+/// unit's present files stand in for it, and the summary says so.
 std::string running_summary(const Settings& settings, const Result<std::string>& of_process);
 /// Also creates the folders that the sandbox needs.
 Result<ServerContext> prepare_context(const Settings& settings);

@@ -23,7 +23,7 @@ class ClusterManager : public Manager {
   /// `env` and `log` must outlive this object.
   ClusterManager(const Environment& env, Log& log, std::string resource);
 
-  /// For a process that polls, because a program costs ten times as much as a request. Under crmd, the record, the
+  /// For a process that polls, because starting a program costs more than the request. Under crmd, the record, the
   /// members, the reports and the requests are then read from its socket. If that fails, as with the daemon of another
   /// release, the installed tools are asked.
   void prefer_socket();

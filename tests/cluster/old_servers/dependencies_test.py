@@ -109,9 +109,10 @@ class Cases:
         self.until_status(r"All is well\.")
         self.assertTrue(all(shop.rig.disk(node, "var/lib/mysql/" + node).exists() for node in NODES))
 
-        shop.rig.disk("n1", "etc/plugins/answer.so").unlink()
         shop.rig.disk("n2", "etc/systole-shop/n2.key").chmod(0o600)
-        self.until_status("not readable for the server on n2.*answer.so.* is present on n2, but missing on n1")
+        self.until_status("not readable for the server on n2")  # the primary notices that by itself
+        shop.rig.disk("n1", "etc/plugins/answer.so").unlink()
+        self.until_status("answer.so.* is present on n2, but missing on n1")
 
 
 class OnMariaDB(Cases, unittest.TestCase):

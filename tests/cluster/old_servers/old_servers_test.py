@@ -101,6 +101,11 @@ class OldServer(ShopCase):
     def assert_quiet_and_lasting(self):
         logs = self.at("db1", "cat /var/lib/mysql/*slow.log; true")
         self.assertNotRegex(logs, "(?i)systole[._]|processlist|performance_schema")
+        if "general_log" in SERVER["cnf"]:  # MariaDB does not let the replication account turn it off
+            logs = self.at("db1", "cat /var/lib/mysql/general.log").split("started with:")[-1]
+            local = "|".join(re.findall(r"(\d+) Connect\troot@", logs))
+            self.assertTrue(local, logs)
+            self.assertNotRegex(logs, rf"(?i)\s({local}) Query\t.*(processlist|semi_sync)")
         host = self.sql("db1", "SELECT Host FROM mysql.user WHERE User = 'systole_replication'")
         self.assertIn("PASSWORD EXPIRE NEVER", self.sql("db1", f"SHOW CREATE USER systole_replication@'{host}'"))
         self.assertNotEqual(self.sql("db2", "SELECT @@binlog_expire_logs_seconds"), "0")

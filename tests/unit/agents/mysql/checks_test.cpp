@@ -141,6 +141,14 @@ TEST(Checks, a_replica_is_compared_with_its_primary) {
   EXPECT_EQ(check_replicas({}).at(0).severity, Severity::unknown);
 }
 
+TEST(Checks, a_smaller_disk_is_a_note) {
+  DatabaseFacts facts = pair_with({});
+  for (auto& [node, report] : facts.reports) report.checks.capacity = {1000, 128, 100};
+  EXPECT_TRUE(check_replicas(facts).empty());
+  facts.reports.at(facts.record.primary).checks.capacity.disk_gib = 200;
+  EXPECT_EQ(check_replicas(facts).at(0).severity, Severity::note);
+}
+
 TEST(Checks, the_status_shows_only_serious_findings) {
   const auto shown = [](const CheckReport& replica) { return warnings_of(pair_with(replica), "db"); };
   EXPECT_TRUE(shown({}).empty());
@@ -249,6 +257,8 @@ TEST_F(ServerLayout, a_copy_gets_what_the_options_name) {
 TEST_F(ServerLayout, a_redo_log_without_room_keeps_its_size) {
   const auto limits = [&](const char* option) { return join(redo_log_limits(settings_, {option}), " "); };
   EXPECT_EQ(limits("--innodb-log-file-size=900T"), "--loose-innodb_log_file_size=100663296");
+  EXPECT_TRUE(redo_log_limits(settings_, {"--innodb-log-file-size=1G", "--innodb-log-group-home-dir=none"}).empty())
+      << "a disk that cannot be examined is not full";
   put("data/ib_logfile0", 1ULL << 40);
   EXPECT_EQ(limits("--innodb-log-file-size=900T"), "--loose-innodb_log_file_size=1099511627776");
   EXPECT_EQ(limits("--innodb-log-file-size=1T"), "");

@@ -41,6 +41,12 @@ TEST_F(InTheCluster, the_tools_are_asked_if_the_socket_fails) {
   EXPECT_FALSE(manager.admin_request("n1", RequestSlot::inbox, soon()));
 }
 
+TEST_F(InTheCluster, no_tool_is_started_after_the_deadline) {
+  ASSERT_TRUE(write_file(folder_ + "/crm_node", "#!/no/such/interpreter\n", false, 0755));
+  EXPECT_NE(shared().members(soon()).error().code, Errc::timeout);
+  EXPECT_EQ(shared().members(boot_time()).error().code, Errc::timeout);
+}
+
 TEST_F(InTheCluster, it_is_replaced_only_where_the_old_value_stands) {
   EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::done);
   EXPECT_EQ(

@@ -2,6 +2,8 @@
 // tests/cluster/old_servers/dependencies_test.py does the same with servers.
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
 #include "agents/mysql/policy/init_script.hpp"
 #include "agents/mysql/protocol/report.hpp"
 #include "agents/mysql/server/dependency_check.hpp"
@@ -43,6 +45,18 @@ TEST(Dependency, counts_on_one_side_only_if_nodes_configure_it) {
   EXPECT_FALSE(compare_dependencies("", dependencies_text(some), "n2", "n1"));
 }
 
+TEST(Dependency, a_long_list_is_cut_but_still_compared) {
+  Dependencies one, other;
+  for (int i = 1000; i < 3000; ++i) {
+    one[std::to_string(i)] = {"present", std::string(200, 'a')};
+    other[std::to_string(i)] = {"present", "/b"};
+  }
+  EXPECT_LT(dependencies_text(one).size(), 11'000U);
+  EXPECT_EQ(differing(one, other), "");
+  other["2999"].state = "missing";
+  EXPECT_EQ(differing(one, other), "the rest of the files and libraries");
+}
+
 TEST(Dependency, is_any_path_but_no_password_or_output) {
   EXPECT_EQ(files_in({.variables = {{"datadir", "/d/"},
                                     {"ssl_ca", "ca.pem"},
@@ -62,6 +76,13 @@ TEST_F(NeededFiles, contents_count_unless_they_can_be_secret) {
   EXPECT_FALSE(differ("init_file", "SET PASSWORD = 'a';", "# new\nSET PASSWORD='b';"));
   EXPECT_FALSE(differ("file_key_management_filekey", "a", "b"));
   EXPECT_FALSE(differ("ssl_key", "a", "b"));
+}
+
+TEST_F(NeededFiles, of_a_huge_file_the_size_counts) {
+  const std::string path = put("words", "");
+  std::filesystem::resize_file(path, 100'000'000);
+  EXPECT_EQ(examine({.files = {{"ft_stopword_file", path}}}).at("ft_stopword_file").state,
+            "present with 100000000 bytes");
 }
 
 TEST_F(NeededFiles, self_signed_certificates_must_be_the_same) {

@@ -9,10 +9,12 @@
 #include <array>
 #include <map>
 
+#include "agents/mysql/jobs/definition_flush.hpp"
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -24,6 +26,18 @@ Cells cells(Row row) {
     const auto found = row.find(column);
     return found == row.end() ? std::string{} : found->second;
   };
+}
+
+TEST(SameData, a_flush_that_fails_twice_is_reported) {
+  Settings settings;
+  settings.datadir = "/no/such/folder";
+  DefinitionFlush flush(settings);
+  const Time end = boot_time() + 60s;
+  while (flush.step() && pause_for(1ms, end)) continue;
+  EXPECT_EQ(flush.lasting_failure(), "");
+  for (Duration pause = 10ms; flush.lasting_failure().empty() && pause_for(pause, end); pause *= 2)
+    static_cast<void>(flush.step());
+  EXPECT_NE(flush.lasting_failure(), "");
 }
 
 TEST(SameData, names_each_filter_in_a_configuration) {

@@ -112,7 +112,13 @@ TEST_F(UnitFiles, a_missing_unit_or_group_is_a_serious_finding) {
 }
 
 TEST_F(UnitFiles, the_files_stand_in_for_an_unreadable_process) {
-  EXPECT_TRUE(parse_summary(running_summary(settings_, Error{Errc::permission, ""})).contains("$TZ"));
+  DatabaseFacts facts;
+  facts.record.primary = "n1";
+  facts.reports["n1"].checks.unit = running_summary(settings_, Error{Errc::permission, "no access"});
+  EXPECT_TRUE(parse_summary(facts.reports["n1"].checks.unit).contains("$TZ"));
+  std::string said;
+  for (const Finding& each : check_replicas(facts)) said += each.text + "\n";
+  EXPECT_EQ(between(said, "files are compared: ", "\n"), "no access");
 }
 
 #if defined(__x86_64__) || defined(__AARCH64EL__)
