@@ -49,8 +49,10 @@ SELECT id, word = 'a', at IS NULL FROM scratch.t;
 SHOW CREATE TABLE scratch.t;
 CREATE TRIGGER scratch.upper BEFORE INSERT ON scratch.t FOR EACH ROW SET NEW.word = UPPER(NEW.word);
 CREATE FUNCTION scratch.one() RETURNS INT RETURN 1;
-DROP DATABASE scratch;
 """
+RELOAD = """login="--no-defaults -h $1 -uapp -papp"
+mariadb-dump $login --routines --no-tablespaces scratch >/run/dump.sql && mariadb $login scratch </run/dump.sql
+echo "its dump loads: $?"; mariadb $login -e 'DROP DATABASE scratch'"""
 # What the unit does to the server's process.
 PROCESS = r"""pid=$(cat /run/mysqld/mysqld.pid); cd /proc/$pid
 grep -E 'open files|locked memory|core file' limits; grep -E '^(Umask|NoNewPrivs|CapAmb|CapEff|Groups|Seccomp:)' status
@@ -88,7 +90,8 @@ class OldServer(ShopCase):
         machine = self.shop.machine(node)
         done = machine.run("mariadb", "--no-defaults", "--force", "-h", address, "-uapp", "-papp",
                            "--default-character-set=utf8mb4", data=VIEW, check=False, timeout=PATIENCE)
-        return done.stdout + done.stderr + machine.run("bash", "-c", PROCESS, timeout=PATIENCE).stdout
+        more = machine.run("bash", "-c", f"{RELOAD}\n{PROCESS}", "-", address, timeout=PATIENCE).stdout
+        return done.stdout + done.stderr + more
 
     def until_equal(self):
         def status():
@@ -118,6 +121,8 @@ class OldServer(ShopCase):
     def test_the_application_always_sees_the_same_server(self):
         known = self.view("db1", "127.0.0.1")
         self.assertRegex(known, "(?s)logged in.*Umask")
+        if PRODUCT == "mariadb":  # this program is not made for MySQL
+            self.assertIn("its dump loads: 0", known)
 
         said = self.at("db1", f"systole init --database {ADDRESS}/24 --deadtime 5000 --fix")
         self.assertEqual(said.count("  Done."), SERVER.get("cures", 0), said)
