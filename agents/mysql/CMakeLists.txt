@@ -1,3 +1,3 @@
-foreach(folder binlog protocol policy store server jobs instance helper)
+foreach(folder binlog protocol policy store server jobs backup instance helper)
   add_subdirectory(${folder})
 endforeach()

@@ -202,7 +202,12 @@ class Rig:
 
     @staticmethod
     def mysql_account(etc):
-        """Returns the uid and gid of mysql on this disk. Creates the account, because mariadb-server-core does not."""
+        """Returns the uid and gid of mysql on this disk. Creates the account, because mariadb-server-core does not.
+        Also creates the owner of backups."""
+        for name, rest in (("passwd", "27307::/:/usr/sbin/nologin"), ("group", "")):
+            if "systole-backup:" not in (etc / name).read_text():
+                with open(etc / name, "a") as f:
+                    f.write(f"systole-backup:x:27307:{rest}\n")
         for line in (etc / "passwd").read_text().splitlines():
             if line.startswith("mysql:"):
                 return int(line.split(":")[2]), int(line.split(":")[3])

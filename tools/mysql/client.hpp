@@ -6,13 +6,26 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/jobs/client_program.hpp"
 #include "agents/mysql/server/account.hpp"
+#include "agents/mysql/server/connection.hpp"
 
 namespace systole::tools {
 
-using mysql::Login;
 using mysql::sql_literal;
+
+struct Login {
+  std::string socket = {};  // if set, replaces host and port
+  std::string host = {};
+  unsigned port = 3306;
+  std::string user = "root", password = {};
+  std::string server_user = "mysql";  // of the operating system
+  sql::Tls tls = {};
+  mysql::Product product = {};
+
+  sql::Endpoint endpoint() const {
+    return {.socket = socket, .host = host, .port = port, .tls = tls, .product = product};
+  }
+};
 
 using Rows = std::vector<std::vector<std::string>>;
 

@@ -207,13 +207,14 @@ void describe_setup(CLI::App& verb, SetupOptions& options) {
 
 void describe_backups(CLI::App& verb, MysqlOptions& options) {
   BackupOptions& own = options.backup;
-  auto* const backup = verb.add_subcommand("backup", "back up this node's database, and archive its binary logs");
-  backup->add_option("--to", own.folder, "the directory of the backups")->required();
-  backup->add_option("--keep", own.keep, "for how many days backups are kept from now on (at first: 7)")
-      ->check(CLI::Range(1U, 10000U));
-  backup->add_flag("--daily", own.daily, "from now on, take a backup every day and archive the logs every 5 minutes");
+  auto* const backup = verb.add_subcommand("backup", "take a backup on this node now, and test it");
+  backup->add_option("--to", own.folder, "the directory of the backups (default: the setting backup.to)");
   auto* const restore = verb.add_subcommand("restore", "bring the database on all nodes back to an earlier moment");
-  restore->add_option("--from", own.folder, "the directory of the backups, or one backup in it")->required();
+  restore->add_option("--from", own.folder,
+                      "the directory of the backups, or one backup in it (default: the setting backup.to)");
+  restore->add_flag("--list", own.list, "show what can be restored, with the DDL and the largest transactions");
+  restore->add_option("--skip", own.skipped, "leave out the transaction with this GTID; can be repeated")
+      ->allow_extra_args(false);
   restore->add_option("--until", own.until,
                       "stop before this time ('2027-01-31 14:05:00') or GTID (default: apply the whole archive)");
   restore->add_flag("--beside", own.beside, "leave the cluster as it is, and run a read-only server until Ctrl-C");
@@ -420,14 +421,16 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const ViewReader read_view = [&]() -> Result<MysqlView> {
-    auto view = check_database(
-        *resource, env, log,
-        name == "status" || name == "backup" || name == "force" ? Tolerates::old_reports : Tolerates::nothing);
+    auto view = check_database(*resource, env, log,
+                               name == "status" || name == "force" ? Tolerates::old_reports : Tolerates::nothing);
     const auto cut_off = view ? read_cut_off(here) : view.error();
     if (!cut_off) return Error{cut_off.error().code, "the state of the database is unknown: " + cut_off.error().what};
     view->cut_off = *cut_off;
     return view;
   };
+  if (name == "restore" && (options.backup.list || options.backup.beside))
+    return inspect_backups(options.backup, *resource);
+  if (name == "backup") return mysql_backup(options.backup, *resource);
   if (name == "restore") return mysql_restore(options, *resource, read_view, log);
   if (name == "upgrade") return mysql_upgrade(here, options, read_view);
   auto view = read_view();
@@ -439,7 +442,6 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "force") return force(here, with_evidence(*view, env, log), options, env, log);
   if (name == "switch") return mysql_switch(here, options, *view, read_view);
   if (name == "restart") return mysql_restart(here, options, *view, read_view);
-  if (name == "backup") return mysql_backup(options.backup, *view);
   if (name == "password") return mysql_password(*view, options);
   return reseed(here, *view, options);
 }

@@ -44,11 +44,11 @@ struct SetupOptions {
 
 /// For `backup` and `restore`; see backup.hpp.
 struct BackupOptions {
-  std::string folder;
-  unsigned keep = 0;    // backup: for how many days backups stay; 0: as the directory says
-  bool daily = false;   // backup
-  std::string until;    // restore: a time or a GTID; "" is the end of the archive
-  bool beside = false;  // restore
+  std::string folder;                // "": that of the setting
+  std::string until;                 // a time or a GTID; "" is the end of the archive
+  std::vector<std::string> skipped;  // GTIDs
+  std::string table, copy;           // --table and --as
+  bool beside = false, list = false;
 };
 
 struct MysqlOptions {

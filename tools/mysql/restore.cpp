@@ -25,15 +25,14 @@
 #include "common/os/interrupt.hpp"
 #include "services/control/commands.hpp"
 #include "tools/mysql/backup.hpp"
-#include "tools/mysql/backup_server.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
+#include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 namespace {
 
 constexpr Duration servers_stop_timeout = 10min, restored_start_timeout = 10min, new_copy_timeout = 3min;
-constexpr Duration beside_timeout = 24h;
 
 /// Exists from the moment at which all servers are stopped until the command ends, so that it can be continued.
 struct RestoreJournal {
@@ -42,14 +41,6 @@ struct RestoreJournal {
   std::uint64_t epoch = 0, rewinds = 0;  // of its primary record
 };
 
-std::string plan_in_words(const RestorePlan& plan) {
-  std::string text = fmt::format("  backup      '{}' of {}\n  then        {}\n", plan.backup.path,
-                                 time_in_words(plan.backup.time_s), plural(plan.transactions, "archived transaction"));
-  if (!plan.last.empty()) text += fmt::format("  the last    {}\n", plan.last);
-  return text + fmt::format("  left out    {}\n", plan.left_out.empty() ? "all that is not in the archive"
-                                                                        : plan.left_out + ", and all later ones");
-}
-
 class RestoreRun {
  public:
   RestoreRun(const MysqlOptions& options, const std::string& resource, const ViewReader& read_view, Log& log)
@@ -57,7 +48,6 @@ class RestoreRun {
 
   int run() {
     if (!server_.faults.empty()) return refuse("restore", server_.faults);
-    if (options_.backup.beside) return run_beside();
     const auto alone = lock_setup();
     if (!alone) return refuse("restore", {alone.error().what});
     if (const auto known = renew_view(); !known) return refuse("restore", {known.error().what});
@@ -154,46 +144,11 @@ class RestoreRun {
                              journal_.from, journal_.until.empty() ? "" : " --until '" + journal_.until + "'")};
   }
 
-  /// The newest transactions are still in this node's binary log only, if its server runs.
-  void archive_newest(const std::string& path) const {
-    auto backup = read_backup(path);
-    if (!backup || backup->resource != view_.resource) return;
-    const auto log = ask_server_log(server_, view_.record.rewinds);
-    const auto count = log ? archive_log(*log, owner_, *backup) : log.error();
-    if (!count) say(fmt::format("Note: nothing was added to the archive: {}.\n", count.error().what));
-  }
-
   Result<void> plan() {
-    const auto target = parse_target(options_.backup.until);
-    if (!target) return target.error();
-    const std::string first = is_backup_name(last_part(from_)) ? from_ : "";
-    folder_ = first.empty() ? from_ : folder_of(from_);
-    auto lock = lock_backups(folder_, owner_);
-    if (!lock) return lock.error();
-    lock_ = std::move(*lock);
-    const auto all = backups_in(folder_);
-    if (!all) return all.error();
-    if (all->empty()) return Error{Errc::not_found, fmt::format("'{}' contains no complete backup", folder_)};
-    archive_newest(all->back());
-    auto planned = plan_restore(*all, first, *target);
-    if (planned && planned->backup.series != product_series(server_))
-      return Error{Errc::refused, fmt::format("'{}' is a backup of {}, but this node has {}: install the same series",
-                                              planned->backup.path, planned->backup.series, product_series(server_))};
-    if (planned && planned->backup.resource != view_.resource)
-      say(fmt::format("Note: this is a backup of '{}', not of '{}'.\n", planned->backup.resource, view_.resource));
-    // With --yes, the files are checked while they are copied.
-    const bool is_dry = !options_.yes && !options_.backup.beside;
-    const auto sound = !planned ? planned.error() : is_dry ? check_data_of(planned->backup) : Result<void>();
-    if (!sound) return with_advice(sound.error());
-    plan_ = std::move(*planned);
-    say(fmt::format("Restore of '{}' on {}:\n{}", view_.resource, view_.self, plan_in_words(*plan_)));
-    return {};
-  }
-
-  Error with_advice(Error error) const {
-    if (error.code == Errc::corrupt)
-      error.what += fmt::format(". To begin with an older backup, name it: --from {}/NAME", folder_);
-    return error;
+    const auto planned =
+        backups_ ? show_plan(*backups_, options_.backup, view_.resource, !options_.yes) : backups_.error();
+    if (planned) plan_ = *planned;
+    return planned ? Result<void>() : planned.error();
   }
 
   void show_steps() const {
@@ -210,8 +165,7 @@ class RestoreRun {
 
   Result<void> prepare() {
     if (const auto name = places_.free_name(); !name) return name.error();
-    if (auto built = build(); !built) return with_advice(built.error());
-    lock_.reset();
+    if (auto built = build(); !built) return built;
     if (auto allowed = not_interrupted(); !allowed) return allowed;
     const auto now = read_view_();
     if (auto known = now ? check_members(*now) : now.error(); !known) return known;
@@ -240,9 +194,11 @@ class RestoreRun {
     if (auto possible = places_.check_replaceable(); !possible) return possible;
     mysql::Settings restored = server_.settings;
     restored.datadir = rebuilt_;
-    auto side = rebuild(server_, *plan_, places_.restoring(), "restore");
+    auto side = backups_->rebuild(*plan_, places_.restoring(), "restore");
     if (!side) return side.error();
-    const MysqlClient client(side->login);
+    Login login = control_login(server_);
+    login.socket = side->process.socket();
+    const MysqlClient client(login);
     if (auto adapted = adapt_accounts(client); !adapted) return adapted;
     // On new machines, the database has seen higher epochs than the cluster. MySQL marks each epoch with a GTID.
     const auto row = client.value("SELECT record FROM systole.record WHERE id = 1", tool_timeout);
@@ -256,12 +212,13 @@ class RestoreRun {
     std::vector<std::string> options = server_.options;
     options.insert(options.end(), server_.settings.additional.begin(), server_.settings.additional.end());
     if (auto arranged = mysql::arrange_copy(server_.settings, options, rebuilt_); !arranged) return arranged;
-    if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
+    if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state.list); !marked) return marked;
     // Before the identity says that the database is complete.
     if (auto flushed = mysql::flush_file_system(restored.datadir); !flushed) return flushed;
     const auto identity = mysql::give_identity(restored);
     if (!identity) return identity.error();
     journal_.identity = *identity;
+    if (const auto branched = backups_->branch(*plan_, *identity); !branched) warn(branched.error().what);
     if (*identity != mysql::no_database) return {};
     return Error{Errc::io, fmt::format("cannot write to '{}'", restored.datadir)};
   }
@@ -390,39 +347,6 @@ class RestoreRun {
     return {};
   }
 
-  // --- --beside
-
-  int run_beside() {
-    const auto alone = lock_command("beside", "'restore --beside'");
-    if (!alone) return refuse("restore", {alone.error().what});
-    if (const auto planned = plan(); !planned) return refuse("restore", {planned.error().what});
-    const InterruptMark mark;
-    const std::string home = folder_ + "/beside";
-    const auto served = serve(home);
-    const auto gone = mysql::remove_tree(home);
-    if (served && gone) return exit_code::ok;
-    complain(fmt::format("systole mysql restore: {}\n", with_advice((served ? gone : served).error()).what));
-    return exit_code::error;
-  }
-
-  Result<void> serve(const std::string& home) {
-    auto writable = rebuild(server_, *plan_, home, "beside");
-    if (!writable) return writable.error();
-    if (auto stopped = writable->stop(); !stopped) return stopped;
-    lock_.reset();
-
-    const auto side = SideServer::start(server_, mysql::database_in(home), "beside",
-                                        {"--read-only=ON", std::string(server_.traits().sealing_option)});
-    if (!side) return side.error();
-    say(
-        fmt::format("\nA read-only server has the database of that moment. In another terminal, run:\n  {} "
-                    "--local-infile=0 --socket={}\n"
-                    "Ctrl-C stops the server and deletes its files. That also happens after 24 hours.\n",
-                    program_of(server_.settings.product, mysql::Tool::client), side->login.socket));
-    for (const Time end = boot_time() + beside_timeout; !InterruptMark::is_set() && pause_for(100ms, end);) continue;
-    return {};
-  }
-
   /// A damaged manifest belongs to the database that is to be replaced.
   Result<bool> has_restored(const std::string& datadir) const {
     mysql::Settings settings = server_.settings;
@@ -446,16 +370,15 @@ class RestoreRun {
   MysqlView view_;
   const mysql::ClusterManager shared_;
   const SetupNames names_{view_.resource};
-  const OwnServer server_ = server_for_backups(view_.resource);
-  const mysql::Owner owner_{server_.settings};
+  const OwnServer server_ = server_of(view_.resource);
+  const Result<mysql::Backups> backups_ =
+      open_backups(server_, options_.backup, view_.resource, mysql::Backups::Use::read);
   const mysql::CopyPlaces places_{server_.settings};
   const std::string rebuilt_ = mysql::database_in(places_.restoring());
-  const std::string from_ = whole_path(options_.backup.folder);
+  const std::string from_ = options_.backup.folder;
   const std::string journal_path_ = fmt::format("{}/restore-{}", agents::paths_from(env_).kept, view_.resource);
-  std::string folder_;              // of all backups
-  Fd lock_;                         // on it
   std::vector<std::string> nodes_;  // that have the database
-  std::optional<RestorePlan> plan_;
+  std::optional<mysql::RestorePlan> plan_;
   RestoreJournal journal_;
   bool is_banned_ = false;   // the constraint that stops all servers exists
   bool has_banned_ = false;  // this run may have added it

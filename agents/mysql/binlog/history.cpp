@@ -29,6 +29,14 @@ History merged(const History& one, const History& other) {
   return {merged(one.list, other.list), one.set.with(other.set)};
 }
 
+void add_to_state(History& state, const History& gtid) {
+  for (const Gtid& each : gtid.list) {
+    std::erase_if(state.list, [&](const Gtid& old) { return old.domain == each.domain && old.server == each.server; });
+    state.list.push_back(each);
+  }
+  state.set = state.set.with(gtid.set);
+}
+
 bool contains(const History& have, const History& wanted) {
   return contains(have.list, wanted.list) && have.set.contains(wanted.set);
 }

@@ -32,6 +32,8 @@ std::string to_string(const History& history);
 
 History position_of(const History& history);
 History merged(const History& one, const History& other);
+/// Adds the next transaction to a state.
+void add_to_state(History& state, const History& gtid);
 bool contains(const History& have, const History& wanted);
 /// Returns how many transactions of `wanted` are not in `have`.
 std::uint64_t missing(const History& have, const History& wanted);

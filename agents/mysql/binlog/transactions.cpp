@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/crc.hpp>
 #include <optional>
 #include <utility>
 
@@ -14,19 +15,16 @@
 namespace systole::mysql {
 namespace {
 
-bool may_forge_statements(const LogEvent& event) {
+/// After 8 bytes, a table map has the names of the schema and the table, each with its length and a final zero.
+std::string mapped_table(const LogEvent& event) {
   const std::string_view body(reinterpret_cast<const char*>(event.body.data()), event.body.size());
-  if (event.type == event_query) return body.find(decoders_delimiter) != std::string_view::npos;
-  if (event.type != event_table_map) return event.type == event_query_compressed;
-  // After 8 bytes, the names of the database and the table follow, each with its length and a final zero. They are
-  // printed in a comment of one line.
-  std::size_t at = 8;
-  for (int name = 0; name < 2 && at < body.size(); ++name) {
+  std::string table;
+  for (std::size_t at = 8, name = 0; name < 2 && at < body.size(); ++name) {
     const std::size_t length = static_cast<unsigned char>(body[at]);
-    if (body.substr(at + 1, length).find('\n') != std::string_view::npos) return true;
+    table.append(name, '.').append(body.substr(at + 1, length));
     at += length + 2;
   }
-  return false;
+  return table;
 }
 
 class Splitter {
@@ -72,18 +70,20 @@ class Splitter {
   }
 
   bool begin(const LogEvent& event) {
+    const std::size_t bytes = whole_event(file_, event).size();
     begin_ = event.offset;
     is_complete_ = false;
     if (event.type == event_gtid) {
       const auto begun = gtid_of(event);
       if (!begun) return false;
-      open_ = LoggedTransaction{.gtid = GtidList{begun->gtid}, .time_s = event.time_s};
+      open_ = LoggedTransaction{.gtid = GtidList{begun->gtid}, .time_s = event.time_s, .gtid_bytes = bytes};
       is_single_ = begun->standalone;
       return true;
     }
     const auto gtid = gtid_in(event);
     if (!gtid) return false;
-    open_ = LoggedTransaction{.gtid = *gtid, .time_s = commit_time_in(event).value_or(0)};
+    open_ = LoggedTransaction{
+        .gtid = *gtid, .time_s = event.time_s, .committed_s = commit_time_in(event), .gtid_bytes = bytes};
     is_single_ = true;
     return true;
   }
@@ -93,16 +93,15 @@ class Splitter {
     if (event.type == event_query) text = statement_of(event).text;
     if (event.type == event_annotate_rows) text = {reinterpret_cast<const char*>(event.body.data()), event.body.size()};
     if (has_sums_) text.remove_suffix(std::min(text.size(), sum_bytes));
-    // MySQL's GTID event does not say whether more than one statement follows.
-    if (text == "BEGIN" || text.starts_with("XA START") ||
-        (!open_->gtid.set.empty() && text.ends_with(" START TRANSACTION")))
-      is_single_ = false;
-    else if (open_->statement.empty())
-      open_->statement = text;
+    // MySQL's GTID event does not say whether more than one statement follows. It leaves no incomplete transaction.
+    const bool opens = text == "BEGIN" || text.starts_with("XA START");
+    if (opens) is_single_ = false;
+    if (!opens && open_->statement.empty() && open_->table.empty()) open_->statement = text;
     const bool is_statement = event.type == event_query || event.type == event_query_compressed;
     is_complete_ = ends_transaction(event) || event.type == event_payload || (is_single_ && is_statement);
-    if (open_->time_s == 0) open_->time_s = event.time_s;
-    if (may_forge_statements(event)) open_->may_forge_statements = true;
+    if (event.type == event_table_map && open_->table.empty()) open_->table = mapped_table(event);
+    if (is_statement && ((is_single_ && !text.starts_with("XA ")) || text.starts_with("CREATE ")))
+      open_->is_definition = true;
     open_->bytes = file_.bytes.subspan(begin_, event.offset + whole_event(file_, event).size() - begin_);
   }
 
@@ -121,6 +120,23 @@ class Splitter {
 };
 
 }  // namespace
+
+std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s) {
+  std::string event(reinterpret_cast<const char*>(transaction.bytes.data()), transaction.gtid_bytes);
+  const auto encoded = [](std::uint64_t number) {
+    std::string bytes;
+    for (; bytes.size() < 4; number >>= 8) bytes += static_cast<char>(number);
+    return bytes;
+  };
+  const auto sum = [&] {
+    boost::crc_32_type crc;
+    crc.process_bytes(event.data(), event.size() - 4);
+    return encoded(crc.checksum());
+  };
+  const bool has_sum = event.ends_with(sum());
+  event.replace(0, 4, encoded(static_cast<std::uint64_t>(time_s)));
+  return has_sum ? event.replace(event.size() - 4, 4, sum()) : event;
+}
 
 Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) {
   return Splitter(file, take).run();

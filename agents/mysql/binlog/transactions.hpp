@@ -14,18 +14,18 @@
 
 namespace systole::mysql {
 
-inline constexpr std::string_view decoders_delimiter = "/*!*/;";
-
 struct LoggedTransaction {
   History gtid = {};
-  /// In seconds since 1970, and never after the commit. A MariaDB replica logs when the last write began.
-  std::int64_t time_s = 0;
-  std::span<const std::byte> bytes = {};  // all its events
-  std::string_view statement = {};        // the first one, if the log has its text
-  /// Whether a statement or the name of a table may contain what the vendors' decoders print between statements. The
-  /// decoded text could then have statements that the server never ran.
-  bool may_forge_statements = false;
+  std::int64_t time_s = 0;  // of its GTID event, in seconds since 1970: when its last statement began
+  std::optional<std::int64_t> committed_s = {};  // MySQL
+  std::span<const std::byte> bytes = {};         // all its events
+  std::size_t gtid_bytes = 0;                    // of the first of them
+  std::string_view statement = {};               // the first one, if the log has its text
+  std::string table = {};                        // the first whose rows it changes
+  bool is_definition = false;                    // it changes a definition or an account
 };
+/// Returns the transaction's first event with another time, which no applier uses for the data.
+std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s);
 
 struct LogHead {
   std::span<const std::byte> bytes = {};  // the magic number and the format event

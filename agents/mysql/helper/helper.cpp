@@ -9,6 +9,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/requests.hpp"
+#include "agents/mysql/helper/backup_jobs.hpp"
 #include "agents/mysql/helper/drain_service.hpp"
 #include "agents/mysql/helper/observer.hpp"
 #include "agents/mysql/helper/repair_job.hpp"
@@ -101,6 +102,7 @@ class Helper {
       keep_record_true(seen);
       jobs_.supervise(state_);
       act(seen);
+      backups_.step(seen);
       observer_.run_checks(seen, jobs_.progress(), guard_.manifest_error());
     }
     return 0;
@@ -158,6 +160,7 @@ class Helper {
     SeenServer seen = await_sample();
     if (close_if_opened(seen)) seen = observer_.sample(seen.alive, settings_.ack_timeout);
     sessions_.add_findings(seen);
+    seen.checks.backups = backups_.report();
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
     monitors_.note(seen);
     return seen;
@@ -270,6 +273,7 @@ class Helper {
   LocalPasswordPort password_port_{instance_, settings_};
   PasswordPolicy passwords_{instance_.ports(), password_port_};
   Donor donor_{call_, settings_, instance_.cluster.self()};
+  BackupJobs backups_{instance_};
 
   HelperLog log_{call_};
   MonitorService monitors_{instance_};

@@ -1,6 +1,6 @@
 # Does not connect to a server, so that programs that use it do not need the client library.
 systole_library(mysql_copy_files KIND outer
-  SOURCES client_program.cpp copy.cpp copy_places.cpp copy_stream.cpp login_relay.cpp replay.cpp
+  SOURCES copy.cpp copy_places.cpp copy_stream.cpp login_relay.cpp
   USES mysql_server tls_channel Threads::Threads)
 systole_library(mysql_jobs KIND outer
   SOURCES statement_log.cpp check_watch.cpp client_probe.cpp clone.cpp compare_process.cpp copy_channel.cpp disk_check.cpp donor.cpp joiner.cpp

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "agents/mysql/protocol/backups.hpp"
 #include "agents/mysql/protocol/clients.hpp"
 
 namespace systole::mysql {
@@ -76,6 +77,7 @@ struct CheckReport {
   Capacity capacity = {};
   ClientReport clients = {};
   DataReport data = {};
+  BackupReport backups = {};
   bool operator==(const CheckReport&) const = default;
 };
 

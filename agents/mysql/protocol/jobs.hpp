@@ -38,6 +38,8 @@ enum class Job {
   donor,        // sends a copy to another node
   proxy,        // flushes the relay log before acknowledgements pass (ADR 63)
   upgrade,      // rebuilds the tables of an older release series
+  archiver,     // appends the primary's transactions to this node's backups
+  backup,       // takes a backup, and tests it
 };
 
 class InstanceStates {
@@ -62,7 +64,7 @@ struct JobSpec {
 /// In the order of Job. The helper comes first, because it would start the others again after they were ended.
 inline constexpr std::array job_table = [] {
   using enum InstanceState;
-  return std::array<JobSpec, 10>{{
+  return std::array<JobSpec, 12>{{
       {Job::helper, "helper", {stopped, unresponsive, primary, replica, detached}},
       {Job::start, "start", {starting, reloading, stopped, unresponsive, primary, replica, detached}, {}, true},
       {Job::start_watch, "start-watch", {stopping, stopped}},
@@ -73,6 +75,8 @@ inline constexpr std::array job_table = [] {
       {Job::donor, "donor", {changing_role, reloading, unresponsive, primary, replica, detached}, 24h},
       {Job::proxy, "proxy", {starting, changing_role, reloading, stopping, unresponsive, replica, detached}},
       {Job::upgrade, "upgrade", {reloading, unresponsive, primary, replica, detached}, 24h},
+      {Job::archiver, "archiver", {changing_role, stopped, unresponsive, primary, replica, detached}},
+      {Job::backup, "backup", {unresponsive, primary, replica, detached}, 72h},
   }};
 }();
 

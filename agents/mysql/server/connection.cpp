@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 #include <mysql.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <nss.h>
 #include <openssl/crypto.h>
 #include <poll.h>
@@ -415,6 +416,35 @@ Result<void> Connection::send(const std::string& statement, Deadline deadline) {
     return Error{Errc::timeout, fmt::format("'{}' was not sent in time", opening(statement))};
   if (failed != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));
   return {};
+}
+
+/// The request (COM_BINLOG_DUMP) is {offset 4, flags 2, server_id 4, file}; each answer is a zero and an event.
+Result<void> Connection::read_log(const std::string& file, std::uint64_t offset,
+                                  const std::function<bool(std::string_view)>& take, Deadline deadline) {
+  constexpr char dont_wait = 1, with_statements = 2, artificial = 0x20;  // the last one is in the flags of an event
+  constexpr std::size_t flags_at = 18;
+  constexpr int silence_max_s = 20;
+  MYSQL* const mysql = mysql_.get();
+  const auto is_mariadb = script(
+      "USE systole; SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE', @mariadb_slave_capability "
+      "= 4; SELECT 0 /*M! + 1 */",
+      deadline.within(silence_max_s * 1s));
+  if (!is_mariadb) return Error(is_mariadb.error());
+  if (offset > UINT32_MAX) return Error{Errc::too_big, "a binary log cannot be read from beyond 4 GiB"};
+  std::string request(10, '\0');
+  for (std::size_t i = 0; i < 4; ++i) request[i] = static_cast<char>(offset >> 8 * i);
+  request[4] = is_mariadb->value() == "1" ? dont_wait | with_statements : dont_wait;
+  request += file;
+  // The library has no non-blocking form of these calls. The kernel notices if the server's machine is gone.
+  const TlsLimit limit(mysql_get_socket(mysql), deadline);
+  for (const auto& [option, value] : {std::pair{TCP_KEEPIDLE, silence_max_s / 2}, {TCP_KEEPINTVL, 1}})
+    ::setsockopt(mysql_get_socket(mysql), IPPROTO_TCP, option, &value, sizeof value);
+  if (mysql->methods->db_command(mysql, COM_BINLOG_DUMP, request.data(), request.size(), 1, nullptr) == 0)
+    for (unsigned long size = 0; (size = mysql_net_read_packet(mysql)) != packet_error && size > flags_at + 1;) {
+      const std::string_view packet(reinterpret_cast<const char*>(mysql->net.read_pos), size);
+      if ((packet[flags_at] & artificial) == 0 && !take(packet.substr(1))) return {};
+    }
+  return Error(error_of(mysql, fmt::format("reading the binary log '{}'", file)));
 }
 
 /// The library closes the socket after an error, and abandon() shuts it down.

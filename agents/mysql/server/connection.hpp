@@ -124,6 +124,11 @@ class Connection {
   Reply script(const std::string& statements, Deadline deadline);
   /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
   Result<void> send(const std::string& statement, Deadline deadline);
+  /// Reads a binary log as a replica does, but with the schema `systole` and without acknowledgements. `take` gets the
+  /// file's format event and those from `offset` on. It must return false before the file ends. Afterwards the
+  /// connection can only be closed.
+  Result<void> read_log(const std::string& file, std::uint64_t offset,
+                        const std::function<bool(std::string_view)>& take, Deadline deadline);
   /// Returns whether a query has missed its deadline, or the server has closed the connection.
   bool is_broken() const;
   /// Returns the text as an SQL string literal, including the quotes.

@@ -233,19 +233,29 @@ constexpr std::array dialects{
     Line{Phrase::refuse_if, y, any, "SET /* systole */ @systole = IF("},
     Line{Phrase::refuse_end, a, any, " THEN SIGNAL SQLSTATE '45000'; END IF;"},
     Line{Phrase::refuse_end, y, any, ", (SELECT 1 UNION SELECT 2), NULL);"},  // a subquery must have one row
-    Line{Phrase::uncopied_table, a, any,
+    Line{Phrase::outside_table, a, any,
          "SELECT NAME FROM information_schema.INNODB_SYS_TABLESPACES WHERE FILENAME LIKE '/%' AND "
          "LOCATE(@@global.datadir, FILENAME) <> 1 LIMIT 1"},
-    Line{Phrase::uncopied_table, y, any,
-         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE' "
-         "AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') AND TABLE_SCHEMA NOT IN ('mysql', 'performance_schema') "
-         "UNION SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' AND FILE_TYPE = 'TABLESPACE' "
+    Line{Phrase::outside_table, y, any,
+         "SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' AND FILE_TYPE = 'TABLESPACE' "
          "AND TABLESPACE_NAME <> 'innodb_system' LIMIT 1"},
+    Line{Phrase::uncloned_tables, a, any, ""},
+    Line{Phrase::uncloned_tables, y, any,
+         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE ENGINE IN ('MyISAM', "
+         "'ARCHIVE', 'CSV') AND TABLE_SCHEMA <> 'mysql' ORDER BY 1 LIMIT 100"},
     Line{Phrase::log_position, a, any,
-         "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT "
-         "@@global.log_bin_index, ({}), @@global.gtid_binlog_state, ''"},
+         "SELECT @@global.gtid_binlog_state AS state, '' AS purged, record FROM systole.record WHERE id = 1"},
     Line{Phrase::log_position, y, any,
-         "SELECT @@global.log_bin_index, @@global.gtid_executed, @@global.gtid_executed, @@global.gtid_purged"},
+         "SELECT @@global.gtid_executed AS state, @@global.gtid_purged AS purged, record FROM systole.record WHERE id "
+         "= 1"},
+    Line{Phrase::committed_end, a, any, "SHOW SESSION STATUS LIKE 'binlog_snapshot_%'"},
+    Line{Phrase::committed_end, y, any, "DO 0"},
+    Line{Phrase::apply_relay_log, a, any,
+         "SET GLOBAL gtid_slave_pos = '{1}'; CHANGE MASTER TO MASTER_HOST = 'none', MASTER_USE_GTID = no, "
+         "RELAY_LOG_FILE = '{0}', RELAY_LOG_POS = 4; START SLAVE SQL_THREAD"},
+    Line{Phrase::apply_relay_log, y, any,
+         "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'none', RELAY_LOG_FILE = '{0}', RELAY_LOG_POS = 4; START REPLICA "
+         "SQL_THREAD"},
     Line{Phrase::disable_on_replica, a, any, "DISABLE ON SLAVE"},
     Line{Phrase::disable_on_replica, y, any, "DISABLE ON SLAVE"},
     Line{Phrase::disable_on_replica, y, {8, 2, 0}, "DISABLE ON REPLICA"},
@@ -267,32 +277,33 @@ const Traits& traits_of(Product product) {
                                      .has_components = false,
                                      .oldest_for_setup = {10, 11, 0},
                                      .client_package = "mariadb-client",
-                                     .decoder_option = "--skip-annotate-row-events",
                                      .encrypts_log = "encrypt-binlog",
                                      .sealing_option = "--innodb-read-only=ON",  // read_only does not apply to root
                                      .trial_option = "--bootstrap",
-                                     .side_options = "",
+                                     .side_options =
+                                         "--skip-log-slave-updates --slave-parallel-threads=0 "
+                                         "--slave-max-allowed-packet=1G --sync-relay-log-info=0 --sync-frm=OFF",
                                      .logging_lines =
                                          "# Transactions that no replica received can be rolled back only from "
                                          "complete rows.\nbinlog-format = ROW\nbinlog-row-image = FULL\n",
                                      .standalone_lines = "skip-slave-start\n"};
-  static constexpr Traits of_mysql{
-      .has_gtid_sets = true,
-      .clones = true,
-      .has_extra_port = false,
-      .logs_by_default = true,
-      .counts_only_users_rows = false,
-      .has_set_persist = true,
-      .has_components = true,
-      .oldest_for_setup = oldest_mysql,
-      .client_package = "mysql-client",
-      .decoder_option = "",
-      .encrypts_log = "binlog-encryption",
-      .sealing_option = "--super-read-only=ON",
-      .trial_option = "--initialize-insecure",
-      .side_options = "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF --innodb-directories=",
-      .logging_lines = "gtid-mode = ON\nenforce-gtid-consistency = ON\n",
-      .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n"};
+  static constexpr Traits of_mysql{.has_gtid_sets = true,
+                                   .clones = true,
+                                   .has_extra_port = false,
+                                   .logs_by_default = true,
+                                   .counts_only_users_rows = false,
+                                   .has_set_persist = true,
+                                   .has_components = true,
+                                   .oldest_for_setup = oldest_mysql,
+                                   .client_package = "mysql-client",
+                                   .encrypts_log = "binlog-encryption",
+                                   .sealing_option = "--super-read-only=ON",
+                                   .trial_option = "--initialize-insecure",
+                                   .side_options =
+                                       "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF "
+                                       "--innodb-directories= --skip-log-replica-updates --replica-parallel-workers=0",
+                                   .logging_lines = "gtid-mode = ON\nenforce-gtid-consistency = ON\n",
+                                   .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n"};
   return product == Product::mysql ? of_mysql : of_mariadb;
 }
 

@@ -29,11 +29,10 @@ struct Traits {
   bool has_set_persist, has_components;
   Version oldest_for_setup;  // that `systole mysql create` and `join` accept
   std::string_view client_package;
-  std::string_view decoder_option;  // keeps the decoder of binary logs from printing statements twice; "": none
-  std::string_view encrypts_log;    // the name of that option
-  std::string_view sealing_option;  // keeps all accounts from writing
-  std::string_view trial_option;    // makes a server create an empty database and exit
-  std::string_view side_options;    // of a second server on the same machine, separated by blanks
+  std::string_view encrypts_log;                     // the name of that option
+  std::string_view sealing_option;                   // keeps all accounts from writing
+  std::string_view trial_option;                     // makes a server create an empty database and exit
+  std::string_view side_options;                     // of a second server on the same machine, separated by blanks
   std::string_view logging_lines, standalone_lines;  // of the drop-in file
 };
 const Traits& traits_of(Product product);
@@ -123,9 +122,11 @@ enum class Phrase {
   set_log_expiry,     // to {days} or {seconds}
   refuse_if,          // with a condition and refuse_end, a part of init_connect that refuses a login
   refuse_end,
-  uncopied_table,      // selects a table that a physical copy would lack or share with the server
-  log_position,        // selects the index of the binary logs, and what is committed, logged and purged; {} is
-                       // snapshot_position
+  outside_table,       // selects a table that a physical copy would share with the server
+  uncloned_tables,     // selects those that it has without their rows
+  log_position,        // selects `state` and `purged` of the binary log, and the primary `record`
+  committed_end,       // selects the log's file and offset after the last complete commit; no rows: `state` ends there
+  apply_relay_log,     // has a server at the position {1} apply the file {0}
   disable_on_replica,  // of ALTER EVENT
   last = disable_on_replica,
 };

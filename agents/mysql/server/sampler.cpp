@@ -59,7 +59,9 @@ std::string helper_columns(const Dialect& dialect, unsigned long holder) {
       "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
       "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
       "MAX(ID = {}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
-      "GROUP_CONCAT(IF(COMMAND = 'Binlog Dump', CONCAT_WS(' ', ID, HOST, USER), NULL) SEPARATOR '/') AS readers, "
+      // An archiver never acknowledges, and is known by its schema; see Connection::read_log().
+      "GROUP_CONCAT(IF(COMMAND = 'Binlog Dump' AND NOT DB <=> 'systole', CONCAT_WS(' ', ID, HOST, USER), NULL) "
+      "SEPARATOR '/') AS readers, "
       "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
       "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "

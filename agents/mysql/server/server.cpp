@@ -136,6 +136,19 @@ Result<sql::Connection> open_with_retries(const Settings& settings, const sql::A
 
 }  // namespace
 
+Result<History> state_at(sql::Connection& connection, const Coordinates& place, Deadline deadline) {
+  const auto row =
+      connection.query(fmt::format("SELECT IFNULL(BINLOG_GTID_POS({}, {}), '?'), @@global.gtid_binlog_state AS known",
+                                   connection.quoted(place.file), place.position),
+                       deadline);
+  if (!row) return Error(row.error());
+  const auto position = parse_gtids(row->value()), known = parse_gtids(row->text(0, "known"));
+  if (position && known) return History(state_up_to(position_of(*position), *known));
+  return Error{Errc::not_found,
+               fmt::format("the server does not know which transactions come before {} of its binary log {}",
+                           place.position, place.file)};
+}
+
 Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline deadline, bool retries) {
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused

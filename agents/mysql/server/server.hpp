@@ -21,6 +21,9 @@ Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline);
 /// `version` serves to deceive applications.
 Result<Version> running_version(sql::Connection& connection, Deadline deadline);
 
+/// MariaDB: returns the gtid_binlog_state that belongs to a place in the connected server's binary log.
+Result<History> state_at(sql::Connection& connection, const Coordinates& place, Deadline deadline);
+
 /// What a sample reads beside the Variables. Those need no privilege, so each caller asks only for what its account may
 /// read.
 struct SampleScope {

@@ -265,6 +265,21 @@ std::vector<Param> return_params() {
                 "node can use the same port. 0: any free port. MySQL does not use it.",
        .least = 0,
        .greatest = 65535},
+      {.name = "backup_to",
+       .brief = "Directory for backups",
+       .about = "Each node keeps a daily backup and an archive of all transactions there, and tests them. 'none' says "
+                "that no backups are wanted."},
+      {.name = "backup_at",
+       .fallback = "03:00",
+       .brief = "Time of the daily backup",
+       .about = "HH:MM, in each node's local time."},
+      {.name = "backup_keep",
+       .type = ParamType::integer,
+       .fallback = "7",
+       .brief = "Days for which backups are kept",
+       .about = "Any moment of this many days can be restored.",
+       .least = 1,
+       .greatest = 3660},
   };
 }
 
@@ -499,7 +514,16 @@ Settings settings_from(const agents::Values& values) {
   settings.failover_time_max = values.time("max_failover_time");
   settings.enable_creation = values.flag("enable_creation");
   settings.evict_outdated = values.flag("evict_outdated_slaves");
+  settings.backup = {.folder = values.text("backup_to").starts_with('/') ? values.text("backup_to") : "",
+                     .minute = parse_time_of_day(values.text("backup_at")).value_or(BackupSettings().minute),
+                     .keep_days = static_cast<unsigned>(values.number("backup_keep"))};
   return settings;
+}
+
+std::optional<int> parse_time_of_day(std::string_view text) {
+  if (text.size() != 5 || text[2] != ':') return std::nullopt;
+  const auto hour = parse_int<unsigned>(text.substr(0, 2)), minute = parse_int<unsigned>(text.substr(3));
+  return hour && minute && *hour < 24 && *minute < 60 ? std::optional<int>(*hour * 60 + *minute) : std::nullopt;
 }
 
 Settings settings_of(const agents::Call& call) {

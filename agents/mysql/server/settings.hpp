@@ -24,6 +24,14 @@ const agents::About& about_mysql();
 /// The reloadable parameters that take effect only when the server is launched.
 inline constexpr std::array launch_parameter_names{"log", "unit", "additional_parameters"};
 
+struct BackupSettings {
+  std::string folder = {};  // "": no backups are taken
+  int minute = 180;         // of the day, in local time
+  unsigned keep_days = 7;
+};
+/// Returns the minute of the day for "HH:MM".
+std::optional<int> parse_time_of_day(std::string_view text);
+
 struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;
   Product product = Product::mariadb;  // by the real name of the binary, which is mariadbd in each MariaDB
@@ -59,6 +67,7 @@ struct Settings {
   std::string unit = {};                        // see unit.hpp; "": none
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
   std::string launch_parameters = {};           // a digest of their values, which may contain secrets
+  BackupSettings backup = {};
 
   const Traits& traits() const { return traits_of(product); }
   ServerPlace place() const { return {.binary = binary, .datadir = datadir, .pid_file = pid, .user = user}; }

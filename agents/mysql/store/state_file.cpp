@@ -12,6 +12,7 @@
 
 #include "agents/kit/shared_file.hpp"
 #include "agents/mysql/protocol/errors.hpp"
+#include "agents/mysql/store/backup_json.hpp"
 #include "common/base/handles.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -56,8 +57,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(LastKnown, readable, published, 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Layout, source, options)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeState::SeenMember, member_s, fenced)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RememberedClients, bypassing, address, shut_out)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BackupState, report, is_fault_certain, archived_s, retry_s)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, repairs, last_known, layout, members, comparison,
-                                                failure, port_is_closed, clients)
+                                                failure, port_is_closed, clients, backups)
 
 std::string to_text(const State& state) {
   nlohmann::json all = state;

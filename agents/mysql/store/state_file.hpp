@@ -47,6 +47,14 @@ struct RememberedClients {
   bool operator==(const RememberedClients&) const = default;
 };
 
+/// Times are in seconds since boot.
+struct BackupState {
+  BackupReport report = {};       // its archive_fault is that of the last run
+  bool is_fault_certain = false;  // otherwise it may pass, as after a failover
+  std::int64_t archived_s = 0;    // the last successful run
+  std::int64_t retry_s = 0;       // no backup begins before
+};
+
 struct State {
   HelperState helper = {};
   Repairs repairs = {};
@@ -57,6 +65,7 @@ struct State {
   std::string failure = {};     // of a start or a promotion that has continued in the background
   bool port_is_closed = false;  // to clients, as another node has last found it
   RememberedClients clients = {};
+  BackupState backups = {};
 };
 std::string to_text(const State& state);
 /// Returns an empty state if the text is damaged or of another version.

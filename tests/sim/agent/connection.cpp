@@ -129,6 +129,11 @@ Result<void> Connection::send(const std::string& statement, Deadline) {
   return {};
 }
 
+Result<void> Connection::read_log(const std::string&, std::uint64_t, const std::function<bool(std::string_view)>&,
+                                  Deadline) {
+  return Error{Errc::invalid, "backups are not simulated"};
+}
+
 bool Connection::is_broken() const {
   return mysql_->is_broken();
 }

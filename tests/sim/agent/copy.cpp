@@ -99,6 +99,10 @@ Result<Coordinates> place_of_backup(const Settings&, const std::string&) {
   return Coordinates{"mysql-bin.000001", current->machine().copies.rbegin()->second.log.size()};
 }
 
+Result<void> copy_locally(const Settings&, const std::string&, const std::string&, Time) {
+  return Error{Errc::invalid, "backups are not simulated"};
+}
+
 Result<void> prepare_copy(const Settings&, const std::string&, Time deadline) {
   return current->perform(sim_database::Process::Port::host, "mariadb-backup --prepare", deadline, [] {});
 }

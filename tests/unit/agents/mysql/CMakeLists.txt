@@ -9,3 +9,4 @@ systole_test(mysql_settings_test SOURCES settings_test.cpp tls_test.cpp same_dat
 systole_test(mysql_record_test SOURCES connection_test.cpp cluster_manager_test.cpp stores_test.cpp USES mysql_store mysql_server mysql_sql)
 systole_test(mysql_durability_test SOURCES durability_test.cpp disk_check_test.cpp USES agent_mysql)
 systole_test(mysql_checks_test SOURCES checks_test.cpp USES agent_mysql)
+systole_test(mysql_backup_test SOURCES backup_test.cpp USES mysql_backup)

@@ -345,16 +345,6 @@ TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
             "[client]\nprotocol=socket\nsocket=\"/run/s\"\nuser=\"a\"\npassword=\"x\\\"#\\\\\"\n");
 }
 
-TEST(ClientProgram, has_neither_roots_rights_nor_its_environment) {
-  ::setenv("SECRET_OF_ROOT", "yes", 1);
-  const auto program = mysql::ClientProgram::prepare({.server_user = "nobody"});
-  ::unsetenv("SECRET_OF_ROOT");
-  ASSERT_TRUE(program) << program.error().what;
-  EXPECT_NE(program->command.as ? program->command.as->user : ::geteuid(), 0U);
-  EXPECT_FALSE(systole::has(program->command.environment, "SECRET_OF_ROOT=yes"));
-  EXPECT_TRUE(systole::has(program->command.argv, "--local-infile=0"));
-}
-
 TEST(MysqlClient, a_literal_escapes_quotes_and_backslashes) {
   EXPECT_EQ(sql_literal("a'b\\"), "'a''b\\\\'");
 }

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Continues the archive of transactions. It reads the primary's binary log over the network and follows GTIDs, so it
+// depends neither on this node's server nor on its role. It runs as the owner of the backups.
+#pragma once
+
+#include <functional>
+
+#include "agents/mysql/backup/store.hpp"
+#include "agents/mysql/protocol/facts.hpp"
+#include "agents/mysql/protocol/record.hpp"
+#include "agents/mysql/server/connection.hpp"
+
+namespace systole::mysql {
+
+/// The binary log of a running server, without the transactions that still wait for a replica.
+struct ServerLog {
+  std::string host = {};
+  std::uint64_t epoch = 0;              // of the primary record in its data
+  History state = {}, purged = {};      // MariaDB's state may be ahead of the files
+  std::vector<Coordinates> files = {};  // with their ends, oldest first
+  TimeSpan asked = {};
+  /// Returns the state at the end of the files.
+  std::function<Result<History>()> committed = {};
+  /// Passes on the file's format event, and its events from this place on, until the function returns false.
+  std::function<Result<void>(const Coordinates&, const std::function<bool(std::string_view)>&)> read = {};
+};
+using Connector = std::function<Result<sql::Connection>()>;
+Result<ServerLog> ask_server_log(const std::string& host, const Connector& connect);
+
+using LogSource = std::function<Result<ServerLog>()>;
+/// Appends what the primary has committed, and asks the other servers for what is no longer in its log. If none has
+/// that, or the database has another history now, a new timeline begins. Returns the present one.
+Result<Timeline> continue_archive(const std::string& folder, const Record& record, const LogSource& primary,
+                                  const std::vector<LogSource>& others);
+
+/// Notes the server's position shortly before each full second, until that fails. MariaDB logs only when a statement
+/// began, by a clock that any client can set. From these notes, each archived GTID event gets the time of its commit.
+Error watch_commits(const std::string& folder, const Connector& connect);
+
+}  // namespace systole::mysql

@@ -1,0 +1,473 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/backup/backups.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <ctime>
+
+#include "agents/mysql/backup/encoding.hpp"
+#include "agents/mysql/jobs/copy.hpp"
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/protocol/errors.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/paths.hpp"
+#include "agents/mysql/server/server_config.hpp"
+#include "common/base/lock_file.hpp"
+#include "common/base/text.hpp"
+#include "common/os/interrupt.hpp"
+
+namespace systole::mysql {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RestorePlan, backup, skipped, transactions, log_bytes, state, last, left_out, notes)
+
+namespace {
+
+constexpr const char* backup_user = "systole-backup";
+constexpr Duration question_timeout = 15s, catch_up_timeout = 1h, backup_timeout = 24h;
+constexpr int passed_fd = STDIN_FILENO;
+
+/// Runs `work` in a process of this user, which gets no other descriptor than `file`, as passed_fd. Returns CBOR.
+Result<std::string> run_as(const ProcessUser& user, const std::function<nlohmann::json()>& work, const Fd& file) {
+  const Fd answer(::memfd_create("answer", MFD_CLOEXEC)), null(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  const pid_t parent = ::getpid(), child = answer && null ? ::fork() : -1;
+  if (child < 0) return errno_error("cannot start a process");
+  if (child == 0) {
+    ::dup2((file ? file : null).get(), passed_fd);
+    ::dup2(answer.get(), STDOUT_FILENO);
+    ::dup2(null.get(), STDERR_FILENO);
+    ::close_range(STDERR_FILENO + 1, ~0U, 0);
+    ::signal(SIGPIPE, SIG_IGN);
+    if (::setsid() < 0 || !become_user(user) || ::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || ::getppid() != parent)
+      ::_exit(1);
+    const auto bytes = nlohmann::json::to_cbor(work());
+    ::_exit(write_all(STDOUT_FILENO, "", chars_of(std::as_bytes(std::span(bytes)))) ? 0 : 1);
+  }
+  int status = 0;
+  for (const Deadline end = Deadline::in(backup_timeout); ::waitpid(child, &status, WNOHANG) == 0;
+       pause_for(20ms, never))
+    if (InterruptMark::is_set() || end.over() || (identify(child) && is_suspended(*identify(child))))
+      ::kill(child, SIGKILL);
+  if (InterruptMark::is_set()) return Error{errc::interrupted, "interrupted"};
+  if (status == 0) return read_file(fmt::format("/proc/self/fd/{}", answer.get()), 256 << 20);
+  return Error{Errc::io, fmt::format("a process of '{}' has exited with {}", backup_user, exit_code_of_status(status))};
+}
+
+template <class Work, class Value = typename std::invoke_result_t<Work>::value_type>
+Result<Value> as_user(const ProcessUser& user, const Work& work, const Fd& file = {}) try {
+  const auto encoded = [&]() noexcept -> nlohmann::json {
+    const auto result = work();
+    if (!result) return {{"code", result.error().code}, {"what", result.error().what}};
+    if constexpr (!std::is_void_v<Value>) return {{"value", *result}};
+    return nlohmann::json::object();
+  };
+  const Result<std::string> bytes = run_as(user, encoded, file);
+  if (!bytes) return bytes.error();
+  const nlohmann::json answer = nlohmann::json::from_cbor(*bytes);
+  if (answer.contains("code")) return Error{answer.at("code"), without_controls(answer.at("what").get<std::string>())};
+  if constexpr (!std::is_void_v<Value>) return answer.at("value").get<Value>();
+  return {};
+} catch (const std::exception&) {
+  return Error{Errc::protocol, fmt::format("a process of '{}' has given an invalid answer", backup_user)};
+}
+
+/// Passes all that can be read from the descriptor to `take`, until that returns false.
+Result<void> read_blocks(int from, const std::function<bool(std::string_view)>& take) {
+  for (std::string block(1 << 20, '\0');;) {
+    const ssize_t got = ::read(from, block.data(), block.size());
+    if (got < 0) return errno_error("cannot read the backup");
+    if (got == 0 || !take({block.data(), static_cast<std::size_t>(got)})) return {};
+  }
+}
+
+Result<Backup> store_data(Backup backup) {
+  if (const auto made = renew_folder(backup.path); !made) return made.error();
+  FileWriter writer(backup.path + "/data.tar");
+  const auto read = read_blocks(passed_fd, [&](std::string_view block) {
+    backup.bytes += block.size();
+    return writer.add(block);
+  });
+  const auto digest = read ? writer.finish() : read.error();
+  if (!digest) return digest.error();
+  backup.digest = *digest;
+  return backup;
+}
+
+/// It reads to the end even if the receiver has failed, because damage may be the cause. The receiver reports the rest.
+Result<Backup> send_data(const Backup& backup) {
+  const std::string path = backup.path + "/data.tar";
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return errno_error(fmt::format("cannot open '{}'", path));
+  Digest digest;
+  const auto read = read_blocks(file.get(), [&](std::string_view block) {
+    digest.add(block);
+    static_cast<void>(write_all(passed_fd, path, block));
+    return true;
+  });
+  if (!read) return read.error();
+  return digest.finish() == backup.digest ? Result<Backup>(backup) : damaged_file(path);
+}
+
+/// Returns the product and its release series, or why this server cannot be backed up.
+Result<std::string> check_installation(const Settings& settings) {
+  const Environment env = process_environment();
+  const auto options = configured_options(settings, env, Deadline::in(question_timeout));
+  const auto whole = options ? check_self_contained(settings.datadir, *options) : options.error();
+  const auto dialect = whole ? ask_program(settings, env, Deadline::in(question_timeout)) : whole.error();
+  if (!dialect) return dialect.error();
+  if (is_switched_on(*options, settings.traits().encrypts_log))
+    return Error{Errc::refused, "the server encrypts its binary log, and the archive would not be encrypted"};
+  return fmt::format("{} {}", to_string(dialect->product()), series_of(dialect->version()));
+}
+
+}  // namespace
+
+Result<Backups> Backups::open(const Settings& settings, const std::string& resource, const std::string& node, Use use,
+                              Progress progress) {
+  Settings keeper = settings;
+  keeper.user = keeper.group = backup_user;
+  const auto owner = Owner(keeper).user(), server = Owner(settings).user();
+  if (!owner || !server) return (owner ? server : owner).error();
+  const auto series = check_installation(settings);
+  if (!series) return series.error();
+  Backups made;
+  made.settings_ = settings;
+  made.resource_ = resource;
+  made.series_ = *series;
+  made.owner_ = *owner;
+  made.progress_ = std::move(progress);
+
+  std::string top = settings.backup.folder;
+  while (top.size() > 1 && top.ends_with('/')) top.pop_back();
+  if (use == Use::read && last_part(folder_of(top)).starts_with("timeline-"))
+    top = folder_of(folder_of(made.first_ = top));
+  const std::string name = resource + "-" + safe_id(node);
+  made.folder_ = use == Use::write || is_folder(top + "/" + name) ? top + "/" + name : top;
+  made.is_own_ = last_part(made.folder_) == name;
+  if (const auto mounted = check_mounted(top); !mounted) return mounted.error();
+  const auto trusted = agents::open_trusted_folder(folder_of(made.folder_), *server);
+  if (!trusted && trusted.error().code == Errc::permission)
+    return Error{Errc::permission, fmt::format("the user '{}' could change the backups in '{}': only root may be able "
+                                               "to write to that directory, and to those above it",
+                                               settings.user, top)};
+  if (struct stat about{}; use == Use::read) {
+    if (::stat(made.folder_.c_str(), &about) != 0) return errno_error(fmt::format("cannot open '{}'", made.folder_));
+    if (about.st_uid == owner->user) return trusted ? Result<Backups>(made) : trusted.error();
+    return Error{
+        Errc::permission,
+        fmt::format(
+            "'{0}' is not a node's folder that belongs to {1}: name one such as '{2}', and run 'chown -R {1}:' on it",
+            made.folder_, backup_user, name)};
+  }
+  if (const auto provided = Owner(keeper).provide_folder(made.folder_, 0700); !provided) return provided.error();
+  for (const ProcessUser& user : {*owner, *server})
+    if (const auto rights = agents::Rights::of(user); ::eaccess(top.c_str(), X_OK) != 0)
+      return Error{Errc::permission, fmt::format("only root can reach '{}': run 'chmod o+x' on it and on the "
+                                                 "directories above it",
+                                                 top)};
+  return made;
+}
+
+Result<std::map<std::string, Connector>> Backups::servers(const agents::Attributes& attributes) const {
+  const Time deadline = boot_time() + question_timeout;
+  const auto learned = settings_.peers.learn(attributes, deadline);
+  const auto offers = learned ? settings_.peers.offers(attributes, deadline) : learned.error();
+  if (!offers) return offers.error();
+  std::map<std::string, Connector> all;
+  for (const auto& [node, offer] : *offers) {
+    const sql::Endpoint endpoint = settings_.peer(offer.host, settings_.peer_port());
+    std::vector<std::pair<std::string sql::Tls::*, std::string>> files;  // only the server's user may read them
+    for (const auto field : {&sql::Tls::ca, &sql::Tls::cert, &sql::Tls::key}) {
+      if ((endpoint.tls.*field).empty()) continue;
+      const auto text = Owner(settings_).read_file(endpoint.tls.*field);
+      if (!text) return text.error();
+      files.emplace_back(field, *text);
+    }
+    all[node] = [files, endpoint, account = settings_.replication]() -> Result<sql::Connection> {
+      sql::Endpoint own = endpoint;
+      std::vector<SecretText> secrets;
+      for (const auto& [field, text] : files) {
+        auto secret = SecretText::of(text);
+        if (!secret) return secret.error();
+        own.tls.*field = secrets.emplace_back(std::move(*secret)).path();
+      }
+      return sql::Connection::open(own, account, Deadline::in(question_timeout));
+    };
+  }
+  return all;
+}
+
+Result<Timeline> Backups::archive(const Record& record, const agents::Attributes& attributes) const {
+  if (!is_own_) return Error{Errc::refused, "these are the backups of another node"};
+  const auto all = servers(attributes);
+  if (!all) return all.error();
+  if (!all->contains(record.primary)) return Error{Errc::not_connected, "no primary runs"};
+  LogSource primary;
+  std::vector<LogSource> others;
+  for (const auto& each : *all)
+    (each.first == record.primary ? primary : others.emplace_back()) = [&each] {
+      return ask_server_log(each.first, each.second);
+    };
+  return as_user(owner_, [&] { return continue_archive(folder_, record, primary, others); });
+}
+
+/// Returns when the time of day for backups has last come.
+std::int64_t Backups::due_s() const {
+  const std::time_t now = std::time(nullptr);
+  for (int days = 0;; ++days) {
+    std::tm day{};
+    ::localtime_r(&now, &day);
+    day.tm_mday -= days;
+    day.tm_hour = settings_.backup.minute / 60;
+    day.tm_min = settings_.backup.minute % 60;
+    day.tm_sec = 0;
+    day.tm_isdst = -1;
+    if (const std::time_t due = std::mktime(&day); due <= now) return due;
+  }
+}
+
+Result<BackupReport> Backups::survey() const {
+  return as_user(owner_, [&]() -> Result<BackupReport> {
+    auto all = read_timelines(folder_);
+    const auto removed = all ? remove_expired(*all, settings_.backup.keep_days, std::time(nullptr)) : all.error();
+    if (all = read_timelines(folder_); !all) return all.error();
+    BackupReport report = summary_of(*all, series_, due_s());
+    if (!all->empty() && !report.is_due) report.is_due = all->back().backups.back().tested_s == 0;
+    if (const auto room = room_in(folder_)) report.room_bytes = *room;
+    if (!removed) report.damage = removed.error().what;
+    return report;
+  });
+}
+
+Result<void> Backups::back_up(bool only_if_due, const std::function<Result<Timeline>()>& catch_up) const {
+  const auto alone = LockFile::take(fmt::format("/run/systole-mysql-backup-{}.lock", resource_));
+  if (!alone) return alone.error();
+  const std::string workspace = folder_ + ".work";
+  const auto clean = [&] {
+    const auto gone = remove_tree(workspace);
+    return gone ? as_user(owner_, [&] { return remove_tree(folder_ + "/incoming"); }) : gone;
+  };
+  const auto is_due = as_user(owner_, [&]() -> Result<bool> {
+    const auto all = read_timelines(folder_);
+    return all ? Result<bool>(all->empty() || summary_of(*all, series_, due_s()).is_due) : all.error();
+  });
+  auto done = is_due ? clean() : is_due.error();
+  if (done && (*is_due || !only_if_due)) done = take(catch_up, workspace);
+  if (!done && done.error().code == Errc::corrupt) done = Error{Errc::io, done.error().what};
+  if (done) done = prove(workspace);
+  const auto gone = clean();
+  return done ? gone : done;
+}
+
+Result<Backup> Backups::copy_database(const Timeline& timeline, const std::string& workspace) const {
+  const Deadline deadline = Deadline::in(backup_timeout);
+  auto server = LocalServer::connect(settings_, deadline.within(question_timeout));
+  if (!server) return server.error();
+  // The copy must not be older than the logs that follow it.
+  for (const Time end = boot_time() + catch_up_timeout;;) {
+    const auto applied = server->applied(deadline.within(question_timeout));
+    if (!applied) return applied.error();
+    if (contains(*applied, position_of(timeline.state))) break;
+    if (!pause_for(100ms, end)) return Error{Errc::timeout, "this node's server does not catch up with the primary"};
+  }
+  // A server on the copy would open the files of such a table, which the running server is using.
+  const auto table = server->ask(std::string(server->dialect()[Phrase::outside_table]), deadline);
+  if (!table) return Error(table.error());
+  if (!table->rows.empty()) return Error{Errc::refused, table->value() + " is outside of the datadir"};
+  const auto bytes = size_of_database(settings_);
+  if (const auto room = bytes ? room_in(folder_of(folder_), 2 * *bytes) : bytes; !room) return room.error();
+
+  const auto clone = [&](const std::string& folder) {
+    return server->run("CLONE LOCAL DATA DIRECTORY = " + server->quoted(folder), deadline);
+  };
+  const auto copy = [&](const std::string& folder) {
+    const std::string scratch = "/run/systole-mysql-backup-" + resource_;
+    const auto gone = remove_tree(scratch);
+    return gone ? copy_locally(settings_, folder, scratch, deadline.at()) : gone;
+  };
+  const auto locate = [&](const Coordinates& place) -> Result<CopyPosition> {
+    server = LocalServer::connect(settings_, deadline.within(question_timeout));  // hours may have passed
+    const auto state = server ? state_at(server->connection(), place, deadline) : server.error();
+    return state ? Result<CopyPosition>(CopyPosition{position_of(state->list), state->list}) : state.error();
+  };
+  const auto copied = make_copy(settings_, workspace, {clone, copy, locate}, deadline);
+  if (!copied) return copied.error();
+  return Backup{.path = folder_ + "/incoming",
+                .series = series_,
+                .time_s = std::time(nullptr),
+                .state = copied->state,
+                .first_log = timeline.last_log + 1};
+}
+
+Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, const std::string& workspace) const {
+  const Deadline deadline = Deadline::in(backup_timeout);
+  progress_("copying the database");
+  const auto before = catch_up();
+  auto backup = before ? copy_database(*before, workspace) : before.error();
+  if (!backup) return backup.error();
+
+  // The copy forgets which server it came from.
+  Settings copy = settings_;
+  copy.datadir = database_in(workspace);
+  auto side = SideServer::start(settings_, copy.datadir, "backup-" + resource_);
+  if (auto done = side ? side->session.run(Phrase::forget_replication, deadline) : side.error(); !done) return done;
+  if (settings_.traits().clones) {
+    const auto state = side->session.applied(deadline);
+    const auto emptied = side->session.ask(std::string(side->session.dialect()[Phrase::uncloned_tables]), deadline);
+    if (!state || !emptied) return state ? Error(emptied.error()) : state.error();
+    backup->state = *state;
+    for (const auto& row : emptied->rows) backup->emptied.push_back(without_controls(row.at(0).value_or("")));
+  }
+  auto done = side->stop();
+  if (done) done = remove_marks(copy);
+  if (done) done = run_tar(copy.datadir, *backup, true);
+  const auto after = done ? catch_up() : done.error();
+  if (!after) return after.error();
+  if (after->path != before->path || diverged(position_of(backup->state), after->state))
+    return Error{Errc::refused, "the copy has transactions that the archive lacks"};
+  const auto path = as_user(owner_, [&] {
+    const auto written = write_manifest(*backup);
+    return written ? publish_folder(backup->path, after->path, "backup") : written.error();
+  });
+  if (!path) return path.error();
+  progress_(fmt::format("the backup '{}' is complete: {} as of {}", *path, size_in_words(backup->bytes),
+                        time_in_words(backup->time_s)));
+  return {};
+}
+
+Result<void> Backups::prove(const std::string& workspace) const {
+  ::setpriority(PRIO_PROCESS, 0, 19);  // that of the disk follows from it
+  auto all = as_user(owner_, [&]() -> Result<std::vector<Backup>> {
+    const auto timelines = read_timelines(folder_);
+    if (!timelines) return timelines.error();
+    return timelines->empty() ? std::vector<Backup>() : timelines->back().backups;
+  });
+  if (!all) return all.error();
+  std::erase_if(*all, [&](const Backup& each) { return each.series != series_; });
+  if (all->empty() || all->back().tested_s != 0) return {};
+  Backup& newest = all->back();
+  auto equal = compare(all->rbegin()[all->size() > 1 ? 1 : 0], newest, workspace);
+  if (!equal) equal = Error{equal.error().code, "the test restore has failed: " + equal.error().what};
+  if (!equal && equal.error().code != Errc::corrupt) return equal;
+  newest.tested_s = std::time(nullptr);
+  if (!equal) newest.failure = equal.error().what;
+  const auto written = as_user(owner_, [&] { return write_manifest(newest); });
+  if (equal) progress_(fmt::format("the test restore has succeeded, and took {} s", newest.restore_s));
+  return written ? equal : written;
+}
+
+Result<void> Backups::compare(const Backup& previous, Backup& newest, const std::string& workspace) const {
+  const auto restore = [&](const Backup& from) {
+    const Time begin = boot_time();
+    const RestoreTarget target{.up_to = position_of(newest.state)};
+    const auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
+    auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_) : planned.error();
+    newest.restore_s = (boot_time() - begin) / 1s + 1;
+    return side ? side->checksums(settings_) : side.error();
+  };
+  auto expected = restore(newest);
+  auto found = expected && &previous != &newest ? restore(previous) : expected;
+  if (!found) return found.error();
+  std::vector<std::string> names;
+  for (const auto& [name, sum] : *found) expected->try_emplace(name);
+  for (const auto& [name, sum] : *expected) {
+    const auto is_it = [&its = name](const std::string& table) { return its == "the rows of " + table; };
+    if (std::ranges::any_of(newest.emptied, is_it) || std::ranges::any_of(previous.emptied, is_it)) continue;
+    if ((*found)[name] != sum && names.size() < 5) names.push_back(without_controls(name));
+  }
+  if (names.empty()) return {};
+  return Error{Errc::corrupt, fmt::format("the backup of {} and its archive differ from the next backup in {}",
+                                          time_in_words(previous.time_s), join(names, ", "))};
+}
+
+/// The server's user gets only a pipe, and never a file of the backup.
+Result<void> Backups::run_tar(const std::string& datadir, Backup& backup, bool packs) const {
+  const auto user = Owner(settings_).user();
+  auto pipe = user ? make_pipe() : user.error();
+  if (!pipe) return pipe.error();
+  ::fcntl(pipe->read.get(), F_SETPIPE_SZ, 1 << 20);
+  Fd &its = packs ? pipe->write : pipe->read, &ours = packs ? pipe->read : pipe->write;
+  const Fd messages(::memfd_create("messages", MFD_CLOEXEC));
+  Command command{
+      .argv = {"tar", packs ? "-cf-" : "-xf-", "-b1024", "-C", datadir}, .environment = {"LC_ALL=C"}, .as = *user};
+  if (packs) command.argv.insert(command.argv.end(), {"--exclude=./auto.cnf", "--exclude=./systole-restore.*", "."});
+  Child tar;
+  if (auto begun = tar.begin(command, {its.get(), its.get(), messages.get()}); !begun) return begun;
+  its.reset();
+  const auto passed = as_user(
+      owner_, [&] { return packs ? store_data(backup) : send_data(backup); }, ours);
+  if (!passed) return passed.error();
+  ours.reset();
+  backup = *passed;
+  if (tar.ended_by(boot_time() + catch_up_timeout) && tar.reap() == 0) return {};
+  const auto said = read_file(fmt::format("/proc/self/fd/{}", messages.get()));
+  return Error{Errc::io, "tar has failed: " + without_controls(utf8_prefix(said ? *said : "", 200))};
+}
+
+Result<std::string> Backups::list() const {
+  return as_user(owner_, [&] { return list_archive(folder_); });
+}
+
+Result<RestorePlan> Backups::plan(const RestoreTarget& target, bool reads_data) const {
+  const auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, first_); });
+  if (!planned) return planned;
+  if (planned->backup.series != series_)
+    return Error{Errc::refused, fmt::format("'{}' is a backup of {}, but this node has {}: install the same series",
+                                            planned->backup.path, planned->backup.series, series_)};
+  const auto sound = reads_data ? as_user(owner_, [&] { return send_data(planned->backup); }) : planned->backup;
+  return sound ? planned : sound.error();
+}
+
+Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& workspace,
+                                    const std::string& purpose) const {
+  const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
+    if (InterruptMark::is_set()) return Error{errc::interrupted, "interrupted"};
+    if (!workspace.starts_with(folder_)) return check_room(needed, workspace);  // a real restore may use the reserve
+    const auto room = room_in(workspace, needed);
+    return room ? Result<void>() : room.error();
+  };
+  progress_(fmt::format("restoring the backup of {} ({}) and {}", time_in_words(plan.backup.time_s),
+                        size_in_words(plan.backup.bytes), plural(plan.transactions, "transaction")));
+  const std::string datadir = database_in(workspace), log = fmt::format("{}/{}", datadir, SideServer::relay_log);
+  Backup backup = plan.backup;
+  auto done = create_workspace(settings_, workspace);
+  if (done) done = may_continue(backup.bytes + plan.log_bytes);
+  if (done) done = run_tar(datadir, backup, false);
+  if (!done) return done.error();
+  if (plan.transactions == 0) return SideServer::start(settings_, datadir, purpose);
+
+  Fd file;
+  if (const auto rights = Owner(settings_).rights()) {
+    done = write_file(fmt::format("{}/{}", datadir, SideServer::relay_index), "./" + last_part(log) + "\n");
+    file.reset(::open(log.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  }
+  const auto write_log = [&] {
+    FileWriter writer(log, Fd(passed_fd));
+    return write_planned_log(plan, writer);
+  };
+  if (done) done = file ? as_user(owner_, write_log, file) : errno_error(fmt::format("cannot create '{}'", log));
+  file.reset();
+  const auto options = words(backup.emptied.empty() ? "" : "--replica-exec-mode=IDEMPOTENT");
+  auto side = done ? SideServer::start(settings_, datadir, purpose, options) : done.error();
+  if (!side) return side;
+  const auto applied =
+      side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });
+  if (!applied) return applied.error();
+  if (applied->refusal.empty()) return side;
+  const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, applied->refusal); });
+  return Error{Errc::corrupt, without_controls(named ? *named : applied->refusal)};
+}
+
+Result<void> Backups::branch(const RestorePlan& plan, const std::string& identity) const {
+  return is_own_ ? as_user(owner_, [&] { return branch_timeline(plan, identity); }) : Result<void>();
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The fields of the manifests, and of what the owner of the backups tells its parent process.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "agents/mysql/backup/store.hpp"
+#include "agents/mysql/store/backup_json.hpp"
+
+namespace systole::mysql {
+
+inline void to_json(nlohmann::json& json, const History& history) {
+  json = to_string(history);
+}
+/// Throws, like the generated functions.
+inline void from_json(const nlohmann::json& json, History& history) {
+  history = parse_history(json.get<std::string>()).value();
+}
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Backup, path, series, time_s, state, first_log, bytes, digest, emptied, tested_s,
+                                   restore_s, failure)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Timeline, path, rewinds, span, state, last_log, cause, untimed, host, file, offset)
+
+}  // namespace systole::mysql

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/backup/side_server.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/definitions.hpp"
+#include "agents/mysql/server/same_data.hpp"
+#include "common/base/text.hpp"
+#include "common/os/interrupt.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration side_start_timeout = 1h, side_work_timeout = 24h;
+
+}  // namespace
+
+Result<SideServer> SideServer::start(const Settings& settings, const std::string& datadir, const std::string& purpose,
+                                     const std::vector<std::string>& more_options) {
+  // An applier keeps NO_DIR_IN_CREATE whatever the log says, and so creates each table in its own datadir.
+  std::vector<std::string> options = words(fmt::format(
+      "--skip-log-bin --relay-log=systole-restore --relay-log-index={} --replicate-same-server-id --server-id=1 "
+      "--sql-mode=NO_DIR_IN_CREATE --skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
+      "--innodb-buffer-pool-size=256M --innodb-buffer-pool-load-at-startup=OFF --max-allowed-packet=1G "
+      "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
+      relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));
+  options.insert(options.end(), more_options.begin(), more_options.end());
+  std::optional<LocalServer> session;
+  const auto answers = [&, own = settings](const std::string& socket) mutable -> Result<void> {
+    own.socket = socket;
+    own.replication = own.control;  // that account has too few rights to stand in
+    auto connected = LocalServer::connect(own, Deadline::in(1min));
+    if (!connected) return connected.error();
+    return session.emplace(std::move(*connected)).run("SET NAMES utf8mb4", Deadline::in(1min));
+  };
+  const std::string folder = "/run/systole-mysql-" + purpose;
+  if (const auto gone = remove_tree(folder); !gone) return gone.error();
+  auto started = PrivateServer::start(settings, {.folder = folder,
+                                                 .datadir = datadir,
+                                                 .options = options,
+                                                 .answers = answers,
+                                                 .interrupted = InterruptMark::is_set,
+                                                 .timeout = side_start_timeout});
+  if (started) return SideServer{std::move(*started), std::move(*session)};
+  const Error& why = started.error();
+  if (why.code != Errc::permission) return Error{why.code, "no server starts on the backup: " + why.what};
+  return Error{Errc::corrupt, fmt::format("the agent cannot log in to the backup: {}. [systole-control] in its "
+                                          "credentials file must name an account of that time",
+                                          why.what)};
+}
+
+Result<SideServer::Applied> SideServer::apply_log(const History& from, const History& to,
+                                                  const std::function<Result<void>()>& meanwhile) {
+  const Deadline deadline = Deadline::in(side_work_timeout);
+  const Dialect& dialect = session.dialect();
+  const auto begun = session.connection().script(
+      fmt::format(fmt::runtime(dialect[Phrase::apply_relay_log]), relay_log, to_string(from)), deadline);
+  if (!begun) return Error(begun.error());
+  for (;; pause_for(50ms, never)) {
+    if (const auto allowed = meanwhile(); !allowed) return allowed.error();
+    const auto status = session.ask(std::string(dialect[Phrase::show_replication]), deadline);
+    const auto text = status ? session.ask(fmt::format("SELECT {}", dialect[Phrase::replicated]), deadline) : status;
+    if (!text) return Error(text.error());
+    const auto position = parse_history(text->value());
+    if (!position || deadline.over()) return Error{Errc::timeout, "the archive was not applied in time"};
+    if (const std::string error = status->text(0, "Last_SQL_Error");
+        status->text(0, dialect[Phrase::applier_runs]) != "Yes")
+      return Applied{*position, fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),  // without a password
+                                            utf8_prefix(error.substr(0, error.find(" Query: ")), 300))};
+    if (contains(*position, to)) break;
+    if (!status->text(0, "Relay_Log_File").ends_with(relay_log)) return Applied{*position, "it was ignored"};
+  }
+  for (const Phrase each : {Phrase::stop_applier, Phrase::forget_replication})
+    if (const auto done = session.run(each, deadline); !done) return done.error();
+  return Applied{to, ""};
+}
+
+Result<std::map<std::string, std::string>> SideServer::checksums(const Settings& settings) {
+  const auto ask = [&](const std::string& question) { return session.ask(question, Deadline::in(side_work_timeout)); };
+  std::map<std::string, std::string> sums;
+  for (const std::string& question :
+       {definitions_question(settings.product, own_users(settings)), guarded_definitions_question(settings.product)}) {
+    const auto all = ask(question);
+    if (!all) return Error(all.error());
+    for (std::size_t i = 0; i < all->rows.size(); ++i) {
+      const DefinedObject object{DefinedObject::Kind{parse_int<int>(all->text(i, "kind")).value_or(0)},
+                                 all->text(i, "owner"), all->text(i, "name")};
+      if (object.kind != DefinedObject::Kind::account || object.owner != settings.replication.user)
+        sums[DefinitionDifference{object, {}, {}}.words()] = all->text(i, "sum");
+    }
+  }
+  const auto tables = ask(list_question());
+  if (!tables) return Error(tables.error());
+  for (std::size_t i = 0; i < tables->rows.size(); ++i) {
+    TableShape shape{{tables->text(i, "s"), tables->text(i, "t")}, {}, {}};
+    if (const std::string engine = tables->text(i, "e"); !engine.empty() && reading_of(engine) == Reading::none)
+      continue;
+    const auto columns = ask(columns_question(shape.name));
+    for (std::size_t k = 0; columns && k < columns->rows.size(); ++k)
+      shape.columns.push_back({columns->text(k, "n"), columns->text(k, "d"), "", columns->text(k, "x") == "1"});
+    if (!shape.columns.empty() && std::ranges::all_of(shape.columns, &Column::computed)) continue;
+    const auto sum = columns ? ask(sum_question(shape, {}, {}, session.dialect()[Phrase::hash])) : columns;
+    if (!sum)
+      return Error{session.connection().is_broken() ? Errc::io : Errc::corrupt,
+                   fmt::format("the table {} cannot be read: {}", shape.name.words(), sum.error().what)};
+    sums["the rows of " + shape.name.words()] = sum->text(0, "n") + " " + sum->text(0, "x");
+  }
+  return sums;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A private server on the data of a backup. It runs beside the node's own server, and must not touch its files.
+#pragma once
+
+#include <map>
+
+#include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/server.hpp"
+
+namespace systole::mysql {
+
+struct SideServer {
+  PrivateServer process;
+  LocalServer session;  // of the agent's account
+
+  /// The log in the datadir that apply_log() applies. It must exist before the start.
+  static constexpr std::string_view relay_log = "systole-restore.000001", relay_index = "systole-restore.index";
+
+  /// `purpose` is part of the name of its socket.
+  static Result<SideServer> start(const Settings& settings, const std::string& datadir, const std::string& purpose,
+                                  const std::vector<std::string>& more_options = {});
+  Result<void> stop() { return process.stop(30min); }
+
+  struct Applied {
+    History position;
+    std::string refusal;  // why the applier has stopped there; "": it has reached its goal
+  };
+  /// Has the server's applier lead from one position to the other. An error of `meanwhile` ends the wait.
+  Result<Applied> apply_log(const History& from, const History& to, const std::function<Result<void>()>& meanwhile);
+
+  /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
+  /// Errc::corrupt: a table cannot be read.
+  Result<std::map<std::string, std::string>> checksums(const Settings& settings);
+};
+
+}  // namespace systole::mysql

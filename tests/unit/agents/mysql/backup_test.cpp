@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests which transactions are archived, which of them a restore applies, and what expires.
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "agents/mysql/backup/archiver.hpp"
+#include "agents/mysql/backup/plan.hpp"
+#include "agents/mysql/server/owner.hpp"
+#include "common/os/files.hpp"
+#include "tests/unit/agents/mysql/log_maker.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr std::int64_t day_s = 24 * 3600;
+
+class MysqlArchive : public ::testing::Test {
+ protected:
+  using Logs = std::vector<LogMaker>;
+  static History at(std::string_view text) { return parse_history(text).value(); }
+
+  /// Returns a log in which server 1 has written these transactions. Each has the time 100 + its number.
+  static LogMaker log_of(std::uint32_t first, std::uint32_t last) {
+    LogMaker log;
+    log.before({{0, 1, first - 1}});
+    for (std::uint32_t number = first; number <= last; ++number) {
+      log.time = 100 + number;
+      log.transaction(1, number);
+    }
+    return log;
+  }
+
+  /// The last `waiting_bytes` of the log are not committed.
+  LogSource server(const Logs& logs, std::string_view state, std::size_t waiting_bytes = 0) {
+    ServerLog log{.host = "n1", .state = at(state), .asked = {now_s_, now_s_}};
+    for (const LogMaker& each : logs) log.files.push_back({std::to_string(log.files.size()), each.size()});
+    log.files.back().position -= waiting_bytes;
+    log.committed = [state = log.state] { return state; };
+    log.read = [this, logs](const Coordinates& from, const auto& take) -> Result<void> {
+      const LogFile file = logs.at(std::stoul(from.file)).file("");
+      if (std::ranges::count(event_offsets(file), from.position) == 0) return Error{Errc::invalid, "no event is there"};
+      EXPECT_TRUE(read_events(file, [&](const LogEvent& event) {
+        if (event.type != event_format && event.offset < from.position) return true;
+        events_sent_ += 1;
+        return take(chars_of(whole_event(file, event)));
+      }));
+      return {};
+    };
+    return [log] { return log; };
+  }
+  Timeline archive(const LogSource& primary, const std::vector<LogSource>& others = {}) {
+    return continue_archive(folder_.path(), record_, primary, others).value();
+  }
+  Timeline archive_up_to(std::uint32_t last, std::int64_t now_s) {
+    now_s_ = now_s;
+    return archive(server({log_of(1, last)}, "0-1-" + std::to_string(last)));
+  }
+
+  /// Adds a proven backup of the archive's end.
+  Backup back_up(std::uint32_t last, std::int64_t time_s) {
+    const Timeline timeline = archive_up_to(last, time_s);
+    Backup made{.path = folder_.path() + "/incoming",
+                .time_s = time_s,
+                .state = timeline.state,
+                .first_log = timeline.last_log + 1,
+                .tested_s = time_s};
+    EXPECT_TRUE(renew_folder(made.path) && write_file(made.path + "/data.tar", "") && write_manifest(made));
+    made.path = publish_folder(made.path, timeline.path, "backup").value();
+    return made;
+  }
+
+  std::vector<Timeline> all() const { return read_timelines(folder_.path()).value(); }
+  BackupReport summary() const { return summary_of(all(), "", 0); }
+  Result<RestorePlan> plan(const RestoreTarget& target = {}) const { return plan_restore(folder_.path(), target); }
+  /// Returns the day of the oldest backup that stays.
+  std::int64_t expire(unsigned days, std::int64_t now_s) const {
+    EXPECT_TRUE(remove_expired(all(), days, now_s));
+    return all().front().backups.front().time_s / day_s;
+  }
+
+  ScratchFolder folder_ = ScratchFolder::in("/dev/shm", "backups").value();
+  Record record_;
+  std::int64_t now_s_ = 0;
+  unsigned events_sent_ = 0;
+};
+
+TEST_F(MysqlArchive, only_backups_that_the_last_days_do_not_need_expire) {
+  std::vector<Backup> made;
+  for (unsigned day = 1; day <= 10; ++day) made.push_back(back_up(day, day * day_s));
+  EXPECT_EQ(expire(30, 10 * day_s), 1);
+  made[2].failure = "it differs";
+  ASSERT_TRUE(write_manifest(made[2]));
+  EXPECT_EQ(expire(7, 10 * day_s + 60), 2) << "it stands in for the one that has failed its test";
+  EXPECT_EQ(expire(7, 11 * day_s + 60), 4);
+  EXPECT_EQ(all().front().logs.size(), 6U);
+  EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{4 * day_s + 1, 10 * day_s}}));
+}
+
+TEST_F(MysqlArchive, many_new_timelines_push_no_old_backup_out) {
+  for (int day = 1; day <= 7; ++day) back_up(2, day * day_s);
+  for (int minute = 1; minute <= 20; ++minute, ++record_.rewinds) back_up(2, 7 * day_s + minute * 300);
+  EXPECT_EQ(expire(7, 8 * day_s), 1);
+}
+
+TEST_F(MysqlArchive, a_clock_far_ahead_leaves_as_many_backups_as_days) {
+  for (int day = 1; day <= 8; ++day) back_up(2, day * day_s);
+  EXPECT_EQ(expire(7, 9999 * day_s), 2);
+}
+
+TEST_F(MysqlArchive, a_backup_from_the_future_does_not_end_the_expiry) {
+  back_up(2, 400 * day_s);
+  archive_up_to(2, day_s);
+  EXPECT_TRUE(summary().is_due);
+  for (int day = 1; day <= 10; ++day) back_up(2, day * day_s);
+  EXPECT_FALSE(summary().is_due);
+  EXPECT_EQ(expire(7, 10 * day_s + 60), 3);
+}
+
+TEST_F(MysqlArchive, takes_each_committed_transaction_once) {
+  back_up(2, 50);
+  const Logs logs{log_of(1, 4), log_of(5, 9)};
+  for (const unsigned committed : {6U, 6U, 8U}) {
+    events_sent_ = 0;
+    EXPECT_EQ(archive(server(logs, "0-1-9", logs[1].size() - log_of(5, committed).size())).state.list[0].sequence,
+              committed);
+  }
+  EXPECT_EQ(events_sent_, 1U + 3 * 3) << "it continues at its last transaction";
+  EXPECT_EQ(plan().value().transactions, 6U);
+}
+
+TEST_F(MysqlArchive, skips_a_transaction_that_a_crash_has_cut) {
+  back_up(1, 50);
+  archive(server({LogMaker().before({{0, 1, 1}}).transaction(1, 2).gtid(1, 3).rows(),
+                  LogMaker().before({{0, 1, 2}}).gtid(7, 3, true).statement("DROP TABLE t")},
+                 "0-1-2,0-7-3"));
+  EXPECT_EQ(plan().value().state, at("0-1-2,0-7-3"));
+}
+
+TEST_F(MysqlArchive, another_server_fills_a_gap_in_the_primarys_log) {
+  back_up(2, 50);
+  archive(server({log_of(5, 9)}, "0-1-9"), {server({log_of(1, 6)}, "0-1-6")});
+  EXPECT_EQ(all().size(), 1U);
+  EXPECT_EQ(plan().value().transactions, 7U);
+}
+
+TEST_F(MysqlArchive, a_gap_or_another_history_begins_a_timeline) {
+  back_up(1, 50);
+  archive_up_to(2, 60);
+  archive(server({log_of(4, 6)}, "0-1-6"));  // another file with the same name, and a transaction at the same place
+  EXPECT_EQ(all().size(), 2U);
+  EXPECT_TRUE(summary().is_due);
+  archive(server({log_of(4, 4).transaction(7, 5).transaction(7, 6)}, "0-1-4,0-7-6"));
+  EXPECT_EQ(all().size(), 3U);
+  record_.rewinds = 1;
+  archive(server({log_of(4, 4)}, "0-1-4,0-7-6"));
+  EXPECT_EQ(all().size(), 4U);
+  EXPECT_EQ(plan().value().state, at("0-1-2"));
+}
+
+TEST_F(MysqlArchive, a_restore_stops_before_its_target) {
+  const Backup older = back_up(1, 100), newer = back_up(5, 106);
+  archive_up_to(9, 120);
+  for (const auto& [target, backup, position] : {std::tuple{RestoreTarget{.time_s = 104}, &older, "0-1-3"},
+                                                 {RestoreTarget{.time_s = 106}, &older, "0-1-5"},
+                                                 {RestoreTarget{.time_s = 108}, &newer, "0-1-7"},
+                                                 {RestoreTarget{.time_s = 120}, &newer, "0-1-9"},
+                                                 {RestoreTarget{.gtid = at("0-1-5")}, &older, "0-1-4"},
+                                                 {RestoreTarget{.gtid = at("0-1-6")}, &newer, "0-1-5"},
+                                                 {RestoreTarget{.skipped = {at("0-1-3")}}, &older, "0-1-9"}}) {
+    EXPECT_EQ(plan(target).value().backup.path, backup->path) << position;
+    EXPECT_EQ(plan(target).value().state, at(position));
+  }
+  for (const RestoreTarget& target :
+       {RestoreTarget{.time_s = 100}, {.time_s = 121}, {.gtid = at("0-7-8")}, {.skipped = {at("0-7-8")}}})
+    EXPECT_EQ(plan(target).error().code, Errc::not_found);
+}
+
+TEST_F(MysqlArchive, a_transaction_has_the_time_of_its_commit) {
+  back_up(1, 200);
+  ASSERT_TRUE(write_file(folder_.path() + "/commits-0", "200;0-1-1;\n201;0-1-3;\n202;0-1-3;\n204;0-1-4;\n203;0-1-4"));
+  archive_up_to(5, 205);
+  for (const auto& [time_s, position] : {std::pair{201, "0-1-1"}, {202, "0-1-3"}, {204, "0-1-3"}, {205, "0-1-4"}}) {
+    EXPECT_EQ(plan({.time_s = time_s}).value().state, at(position)) << time_s;
+    EXPECT_TRUE(plan({.time_s = time_s}).value().notes.empty());
+  }
+  archive_up_to(6, 300);
+  EXPECT_EQ(plan({.time_s = 250}).value().notes.size(), 1U) << "nobody has watched then";
+}
+
+TEST_F(MysqlArchive, a_missing_log_shortens_the_span_at_once) {
+  back_up(1, 100);
+  back_up(3, 110);
+  archive_up_to(5, 120);
+  ASSERT_EQ(::unlink(all()[0].logs.at(2).c_str()), 0);
+  EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{101, 110}}));
+  EXPECT_TRUE(summary().is_due && !summary().damage.empty());
+  EXPECT_EQ(plan().error().code, Errc::corrupt);
+}
+
+TEST_F(MysqlArchive, a_log_without_its_manifest_is_written_again) {
+  back_up(1, 100);
+  const Timeline before = all()[0];
+  archive_up_to(3, 110);
+  ASSERT_TRUE(write_manifest(before));
+  archive_up_to(5, 120);
+  EXPECT_EQ(plan().value().transactions, 4U);
+}
+
+TEST_F(MysqlArchive, a_damaged_manifest_does_not_hide_the_backups) {
+  back_up(1, 100);
+  ASSERT_TRUE(write_file(archive_up_to(5, 120).path + "/manifest", "damaged"));
+  archive_up_to(6, 130);
+  EXPECT_EQ(all().size(), 2U);
+  EXPECT_EQ(plan({.time_s = 104}).value().state, at("0-1-3"));
+}
+
+TEST_F(MysqlArchive, continues_from_a_restored_database_without_a_gap) {
+  back_up(1, 100);
+  archive_up_to(8, 110);
+  ASSERT_TRUE(branch_timeline(plan({.time_s = 104}).value(), "restored"));
+  archive_up_to(9, 120);
+  EXPECT_EQ(all().size(), 1U) << "the restore may still be withdrawn";
+  record_ = {.primary_id = "restored", .rewinds = 1};
+  now_s_ = 130;
+  archive(server({LogMaker().before({{0, 1, 3}}).transaction(7, 4)}, "0-1-3,0-7-4"));
+  EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{101, 130}}));
+  EXPECT_EQ(plan().value().state, at("0-1-3,0-7-4"));
+  EXPECT_EQ(plan({.time_s = 108}).value().state, at("0-1-7")) << "the dropped writes stay in the archive";
+}
+
+TEST_F(MysqlArchive, the_list_shows_definitions_without_passwords) {
+  back_up(1, 100);
+  archive(server({log_of(1, 1)
+                      .gtid(1, 2, true)
+                      .statement("CREATE USER a IDENTIFIED BY 'secret'")
+                      .gtid(1, 3)
+                      .table("shop", "orders")
+                      .rows()
+                      .xid()},
+                 "0-1-3"));
+  const std::string text = list_archive(folder_.path()).value();
+  EXPECT_NE(text.find("CREATE USER a"), std::string::npos) << text;
+  EXPECT_NE(text.find("shop.orders"), std::string::npos) << text;
+  EXPECT_EQ(text.find("secret"), std::string::npos);
+}
+
+TEST(MysqlRestoreTarget, is_one_gtid_or_a_valid_time) {
+  EXPECT_EQ(parse_target("1970-01-02 00:00:01Z").value().time_s, 86401);
+  EXPECT_FALSE(parse_target("0-1-5").value().gtid.empty());
+  EXPECT_FALSE(parse_target("3e11fa47-71ca-11e1-9e33-c80aa9429562:23").value().gtid.empty());
+  for (const char* const text : {"2027-02-30 10:00:00", "2027-01-31", "2027-01-31 14:05:00 CET", "0-1-5,1-1-7", " "})
+    EXPECT_FALSE(parse_target(text)) << text;
+}
+
+}  // namespace
+}  // namespace systole::mysql
