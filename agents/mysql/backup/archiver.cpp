@@ -73,7 +73,7 @@ class Appender {
  private:
   Result<MappedFile> fetch(const Coordinates& end, std::uint64_t begin) const {
     FileWriter spool(spool_);
-    spool.add("\376bin");
+    spool.add(log_magic);
     std::uint64_t at = begin;
     bool is_extra = begin > log_magic_bytes;  // the format event
     const auto read = log_.read({end.file, begin}, [&](std::string_view event) {

@@ -14,8 +14,8 @@
 namespace systole::mysql {
 namespace {
 
-/// Gets a transaction and the head of its log, and returns whether to continue.
-using Visitor = std::function<bool(const LoggedTransaction&, std::string_view head)>;
+/// Returns whether to continue.
+using Visitor = std::function<bool(const LoggedTransaction&)>;
 
 /// The statement ends at its first string, which may be a password.
 std::string transaction_in_words(const LoggedTransaction& transaction) {
@@ -40,10 +40,8 @@ Result<void> visit_logs(const Timeline& timeline, const Backup& backup, const Vi
     const auto file = MappedFile::of(path);
     if (!file) return file.error();
     if (!path.ends_with(Digest().add(chars_of(file->bytes)).finish())) return damaged_file(path);
-    std::string_view head;
     const auto read = read_transactions({path, file->bytes}, [&](const LoggedTransaction& each) {
-      if (head.empty()) head = chars_of({file->bytes.data(), each.bytes.data()});
-      return continues = contains(position, each.gtid) || visit(each, head);
+      return continues = contains(position, each.gtid) || visit(each);
     });
     if (!read) return read.error();
   }
@@ -58,9 +56,9 @@ Result<void> visit_planned(const RestorePlan& plan, const Visitor& visit) {
   const History position = position_of(plan.state);
   std::uint64_t left = plan.transactions;
   if (left == 0) return {};
-  return visit_logs(*timeline, plan.backup, [&](const LoggedTransaction& each, std::string_view head) {
+  return visit_logs(*timeline, plan.backup, [&](const LoggedTransaction& each) {
     if (!contains(position, each.gtid) || std::ranges::count(plan.skipped, each.gtid) > 0) return true;
-    return visit(each, head) && --left > 0;
+    return visit(each) && --left > 0;
   });
 }
 
@@ -68,7 +66,7 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
   RestorePlan plan{.backup = backup, .state = backup.state};
   LoggedTransaction last;
   std::string statement;  // its log is unmapped later
-  const auto read = visit_logs(timeline, backup, [&](const LoggedTransaction& each, std::string_view) {
+  const auto read = visit_logs(timeline, backup, [&](const LoggedTransaction& each) {
     if (!target.up_to.empty() && !contains(target.up_to, each.gtid))
       return !contains(position_of(plan.state), target.up_to);
     if (each.gtid == target.gtid || (target.time_s != 0 && each.time_s >= target.time_s)) {
@@ -174,11 +172,11 @@ Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget&
 
 Result<void> write_planned_log(const RestorePlan& plan, FileWriter& writer) {
   std::string format;
-  const auto read = visit_planned(plan, [&](const LoggedTransaction& each, std::string_view head) {
-    if (head != format) {
-      writer.add(head.substr(format.empty() ? 0 : log_magic_bytes));
-      format = head;
-    }
+  writer.add(log_magic);
+  const auto read = visit_planned(plan, [&](const LoggedTransaction& each) {
+    const bool is_first = format.empty();
+    if (format != chars_of(each.format)) writer.add(format = chars_of(each.format));
+    if (is_first) writer.add(event_before_first(each));
     return writer.add(chars_of(each.bytes));
   });
   return read ? writer.flush() : read;
@@ -186,7 +184,7 @@ Result<void> write_planned_log(const RestorePlan& plan, FileWriter& writer) {
 
 Result<std::string> name_refused(const RestorePlan& plan, const History& applied, const std::string& why) {
   std::string text = why;
-  const auto read = visit_planned(plan, [&](const LoggedTransaction& each, std::string_view) {
+  const auto read = visit_planned(plan, [&](const LoggedTransaction& each) {
     if (contains(applied, each.gtid)) return true;
     text = fmt::format("the server refuses {} ({}). To restore without it, add --skip {}", transaction_in_words(each),
                        why, to_string(each.gtid));
@@ -227,7 +225,7 @@ Result<std::string> list_archive(const std::string& folder) {
                                                 : "not proven");
     std::int64_t seen_s = timeline.span.from_s;
     for (const Backup& backup : timeline.backups) {  // a later one is needed only behind a damaged log
-      const auto read = visit_logs(timeline, backup, [&, from_s = seen_s](const auto& each, std::string_view) {
+      const auto read = visit_logs(timeline, backup, [&, from_s = seen_s](const auto& each) {
         if (each.time_s < from_s) return true;
         seen_s = each.time_s + 1;
         if (each.is_definition) definitions += "  " + transaction_in_words(each) + "\n";

@@ -27,6 +27,27 @@ std::string mapped_table(const LogEvent& event) {
   return table;
 }
 
+std::string four_bytes(std::uint64_t number) {
+  std::string bytes;
+  for (; bytes.size() < 4; number >>= 8) bytes += static_cast<char>(number);
+  return bytes;
+}
+
+/// Corrects the length afterwards, and the checksum if there is one.
+std::string changed_gtid_event(const LoggedTransaction& transaction, const std::function<void(std::string&)>& change) {
+  const auto sum_of = [](const std::string& bytes) {
+    boost::crc_32_type crc;
+    crc.process_bytes(bytes.data(), bytes.size());
+    return four_bytes(crc.checksum());
+  };
+  std::string event(reinterpret_cast<const char*>(transaction.bytes.data()), transaction.gtid_bytes);
+  const std::size_t sum_bytes = event.ends_with(sum_of(event.substr(0, event.size() - 4))) ? 4 : 0;
+  event.resize(event.size() - sum_bytes);
+  change(event);
+  event.replace(9, 4, four_bytes(event.size() + sum_bytes));
+  return event + sum_of(event).substr(0, sum_bytes);
+}
+
 class Splitter {
  public:
   Splitter(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) : file_(file), take_(take) {}
@@ -59,8 +80,9 @@ class Splitter {
   }
 
   bool read_head(const LogEvent& event) {
-    if (event.type == event_format && head_.bytes.empty()) {
-      head_.bytes = file_.bytes.first(event.offset + whole_event(file_, event).size());
+    if (event.type == event_format) {
+      format_ = whole_event(file_, event);
+      if (head_.bytes.empty()) head_.bytes = file_.bytes.first(event.offset + format_.size());
       has_sums_ = event.body.size() > sum_bytes && event.body[event.body.size() - sum_bytes - 1] != std::byte{0};
     }
     if (event.type != event_gtid_list) return true;
@@ -102,6 +124,7 @@ class Splitter {
     if (event.type == event_table_map && open_->table.empty()) open_->table = mapped_table(event);
     if (is_statement && ((is_single_ && !text.starts_with("XA ")) || text.starts_with("CREATE ")))
       open_->is_definition = true;
+    open_->format = format_;
     open_->bytes = file_.bytes.subspan(begin_, event.offset + whole_event(file_, event).size() - begin_);
   }
 
@@ -114,6 +137,7 @@ class Splitter {
   const LogFile& file_;
   const std::function<bool(const LoggedTransaction&)>& take_;
   LogHead head_;
+  std::span<const std::byte> format_;
   std::optional<LoggedTransaction> open_;
   std::uint64_t begin_ = 0;
   bool has_sums_ = false, is_single_ = false, is_complete_ = false, is_damaged_ = false;
@@ -122,20 +146,16 @@ class Splitter {
 }  // namespace
 
 std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s) {
-  std::string event(reinterpret_cast<const char*>(transaction.bytes.data()), transaction.gtid_bytes);
-  const auto encoded = [](std::uint64_t number) {
-    std::string bytes;
-    for (; bytes.size() < 4; number >>= 8) bytes += static_cast<char>(number);
-    return bytes;
-  };
-  const auto sum = [&] {
-    boost::crc_32_type crc;
-    crc.process_bytes(event.data(), event.size() - 4);
-    return encoded(crc.checksum());
-  };
-  const bool has_sum = event.ends_with(sum());
-  event.replace(0, 4, encoded(static_cast<std::uint64_t>(time_s)));
-  return has_sum ? event.replace(event.size() - 4, 4, sum()) : event;
+  return changed_gtid_event(
+      transaction, [&](std::string& event) { event.replace(0, 4, four_bytes(static_cast<std::uint64_t>(time_s))); });
+}
+
+std::string event_before_first(const LoggedTransaction& transaction) {
+  if (transaction.gtid.set.empty()) return {};
+  return changed_gtid_event(transaction, [](std::string& event) {
+    event.replace(19, std::string::npos, 8, '\0');  // the number of UUIDs
+    event[4] = event_previous_gtids;
+  });
 }
 
 Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) {

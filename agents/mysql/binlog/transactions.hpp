@@ -14,18 +14,23 @@
 
 namespace systole::mysql {
 
+inline constexpr std::string_view log_magic = "\376bin";
+
 struct LoggedTransaction {
   History gtid = {};
   std::int64_t time_s = 0;  // of its GTID event, in seconds since 1970: when its last statement began
   std::optional<std::int64_t> committed_s = {};  // MySQL
   std::span<const std::byte> bytes = {};         // all its events
   std::size_t gtid_bytes = 0;                    // of the first of them
+  std::span<const std::byte> format = {};        // the event that says how to read them
   std::string_view statement = {};               // the first one, if the log has its text
   std::string table = {};                        // the first whose rows it changes
   bool is_definition = false;                    // it changes a definition or an account
 };
 /// Returns the transaction's first event with another time, which no applier uses for the data.
 std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s);
+/// Returns what a relay log needs between its head and this transaction: for MySQL, an empty set of previous GTIDs.
+std::string event_before_first(const LoggedTransaction& transaction);
 
 struct LogHead {
   std::span<const std::byte> bytes = {};  // the magic number and the format event

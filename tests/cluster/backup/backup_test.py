@@ -39,7 +39,7 @@ class SmallPair(DebianPair):
     def write_settings(self, node, number, key):
         super().write_settings(node, number, key)
         etc = self.rig.disk(node, "etc")
-        (etc / "init.d/mariadb").unlink(missing_ok=True)
+        (etc / "init.d" / self.product).unlink()
         small = f"basedir = {mysql.prefix()}\n{mysql.SMALL}" if self.is_mysql else "innodb-log-file-size = 16M\n"
         (etc / "mysql/mariadb.conf.d/50-server.cnf").write_text(
             "[client]\nsocket = /run/mysqld/mysqld.sock\n"
