@@ -250,6 +250,11 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
                       "(ADDRESS/PREFIX, or 'none'), and invite the other machines");
   database->excludes("--config", "--state-dir");
   init.add_flag("--fix", setup.fix, "apply the cures of 'systole mysql check' without asking")->needs(database);
+  init.add_option("--backup-to", setup.backup["to"], "the directory for backups on each node, or 'none'")
+      ->needs(database);
+  init.add_option("--backup-at", setup.backup["at"], "the time of the daily backup (default: 03:00)")->needs(database);
+  init.add_option("--backup-keep", setup.backup["keep"], "for how many days backups are kept (default: 7)")
+      ->needs(database);
   join.add_flag("--witness", setup.witness, "join as a witness, which votes but runs no resources");
   join.add_flag("--discard-data", setup.discard_data, "move a datadir that contains databases aside");
   join.add_flag("--later", setup.later)->group("");

@@ -12,6 +12,7 @@
 #include <map>
 
 #include "agents/mysql/policy/overview.hpp"
+#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "cib/model/options.hpp"
@@ -29,6 +30,7 @@
 #include "tools/agent/verbs.hpp"
 #include "tools/cluster/change_settings.hpp"
 #include "tools/mysql/variable_check.hpp"
+#include "tools/mysql/versions.hpp"
 
 namespace systole::tools {
 namespace {
@@ -115,6 +117,10 @@ Result<void> check_option(cib::Option::Scope scope, const std::string& name, con
     return Error{Errc::invalid, fmt::format("{}={} is invalid; expected: {}", name, value,
                                             option.choices.empty() ? option.type : option.choices)};
   }
+  if (scope == cib::Option::Scope::cluster && name.starts_with("backup."))
+    return Error{Errc::not_found, fmt::format("there is no setting '{}'. A cluster with one database has backup.to, "
+                                              "backup.at and backup.keep; with several, write RESOURCE.backup.to",
+                                              name)};
   const std::string meant = nearest(name, known);
   return Error{Errc::not_found,
                fmt::format("there is no setting '{}'{}", name, meant.empty() ? "" : "; did you mean " + meant + "?")};
@@ -197,7 +203,13 @@ class Settings {
         if (!has({"dc-version", "cluster-infrastructure", "last-lrm-refresh"}, option.name))
           read.values.emplace(option.name, *value);
     for (const cib::Resource& resource : configuration->resources) read.add(resource);
-    for (const auto& [id, variables] : variables_in(*configuration)) {
+    const auto databases = variables_in(*configuration);
+    for (const auto& [id, variables] : databases) {
+      for (const std::string key : mysql::backup_keys) {
+        const std::string name = (databases.size() == 1 ? "backup." : id + ".backup.") + key;
+        read.backups[name] = {id, key};
+        if (const auto set = read.values.extract(read.backups[name].parameter())) read.values[name] = set.mapped();
+      }
       read.values.erase(id + "." + mysql::variables_parameter);
       for (const auto& [name, value] : variables)
         read.values[id + variable_infix + name] = value.empty() ? empty_text : value;
@@ -221,11 +233,23 @@ class Settings {
       }
       return with_pair(before, parameter, mysql::variables_text(variables));
     }
-    return with_pair(before, name, value);
+    return with_pair(before, backups.contains(name) ? backups.at(name).parameter() : name, value);
+  }
+
+  /// Returns the name under which `values` has this setting.
+  std::string usual_name(const std::string& name) const {
+    for (const auto& [usual, each] : backups)
+      if (name == each.parameter() || name == each.database + ".backup." + each.key) return usual;
+    return name;
   }
 
   const cib::Configuration& configuration() const { return configuration_; }
 
+  struct OfBackups {
+    std::string database, key;
+    std::string parameter() const { return database + ".backup_" + key; }
+  };
+  std::map<std::string, OfBackups> backups;  // by their usual names
   Pairs values;
   std::string document;
 
@@ -338,7 +362,7 @@ class ConfigCommand {
     if (verb == "show") console_.out(options_.json ? printed(Json(shown())) : listing());
     if (verb == "show") return exit_code::ok;
     if (verb == "get") return get();
-    const auto wanted = verb == "set"                              ? parse_settings(options_.settings)
+    const auto wanted = verb == "set"                              ? parse(options_.settings)
                         : verb == "edit"                           ? edited()
                         : verb == "diff" && !options_.file.empty() ? changes_to(read_whole(options_.file))
                                                                    : undone();
@@ -348,6 +372,14 @@ class ConfigCommand {
   }
 
  private:
+  Result<Pairs> parse(const std::vector<std::string>& lines) const {
+    const auto given = parse_settings(lines);
+    if (!given) return given;
+    Pairs all;
+    for (const auto& [name, value] : *given) all[now_.usual_name(name)] = value;
+    return all;
+  }
+
   Pairs shown() const {
     Pairs all;
     for (const auto& [name, value] : now_.values) all[name] = for_display(name, value);
@@ -365,7 +397,7 @@ class ConfigCommand {
   }
 
   int get() const {
-    const auto found = now_.values.find(options_.name);
+    const auto found = now_.values.find(now_.usual_name(options_.name));
     if (found == now_.values.end()) return fail(console_, {Errc::not_found, options_.name + " is not set"});
     console_.out(found->second + "\n");
     return exit_code::ok;
@@ -373,7 +405,7 @@ class ConfigCommand {
 
   /// Returns what must change so that `show` prints this text.
   Result<Pairs> changes_to(const Result<std::string>& text) const {
-    auto wanted = text ? parse_settings(split(*text, '\n')) : text.error();
+    auto wanted = text ? parse(split(*text, '\n')) : text.error();
     if (!wanted) return wanted;
     for (const auto& [name, value] : shown())
       if (wanted->try_emplace(name).first->second == trim(value)) wanted->erase(name);
@@ -427,6 +459,21 @@ class ConfigCommand {
       const auto effect = check_variables(change);
       if (!effect) return effect.error();
       tell_(*effect);
+    }
+    return {};
+  }
+
+  Result<void> preview_backups(const Pairs& wanted) const {
+    for (const auto& [name, each] : now_.backups) {
+      const std::string before = value_in(now_.values, name), after = value_in(wanted, name);
+      if (!wanted.contains(name) || before == after) continue;
+      if (auto valid = mysql::check_backup_setting(server_of(each.database).settings, each.key, after); !valid)
+        return valid;
+      if (each.key == "keep") tell_("\nOlder backups are removed at once, and 'undo' does not bring them back.\n");
+      if (after.starts_with('/'))
+        tell_(fmt::format("\nEach node keeps its backups in {}/{}-NODE, and begins at once.\n", after, each.database));
+      if (before.starts_with('/'))
+        tell_(fmt::format("\nThe backups in {} stay until you remove them.\n", without_controls(before)));
     }
     return {};
   }
@@ -551,6 +598,7 @@ class ConfigCommand {
     }
     tell_(lines);
     if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
+    if (const auto valid = preview_backups(wanted); !valid) return valid.error();
     const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, {}, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
@@ -583,6 +631,20 @@ Result<void> set_in_cib(DaemonLink& daemon, const std::vector<CibSetting>& setti
     if (!document) return document.error();
   }
   return *document == now->document ? Result<void>() : patch_cib(daemon, now->document, *document);
+}
+
+Result<bool> set_backups(DaemonLink& daemon, const std::string& database, const Pairs& values) {
+  const auto now = Settings::read(daemon);
+  if (!now) return now.error();
+  std::vector<CibSetting> changes;
+  for (const auto& [name, each] : now->backups)
+    if (const CibSetting change{name, value_in(now->values, name), value_in(values, each.key)};
+        each.database == database && !change.after.empty() && change.after != change.before)
+      changes.push_back(change);
+  if (changes.empty()) return false;
+  auto done = set_in_cib(daemon, changes);
+  if (done) done = control::wait_until_idle(true, 2min);
+  return done ? Result<bool>(true) : done.error();
 }
 
 void describe_config(CLI::App& app, ConfigOptions& options) {

@@ -4,12 +4,14 @@
 //   deadtime, mode, …      the shared words of cluster.conf
 //   stonith-timeout, …     cluster options
 //   RESOURCE.NAME          a parameter of the resource's agent
+//   [RESOURCE.]backup.KEY  a database's parameter backup_KEY
 //   RESOURCE.meta.NAME     a meta attribute
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "cib/model/configuration.hpp"
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
 #include "tools/cluster/settings_request.hpp"
@@ -32,5 +34,7 @@ void describe_config(CLI::App& app, ConfigOptions& options);
 int config_command(SocketLink& daemon, const Console& console, const std::string& verb, const ConfigOptions& options);
 /// See SettingsPort::change_cib.
 Result<void> set_in_cib(DaemonLink& daemon, const std::vector<CibSetting>& settings);
+/// Sets backup.KEY for each key that has a value. Returns whether that was a change.
+Result<bool> set_backups(DaemonLink& daemon, const std::string& database, const cib::Pairs& values);
 
 }  // namespace systole::tools

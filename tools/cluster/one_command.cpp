@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "agents/mysql/server/backup_settings.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/json.hpp"
@@ -17,6 +18,7 @@
 #include "common/os/files.hpp"
 #include "common/os/process.hpp"
 #include "services/control/commands.hpp"
+#include "tools/cluster/config_command.hpp"
 #include "tools/cluster/members.hpp"
 #include "tools/cluster/standing_invitation.hpp"
 #include "tools/mysql/fix.hpp"
@@ -102,12 +104,15 @@ void print_summary(const Console& console, const std::string& address) {
     text += fmt::format("{}: {}; {}.\n", each.resource, each.summary, each.risk);
   for (const std::string& problem : view.findings.texts(health::Health::problems))
     text += fmt::format("Warning: {}\n", problem);
+  const cib::Primitive* const database = cib::find_primitive(situation->configuration, ResourceId{"db"});
+  const auto folder = database == nullptr ? std::nullopt : cib::value_of(database->instance, "backup_to");
   const auto page = cib::property(situation->configuration, "systole-web-listen");
   text += fmt::format(
       "\nOn a database server:\n  the state:    systole status\n  the page:     {}\n"
       "  to get mail:  systole alert add you@example.org\n"
-      "  backups:      systole mysql backup --to /var/backups/db --daily\n",
-      page ? "it is enabled, see 'systole web enable'" : "systole web enable   (then https://NODE:7630)");
+      "  backups:      {}\n",
+      page ? "it is enabled, see 'systole web enable'" : "systole web enable   (then https://NODE:7630)",
+      folder ? "backup.to is " + *folder : "systole config set backup.to=/var/backups/db --yes");
   console.out(text);
 }
 
@@ -152,6 +157,12 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
     return fail(console, {Errc::invalid, "--database needs an unused address, as in 192.0.2.100/24, or 'none'"});
   const auto secret = chosen_secret(more);
   if (!secret) return fail(console, secret.error());
+  for (const auto& [key, value] : more.backup) {
+    if (value.empty()) continue;
+    const auto valid =
+        mysql::check_backup_setting(check_server(SetupNames{"db"}.credentials_file()).settings, key, value);
+    if (!valid) return fail(console, valid.error());
+  }
   config::Founding& founding = options.founding;
   const bool is_new = ::access(options.paths.config.c_str(), F_OK) != 0;
   if (founding.node_name.empty()) founding.node_name = host_name();
@@ -180,6 +191,9 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   const Consent consent = more.fix ? Consent::all : more.json ? Consent::none : Consent::ask;
   const bool has_cured =
       (creates || more.fix) && offer_cures(server_of(setup.resource), setup.resource, consent).applied > 0;
+  SocketLink daemon;
+  const auto has_set = set_backups(daemon, setup.resource, more.backup);
+  if (!has_set) return fail(console, has_set.error());
   const bool lacks_node = before->cib.databases.size() < 2,
              lacks_witness = own->conf.nodes.size() < 3 && !own->conf.has_witness();
   const bool invites = lacks_node || lacks_witness;
@@ -191,7 +205,7 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   if (lacks_node) console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
   if (invites) print_commands(console, *tokens, lacks_node, lacks_witness);
   console.out(applications);
-  return outcome.end(is_new || *started || creates || has_cured, *tokens);
+  return outcome.end(is_new || *started || creates || has_cured || *has_set, *tokens);
 }
 
 int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more) {

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "cib/model/configuration.hpp"
 #include "tools/cluster/founding.hpp"
 
 namespace systole::tools {
@@ -18,6 +19,8 @@ struct OneCommandOptions {
   bool later = false;         // join: this is the background process of a witness that has come too early
   bool json = false;          // only the result goes to standard output
   int timeout_s = 300;        // join: how long to wait for the inviting node
+
+  cib::Pairs backup;  // init: the settings backup.KEY
 };
 
 int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more);

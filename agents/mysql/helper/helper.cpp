@@ -20,6 +20,7 @@
 #include "agents/mysql/jobs/donor.hpp"
 #include "agents/mysql/jobs/warm_up.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
+#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/os/files.hpp"
 
@@ -160,7 +161,7 @@ class Helper {
     SeenServer seen = await_sample();
     if (close_if_opened(seen)) seen = observer_.sample(seen.alive, settings_.ack_timeout);
     sessions_.add_findings(seen);
-    seen.checks.backups = backups_.report();
+    seen.checks.backups = with_parameters(backups_.report(), call_.params());
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
     monitors_.note(seen);
     return seen;

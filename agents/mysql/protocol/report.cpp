@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <span>
 #include <tuple>
 
 #include "agents/mysql/protocol/sync_coordinator.hpp"
@@ -15,7 +16,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::string_view lacks_mark = " lacks: ";  // must come last: the rest of the text belongs to it
-constexpr std::size_t lacks_bytes_max = 256, fault_bytes_max = 200;
+constexpr std::size_t lacks_bytes_max = 256, fault_bytes_max = 200, text_bytes_max = 1000, spans_max = 16;
 constexpr char blank = '~';  // stands for ' ' in a text that must be one word
 
 // In the order of the enumerations.
@@ -63,6 +64,11 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("clients-unknown", report.checks.clients.unknown);
   field("privileged", report.checks.clients.privileged);
   field("shut-out", report.checks.clients.shut_out);
+  field("backup-at", report.checks.backups.backup_s);
+  field("backup-proven", report.checks.backups.proven_s);
+  field("backup-takes", report.checks.backups.restore_s);
+  field("backup-room", report.checks.backups.room_bytes);
+  field("backup-due", report.checks.backups.is_due);
   field("held", report.held_up_by);
   field("off", report.events_off);
   field("replaced", report.release.replaced);
@@ -78,6 +84,23 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("restart", report.tasks.awaits_restart);
   field("at", report.age.stamp_s);
   field("overdue", report.age.overdue);
+}
+
+/// The same for the texts about backups, which can have any bytes and any length.
+void for_backup_texts(auto& backups, auto field) {
+  field("backup-to", backups.folder);
+  field("backup-gap", backups.gap);
+  field("archive-fault", backups.archive_fault);
+  field("backup-fault", backups.backup_fault);
+  field("backup-damage", backups.damage);
+}
+
+/// Cuts the middle out of a long text, because the advice is at its end.
+std::string abridged(std::string_view text) {
+  if (text.size() <= text_bytes_max) return without_controls(text);
+  constexpr std::size_t kept = text_bytes_max / 2 - 4;
+  return without_controls(
+      fmt::format("{}…{}", utf8_prefix(text, kept), text.substr(utf8_prefix(text, text.size() - kept).size())));
 }
 
 std::string as_word(std::string text) {
@@ -141,6 +164,14 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
     else
       field = std::max(parse_int<T>(value).value_or(0), T{0});
   });
+  for_backup_texts(report.checks.backups, [&](std::string_view name, std::string& text) {
+    if (name == key) text = abridged(percent_decoded(value));
+  });
+  if (auto& spans = report.checks.backups.spans; key == "span" && spans.size() < spans_max) {
+    const std::size_t dash = value.find('-');
+    const auto from = parse_int<std::uint32_t>(value.substr(0, dash));
+    if (const auto to = parse_int<std::uint32_t>(value.substr(dash + 1)); from && to) spans.push_back({*from, *to});
+  }
   if (key == "archives") report.archives = value == "lost" ? Archives::lost : Archives::errant;
   if (const auto durability = parse_durability(key)) report.durability = durability;
   if (key == "request") report.tasks.request = parse_admin_request(value);
@@ -192,6 +223,10 @@ std::string to_string(const Report& report) {
     if constexpr (!std::is_same_v<T, bool>) text += "=" + as_word(fmt::to_string(value));
   };
   for_plain_fields(report, add);
+  const BackupReport& backups = report.checks.backups;
+  for_backup_texts(backups, [&](std::string_view key, const auto& each) { add(key, percent_encoded(abridged(each))); });
+  for (const TimeSpan& each : std::span(backups.spans).last(std::min(backups.spans.size(), spans_max)))
+    add("span", fmt::format("{}-{}", each.from_s, each.to_s));
   if (report.archives != Archives::none) text += report.archives == Archives::lost ? " archives=lost" : " archives";
   if (report.durability) add(to_string(*report.durability), true);
   if (report.tasks.request) add("request", to_string(*report.tasks.request));

@@ -2,7 +2,7 @@
 systole_library(mysql_server KIND outer
   SOURCES checks.cpp credentials.cpp data_version.cpp datadir_mark.cpp definitions.cpp dialect.cpp paths.cpp
           options.cpp owner.cpp peer_tls.cpp private_server.cpp process.cpp profile.cpp proxy_route.cpp same_data.cpp
-          server_config.cpp settings.cpp unit.cpp variables.cpp
+          server_config.cpp settings.cpp backup_settings.cpp unit.cpp variables.cpp
   USES mysql_policy kit net)
 systole_library(mysql_account KIND outer SOURCES account.cpp USES mysql_server config libsodium)
 systole_library(mysql_sql KIND outer SOURCES connection.cpp table.cpp USES kit base libmariadb openssl Threads::Threads)

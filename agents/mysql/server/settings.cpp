@@ -11,6 +11,7 @@
 #include <climits>
 #include <filesystem>
 
+#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/text.hpp"
@@ -274,12 +275,9 @@ std::vector<Param> return_params() {
        .brief = "Time of the daily backup",
        .about = "HH:MM, in each node's local time."},
       {.name = "backup_keep",
-       .type = ParamType::integer,
        .fallback = "7",
        .brief = "Days for which backups are kept",
-       .about = "Any moment of this many days can be restored.",
-       .least = 1,
-       .greatest = 3660},
+       .about = "Any moment of this many days can be restored. With an invalid value, no backup expires."},
   };
 }
 
@@ -514,9 +512,7 @@ Settings settings_from(const agents::Values& values) {
   settings.failover_time_max = values.time("max_failover_time");
   settings.enable_creation = values.flag("enable_creation");
   settings.evict_outdated = values.flag("evict_outdated_slaves");
-  settings.backup = {.folder = values.text("backup_to").starts_with('/') ? values.text("backup_to") : "",
-                     .minute = parse_time_of_day(values.text("backup_at")).value_or(BackupSettings().minute),
-                     .keep_days = static_cast<unsigned>(values.number("backup_keep"))};
+  settings.backup = backup_settings_from(values);
   return settings;
 }
 
