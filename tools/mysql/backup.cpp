@@ -83,7 +83,8 @@ int mysql_backup(const BackupOptions& options, const std::string& resource) {
   const auto backups = open_backups(server_of(resource), options, resource, mysql::Backups::Use::write);
   if (!backups) return refuse("backup", {backups.error().what});
   const auto done = backups->back_up(false, [&] { return archive_newest(*backups, resource); });
-  if (!done && done.error().code == Errc::exists) return refuse("backup", {"this node is taking a backup already"});
+  if (!done && done.error().code == Errc::exists)
+    return refuse("backup", {"this node is making a backup or a copy already"});
   return exit_code_for("backup", done);
 }
 

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <ctime>
@@ -55,22 +54,21 @@ class Appender {
     if (contains(position_, position_of(log_.state))) return {};
     if (!contains(position_, log_.purged)) return log_has_gap();
     auto file = std::ranges::find(log_.files, timeline_.file, &Coordinates::file);
+    std::uint64_t begin = timeline_.offset;
     // The same name may belong to another file by now.
-    const bool is_known = timeline_.host == log_.host && file != log_.files.end() && timeline_.offset < file->position;
-    auto continued = is_known ? append(*file, timeline_.offset, false) : Error{Errc::not_found, ""};
-    if (!continued && continued.error().code != Errc::refused) {
-      continued = Error{Errc::not_found, ""};
-      for (file = log_.files.end(); !continued && continued.error().code == Errc::not_found;) {
-        if (file-- == log_.files.begin()) return log_has_gap();
-        continued = append(*file, log_magic_bytes, file == log_.files.begin());
-      }
-    }
-    while (continued && ++file != log_.files.end()) continued = append(*file, log_magic_bytes, true);
-    if (!continued) return continued.error().code == Errc::not_found ? log_has_gap() : continued;
+    const bool is_known = timeline_.host == log_.host && file != log_.files.end() && begin < file->position;
+    auto found = is_known ? continues_at(*file, begin) : false;
+    if (found && !*found) file = log_.files.end();
+    for (; found && !*found; found = continues_at(*--file, begin = log_magic_bytes))
+      if (file == log_.files.begin()) return log_has_gap();
+    if (!found) return found.error();
+    for (; file != log_.files.end(); ++file, begin = log_magic_bytes)
+      if (auto appended = append(*file, begin); !appended) return appended;
     return position_.set.contains(log_.state.set) ? Result<void>() : log_has_gap();
   }
 
  private:
+  /// errc::archive_ended: the server cannot read that part.
   Result<MappedFile> fetch(const Coordinates& end, std::uint64_t begin) const {
     FileWriter spool(spool_);
     spool.add(log_magic);
@@ -80,33 +78,43 @@ class Appender {
       if (!std::exchange(is_extra, false)) at += event.size();
       return spool.add(event) && at < end.position;
     });
-    if (const auto written = read ? spool.flush() : read; !written) return written.error();
-    return MappedFile::of(spool_);
+    if (!read && read.error().code != Errc::not_found) return read.error();
+    // After a crash, MariaDB leaves a part of an event. The next file shows whether anything is missing.
+    if (!read && (!log_.state.set.empty() || end.file == log_.files.back().file)) return log_has_gap();
+    const auto written = spool.flush();
+    return written ? MappedFile::of(spool_) : written.error();
   }
 
-  /// `follows`: no earlier file has anything new. Errc::not_found: transactions before this part may be missing.
-  Result<void> append(const Coordinates& end, std::uint64_t begin, bool follows) {
-    const auto spool = fetch(end, begin);
+  /// Returns whether the timeline has everything before this place.
+  Result<bool> continues_at(const Coordinates& end, std::uint64_t begin) const {
+    constexpr std::uint64_t sample_bytes = 64 << 10;
+    const auto spool = fetch({end.file, std::min(end.position, begin + sample_bytes)}, begin);
+    if (!spool) return spool.error().code == errc::archive_ended ? Result<bool>(false) : spool.error();
+    const auto head = read_transactions({end.file, spool->bytes}, [](const LoggedTransaction&) { return false; });
+    if (!head || head->bytes.empty()) return false;
+    if (!head->first.empty() && contains(position_, head->first)) return true;
+    if (begin != log_magic_bytes) return false;
+    return log_.state.set.empty() ? contains(position_.list, head->before) : end == log_.files.front();
+  }
+
+  Result<void> append(const Coordinates& end, std::uint64_t begin) {
+    const auto room = room_in(timeline_.path, 2 * (std::max(end.position, begin) - begin));
+    const auto spool = room ? fetch(end, begin) : room.error();
     if (!spool) return spool.error();
     const LogFile file{end.file, spool->bytes};
-    bool overlaps = false;
-    auto head = read_transactions(file, [&](const LoggedTransaction& first) {
-      overlaps = contains(position_, first.gtid);
-      return false;
-    });
-    if (!head) return Error{errc::archive_ended, head.error().what};
-    const bool is_whole = begin == log_magic_bytes;
-    if (!overlaps && !(is_whole && (log_.state.set.empty() ? contains(position_.list, head->before) : follows)))
-      return Error{Errc::not_found, ""};
-
+    auto head = read_transactions(file, [](const LoggedTransaction&) { return false; });
+    if (!head || !contains(position_.list, head->before)) return log_has_gap();
+    bool has_loss = false;
     FileWriter writer(timeline_.path + "/log");
     writer.add(chars_of(head->bytes));
-    const std::uint64_t shift = is_whole ? 0 : begin - head->bytes.size();
+    const std::uint64_t shift = begin == log_magic_bytes ? 0 : begin - head->bytes.size();
     Timeline longer = timeline_;
     History position = position_;
     head = read_transactions(file, [&](const LoggedTransaction& each) {
       if (contains(position, each.gtid)) return true;
       if (!log_.state.set.contains(each.gtid.set)) return true;  // it has not been committed yet
+      has_loss = each.follows_loss;
+      if (has_loss) return false;
       position = merged(position, each.gtid);
       add_to_state(longer.state, each.gtid);
       longer.offset = shift + static_cast<std::uint64_t>(each.bytes.data() - file.bytes.data());
@@ -120,7 +128,8 @@ class Appender {
       timeline_ = std::move(longer);
       position_ = position;
     }
-    return head ? Result<void>() : Error{errc::archive_ended, head.error().what};
+    if (head && !has_loss && !head->ends_with_loss) return {};
+    return Error{errc::archive_ended, "the server has noted that its binary log lacks changes"};
   }
 
   /// In doubt, this is the later second, so that a restore takes nothing that was committed after its time.
@@ -153,6 +162,8 @@ Result<void> extend(Timeline& timeline, const ServerLog& log, const Record& reco
   if (timeline.backups.empty() && log.asked.to_s - timeline.span.from_s > without_backup_max_s)
     return Error{errc::archive_ended, "no backup was taken for days"};
   auto appended = Appender(log, timeline).run();
+  // A server that ends its readers, as at a switchover, can give the same error as for a damaged file.
+  if (!appended && appended.error().code == errc::archive_ended) appended = Appender(log, timeline).run();
   for (const LogSource& ask : others) {
     if (appended || appended.error().code != errc::archive_ended) break;
     // That one is behind the primary, unless it has transactions of its own.
@@ -209,9 +220,8 @@ Result<ServerLog> ask_server_log(const std::string& host, const Connector& conne
 
 Result<Timeline> continue_archive(const std::string& folder, const Record& record, const LogSource& primary,
                                   const std::vector<LogSource>& others) {
-  const Fd lock(::open((folder + "/lock").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return errno_error(fmt::format("cannot lock '{}'", folder));
-  const auto log = primary();
+  const auto lock = lock_backups(folder);
+  const auto log = lock ? primary() : lock.error();
   if (!log) return log.error();
   const bool is_promoted = log->epoch == record.epoch;  // else the record may describe another database
   if (const std::string restored = folder + "/restored/" + record.primary_id;

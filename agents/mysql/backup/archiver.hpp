@@ -21,7 +21,7 @@ struct ServerLog {
   TimeSpan asked = {};
   /// Returns the state at the end of the files.
   std::function<Result<History>()> committed = {};
-  /// Passes on the file's format event, and its events from this place on, until the function returns false.
+  /// See sql::Connection::read_log().
   std::function<Result<void>(const Coordinates&, const std::function<bool(std::string_view)>&)> read = {};
 };
 using Connector = std::function<Result<sql::Connection>()>;

@@ -51,11 +51,12 @@ Result<std::string> run_as(const ProcessUser& user, const std::function<nlohmann
     const auto bytes = nlohmann::json::to_cbor(work());
     ::_exit(write_all(STDOUT_FILENO, "", chars_of(std::as_bytes(std::span(bytes)))) ? 0 : 1);
   }
-  int status = 0;
-  for (const Deadline end = Deadline::in(backup_timeout); ::waitpid(child, &status, WNOHANG) == 0;
-       pause_for(20ms, never))
-    if (InterruptMark::is_set() || end.over() || (identify(child) && is_suspended(*identify(child))))
-      ::kill(child, SIGKILL);
+  int status = SIGKILL;
+  const Deadline end = Deadline::in(backup_timeout);
+  for (const auto process = identify(child); ::waitpid(child, &status, WNOHANG) == 0; pause_for(20ms, never)) {
+    if (InterruptMark::is_set() || end.over() || (process && is_suspended(*process))) ::kill(child, SIGKILL);
+    if (InterruptMark::is_set()) break;  // a job waits for one that hangs in the kernel, so that no others pile up
+  }
   if (InterruptMark::is_set()) return Error{errc::interrupted, "interrupted"};
   if (status == 0) return read_file(fmt::format("/proc/self/fd/{}", answer.get()), 256 << 20);
   return Error{Errc::io, fmt::format("a process of '{}' has exited with {}", backup_user, exit_code_of_status(status))};
@@ -113,7 +114,8 @@ Result<Backup> send_data(const Backup& backup) {
     return true;
   });
   if (!read) return read.error();
-  return digest.finish() == backup.digest ? Result<Backup>(backup) : damaged_file(path);
+  if (digest.finish() == backup.digest) return backup;
+  return damaged_file(path, "does not match its checksum; --from can name an older backup");
 }
 
 /// Returns the product and its release series, or why this server cannot be backed up.
@@ -236,7 +238,8 @@ std::int64_t Backups::due_s() const {
 
 Result<BackupReport> Backups::survey() const {
   return as_user(owner_, [&]() -> Result<BackupReport> {
-    auto all = read_timelines(folder_);
+    const auto lock = lock_backups(folder_);
+    auto all = lock ? read_timelines(folder_) : lock.error();
     const auto removed = all ? remove_expired(*all, settings_.backup.keep_days, std::time(nullptr)) : all.error();
     if (all = read_timelines(folder_); !all) return all.error();
     BackupReport report = summary_of(*all, series_, due_s());
@@ -250,6 +253,8 @@ Result<BackupReport> Backups::survey() const {
 Result<void> Backups::back_up(bool only_if_due, const std::function<Result<Timeline>()>& catch_up) const {
   const auto alone = LockFile::take(fmt::format("/run/systole-mysql-backup-{}.lock", resource_));
   if (!alone) return alone.error();
+  // If memory runs out, the kernel must choose the side server, and not the real one.
+  static_cast<void>(write_all(Fd(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC)).get(), "", "1000"));
   const std::string workspace = folder_ + ".work";
   const auto clean = [&] {
     const auto gone = remove_tree(workspace);
@@ -285,8 +290,11 @@ Result<Backup> Backups::copy_database(const Timeline& timeline, const std::strin
   const auto bytes = size_of_database(settings_);
   if (const auto room = bytes ? room_in(folder_of(folder_), 2 * *bytes) : bytes; !room) return room.error();
 
-  const auto clone = [&](const std::string& folder) {
-    return server->run("CLONE LOCAL DATA DIRECTORY = " + server->quoted(folder), deadline);
+  const auto clone = [&](const std::string& folder) -> Result<void> {
+    constexpr unsigned other_clone = 3634;
+    const auto done = server->ask("CLONE LOCAL DATA DIRECTORY = " + server->quoted(folder), deadline);
+    if (done) return {};
+    return Error{done.error().number == other_clone ? Errc::exists : done.error().code, done.error().what};
   };
   const auto copy = [&](const std::string& folder) {
     const std::string scratch = "/run/systole-mysql-backup-" + resource_;
@@ -338,6 +346,7 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
     return written ? publish_folder(backup->path, after->path, "backup") : written.error();
   });
   if (!path) return path.error();
+  if (!backup->emptied.empty()) progress_("MySQL has not copied the rows of " + join(backup->emptied, ", "));
   progress_(fmt::format("the backup '{}' is complete: {} as of {}", *path, size_in_words(backup->bytes),
                         time_in_words(backup->time_s)));
   return {};
@@ -374,6 +383,7 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
     return side ? side->checksums(settings_) : side.error();
   };
   auto expected = restore(newest);
+  if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
   if (!found) return found.error();
   std::vector<std::string> names;

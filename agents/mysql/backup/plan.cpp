@@ -83,8 +83,12 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
     }
     return plan.left_out.empty();
   });
-  if (!read) return read.error();
   if (plan.transactions > 0) plan.last = transaction_in_words(last);
+  if (!read)
+    return Error{read.error().code,
+                 read.error().what + (plan.last.empty() ? "" : ". The archive is sound up to " + plan.last)};
+  if (&backup != &timeline.backups.back() && !(&backup + 1)->failure.empty())
+    plan.notes.push_back((&backup + 1)->failure);
   if (!backup.emptied.empty()) plan.notes.push_back("the backup lacks the rows of " + join(backup.emptied, ", "));
   for (const TimeSpan& each : timeline.untimed)
     if (each.from_s < target.time_s && target.time_s <= each.to_s)

@@ -24,6 +24,7 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
   std::vector<std::string> options = words(fmt::format(
       "--skip-log-bin --relay-log=systole-restore --relay-log-index={} --replicate-same-server-id --server-id=1 "
       "--sql-mode=NO_DIR_IN_CREATE --skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
+      "--skip-memlock --skip-large-pages "
       "--innodb-buffer-pool-size=256M --innodb-buffer-pool-load-at-startup=OFF --max-allowed-packet=1G "
       "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
       relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));

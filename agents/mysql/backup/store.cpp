@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -69,7 +70,7 @@ Result<Timeline> read_timeline(const std::string& path) {
       backup = damaged_file(data, "is missing or incomplete");
     if (!backup && backup.error().code != Errc::corrupt) return backup.error();
     if (backup) timeline.backups.push_back(*backup);
-    if (!backup) timeline.damage = backup.error().what;
+    if (!backup) timeline.damage = backup.error().what + "; remove its folder";
   }
   return timeline;
 }
@@ -86,6 +87,12 @@ Result<void> remove_before(const Timeline& timeline, const Backup& kept) {
 }
 
 }  // namespace
+
+Result<Fd> lock_backups(const std::string& folder) {
+  Fd lock(::open((folder + "/lock").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return errno_error(fmt::format("cannot lock '{}'", folder));
+  return lock;
+}
 
 Result<std::vector<Timeline>> read_timelines(const std::string& folder) {
   const auto paths = numbered_in(folder, "timeline-");
@@ -131,7 +138,7 @@ Result<void> remove_expired(const std::vector<Timeline>& all, unsigned days, std
     const std::int64_t age_s = now_s - std::max(backup->time_s, timeline->span.from_s);
     if (age_s < 0) continue;  // one clock was wrong
     if (age_s < std::int64_t{days} * 24 * 3600) break;
-    if (backup->tested_s != 0 && backup->failure.empty()) kept = i;
+    if (backup->restore_s != 0) kept = i;
   }
   for (const Timeline& each : all) {
     const bool is_useless = each.backups.empty() && each.damage.empty() && &each != &all.back();
@@ -156,7 +163,9 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
       const std::int64_t next_s = next != timeline.backups.end() && lacks >= next->first_log ? next->time_s : 0;
       report.spans.push_back(
           {std::max(each->time_s, timeline.span.from_s) + 1, is_whole ? timeline.span.to_s : next_s});
-      if (!is_whole) report.damage = fmt::format("'{}' lacks the log number {}", each->path, lacks);
+      if (!is_whole)
+        report.damage =
+            fmt::format("'{}' lacks the log number {}; remove that backup to end this warning", each->path, lacks);
       report.backup_s = each->time_s;
       report.is_due = !is_whole || each->series != series || each->time_s < std::max(due_s, timeline.span.from_s) ||
                       each->time_s > timeline.span.to_s + 3600;  // the clock was set back
@@ -180,8 +189,8 @@ Result<std::uint64_t> room_in(const std::string& folder, std::uint64_t needed) {
   const std::uint64_t free = std::uint64_t{disk.f_bavail} * disk.f_frsize;
   const std::uint64_t reserve = std::min(std::uint64_t{disk.f_blocks} * disk.f_frsize / 10, std::uint64_t{20} << 30);
   if (free > reserve + needed) return free - reserve;
-  return Error{Errc::refused, fmt::format("the disk of '{}' is too full: {} are free, {} are needed, and {} must stay",
-                                          folder, size_in_words(free), size_in_words(needed), size_in_words(reserve))};
+  return Error{Errc::refused,
+               fmt::format("the disk of the backups is too full; {} of it must stay free", size_in_words(reserve))};
 }
 
 Error damaged_file(const std::string& path, std::string_view how) {

@@ -25,15 +25,15 @@ namespace systole::mysql {
 
 struct Backup {
   std::string path = {};
-  std::string series = {};                // of the server, such as "MariaDB 10.11"
-  std::int64_t time_s = 0;                // the data has no later transaction
-  History state = {};                     // its transactions; for MariaDB, a gtid_binlog_state
-  std::uint64_t first_log = 1;            // it has all transactions of the earlier logs
-  std::uint64_t bytes = 0;                // of data.tar
-  std::string digest = {};                // of data.tar
-  std::vector<std::string> emptied = {};  // the tables that CLONE has copied without their rows
-  std::int64_t tested_s = 0, restore_s = 0;
-  std::string failure = {};  // of that test
+  std::string series = {};                   // of the server, such as "MariaDB 10.11"
+  std::int64_t time_s = 0;                   // the data has no later transaction
+  History state = {};                        // its transactions; for MariaDB, a gtid_binlog_state
+  std::uint64_t first_log = 1;               // it has all transactions of the earlier logs
+  std::uint64_t bytes = 0;                   // of data.tar
+  std::string digest = {};                   // of data.tar
+  std::vector<std::string> emptied = {};     // the tables that CLONE has copied without their rows
+  std::int64_t tested_s = 0, restore_s = 0;  // the duration is 0 unless the backup itself is sound
+  std::string failure = {};                  // of that test
 };
 
 struct Timeline {
@@ -51,6 +51,8 @@ struct Timeline {
   std::string damage = {};
 };
 
+/// For changes of the archive. It waits for another holder.
+Result<Fd> lock_backups(const std::string& folder);
 /// Returns them oldest first.
 Result<std::vector<Timeline>> read_timelines(const std::string& folder);
 Result<void> write_manifest(const Timeline& timeline);

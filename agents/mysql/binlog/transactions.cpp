@@ -55,8 +55,6 @@ class Splitter {
   Result<LogHead> run() {
     const auto end = read_events(file_, [&](const LogEvent& event) { return read(event); });
     if (!end) return end.error();
-    if (is_damaged_)
-      return Error{Errc::corrupt, fmt::format("'{}' has an incident or an invalid GTID at {}", file_.path, *end)};
     close();
     return head_;
   }
@@ -67,16 +65,13 @@ class Splitter {
 
   bool read(const LogEvent& event) {
     const bool begins = event.type == event_gtid || event.type == event_mysql_gtid || event.type == event_tagged_gtid;
-    if ((begins || ties_files(event)) && !close()) return false;
-    if (event.type == event_incident || event.type == event_anonymous_gtid)
-      is_damaged_ = true;
-    else if (begins)
-      is_damaged_ = !begin(event);
-    else if (open_)
+    const bool is_loss = event.type == event_incident || event.type == event_anonymous_gtid;
+    if ((begins || is_loss || ties_files(event)) && !close()) return false;
+    if (open_)
       add(event);
-    else
-      is_damaged_ = !read_head(event);
-    return !is_damaged_;
+    else if (is_loss || !(begins ? begin(event) : read_head(event)))
+      head_.ends_with_loss = true;
+    return true;
   }
 
   bool read_head(const LogEvent& event) {
@@ -130,8 +125,11 @@ class Splitter {
 
   /// Returns whether to continue.
   bool close() {
-    const auto ended = std::exchange(open_, std::nullopt);
-    return !ended || !is_complete_ || take_(*ended);
+    auto ended = std::exchange(open_, std::nullopt);
+    if (ended && head_.first.empty()) head_.first = ended->gtid;
+    if (!ended || !is_complete_) return true;
+    ended->follows_loss = std::exchange(head_.ends_with_loss, false);
+    return take_(*ended);
   }
 
   const LogFile& file_;
@@ -140,7 +138,7 @@ class Splitter {
   std::span<const std::byte> format_;
   std::optional<LoggedTransaction> open_;
   std::uint64_t begin_ = 0;
-  bool has_sums_ = false, is_single_ = false, is_complete_ = false, is_damaged_ = false;
+  bool has_sums_ = false, is_single_ = false, is_complete_ = false;
 };
 
 }  // namespace

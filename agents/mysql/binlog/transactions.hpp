@@ -26,6 +26,7 @@ struct LoggedTransaction {
   std::string_view statement = {};               // the first one, if the log has its text
   std::string table = {};                        // the first whose rows it changes
   bool is_definition = false;                    // it changes a definition or an account
+  bool follows_loss = false;                     // before it, the log lacks changes or their GTIDs
 };
 /// Returns the transaction's first event with another time, which no applier uses for the data.
 std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s);
@@ -35,10 +36,11 @@ std::string event_before_first(const LoggedTransaction& transaction);
 struct LogHead {
   std::span<const std::byte> bytes = {};  // the magic number and the format event
   GtidList before = {};                   // MariaDB: what the earlier files contained
+  History first = {};                     // the first transaction, even if it is incomplete
+  bool ends_with_loss = false;
 };
 
-/// Calls `take` for each complete transaction until it returns false. The errors are those of read_events(), and
-/// Errc::corrupt if a transaction has no GTID, or the server has noted that the log lacks changes.
+/// Calls `take` for each complete transaction until it returns false. The errors are those of read_events().
 Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take);
 
 }  // namespace systole::mysql

@@ -30,19 +30,19 @@ class BackupJob {
         if (const auto all = backups_->servers(attributes_); all && all->contains(record->primary))
           watcher.emplace(std::nullopt, backups_->owner())
               .run([folder = backups_->folder(), primary = all->at(record->primary)] {
-                return watch_commits(folder, primary).what;
+                while (watch_commits(folder, primary).code == Errc::io) pause_for(500ms, never);  // it was disconnected
+                return std::string("ended");
               });
       }
       const Time begin = boot_time();
       const auto archived = archive();
+      const bool is_certain = !archived && (!backups_ || archived.error().code == Errc::refused);
       publish([&](BackupState& state) {
         state.report.archive_fault = archived ? "" : archived.error().what;
-        // A failover makes the primary unreachable for a moment. Other faults do not pass by themselves.
-        const Errc code = archived ? Errc::io : archived.error().code;
-        state.is_fault_certain = !backups_ || code == Errc::refused;
+        state.is_fault_certain = is_certain;
         if (archived) state.archived_s = boot_seconds();
       });
-      while (pause_for(500ms, begin + (archived || !backups_ ? archive_every : archive_retry)))
+      while (pause_for(500ms, begin + (archived || is_certain ? archive_every : archive_retry)))
         if (const auto now = own_.read(); backups_ && now && now->epoch != epoch) break;
       if (!backups_ || !is_folder(backups_->folder())) backups_ = open();
     }
@@ -121,7 +121,9 @@ void BackupJobs::step(const SeenServer& seen) {
     report_.archive_fault = "the archiver is still busy, or its disk does not answer";
 
   start(Job::archiver, &BackupJob::keep_archiving);
-  if (boot_time() - unlocked_ > backup_lock_max && instance_.jobs.may_be_alive(Job::backup)) {
+  if (instance_.jobs.may_be_alive(Job::donor)) {  // it needs the same lock, and a replica is more urgent
+    instance_.ports().warn_unless(instance_.jobs.kill(Job::backup), "the backup");
+  } else if (boot_time() - unlocked_ > backup_lock_max && instance_.jobs.may_be_alive(Job::backup)) {
     instance_.ports().warn_unless(instance_.jobs.kill(Job::backup), "the backup");
     change_state(instance_.call, [&](State& all) {
       all.backups.report.backup_fault = "it was ended, because clients were waiting for a lock of all tables";

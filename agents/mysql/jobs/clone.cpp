@@ -100,6 +100,14 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
   for (const auto& [name, file] : {std::pair{"ca", &tls.ca}, std::pair{"cert", &tls.cert}, std::pair{"key", &tls.key}})
     if (!file->empty()) wanted.push_back(fmt::format("GLOBAL clone_ssl_{}={}", name, server->quoted(*file)));
   if (const auto set = server->query("SET " + join(wanted, ", "), deadline); !set) return set.error();
+  for (;;) {  // a server makes one clone at a time
+    const auto others = donor.connection.query(
+        "SELECT 1 FROM performance_schema.events_statements_current WHERE EVENT_NAME = 'statement/clone/local' AND "
+        "END_EVENT_ID IS NULL",
+        deadline.within(donor_silence_max));
+    if (!others || others->rows.empty() || !pause_for(progress_every, deadline.at())) break;
+    from.notify(fmt::format("waiting until {} has taken its backup", from.donor));
+  }
   std::optional<Error> donor_lost;
   const auto report = [&] {
     // The recipient would wait for minutes, although a donor that has restarted cannot resume.

@@ -423,6 +423,7 @@ Result<void> Connection::read_log(const std::string& file, std::uint64_t offset,
                                   const std::function<bool(std::string_view)>& take, Deadline deadline) {
   constexpr char dont_wait = 1, with_statements = 2, artificial = 0x20;  // the last one is in the flags of an event
   constexpr std::size_t flags_at = 18;
+  constexpr unsigned unreadable = 1236;
   constexpr int silence_max_s = 20;
   MYSQL* const mysql = mysql_.get();
   const auto is_mariadb = script(
@@ -430,7 +431,7 @@ Result<void> Connection::read_log(const std::string& file, std::uint64_t offset,
       "= 4; SELECT 0 /*M! + 1 */",
       deadline.within(silence_max_s * 1s));
   if (!is_mariadb) return Error(is_mariadb.error());
-  if (offset > UINT32_MAX) return Error{Errc::too_big, "a binary log cannot be read from beyond 4 GiB"};
+  if (offset > UINT32_MAX) return Error{Errc::not_found, "a binary log cannot be read from beyond 4 GiB"};
   std::string request(10, '\0');
   for (std::size_t i = 0; i < 4; ++i) request[i] = static_cast<char>(offset >> 8 * i);
   request[4] = is_mariadb->value() == "1" ? dont_wait | with_statements : dont_wait;
@@ -439,12 +440,15 @@ Result<void> Connection::read_log(const std::string& file, std::uint64_t offset,
   const TlsLimit limit(mysql_get_socket(mysql), deadline);
   for (const auto& [option, value] : {std::pair{TCP_KEEPIDLE, silence_max_s / 2}, {TCP_KEEPINTVL, 1}})
     ::setsockopt(mysql_get_socket(mysql), IPPROTO_TCP, option, &value, sizeof value);
+  unsigned files = 0;
   if (mysql->methods->db_command(mysql, COM_BINLOG_DUMP, request.data(), request.size(), 1, nullptr) == 0)
     for (unsigned long size = 0; (size = mysql_net_read_packet(mysql)) != packet_error && size > flags_at + 1;) {
       const std::string_view packet(reinterpret_cast<const char*>(mysql->net.read_pos), size);
       if ((packet[flags_at] & artificial) == 0 && !take(packet.substr(1))) return {};
+      if ((packet[flags_at] & artificial) != 0 && ++files > 1) break;
     }
-  return Error(error_of(mysql, fmt::format("reading the binary log '{}'", file)));
+  const Failure error = error_of(mysql, fmt::format("reading the binary log '{}'", file));
+  return Error{files > 1 || error.number == unreadable ? Errc::not_found : Errc::io, error.what};
 }
 
 /// The library closes the socket after an error, and abandon() shuts it down.

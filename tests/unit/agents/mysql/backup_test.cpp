@@ -39,13 +39,15 @@ class MysqlArchive : public ::testing::Test {
     log.committed = [state = log.state] { return state; };
     log.read = [this, logs](const Coordinates& from, const auto& take) -> Result<void> {
       const LogFile file = logs.at(std::stoul(from.file)).file("");
-      if (std::ranges::count(event_offsets(file), from.position) == 0) return Error{Errc::invalid, "no event is there"};
+      if (std::ranges::count(event_offsets(file), from.position) == 0)
+        return Error{Errc::not_found, "no event is there"};
+      bool wants_more = true;
       EXPECT_TRUE(read_events(file, [&](const LogEvent& event) {
         if (event.type != event_format && event.offset < from.position) return true;
         events_sent_ += 1;
-        return take(chars_of(whole_event(file, event)));
+        return wants_more = take(chars_of(whole_event(file, event)));
       }));
-      return {};
+      return wants_more ? Error{Errc::not_found, "the file has ended"} : Result<void>();
     };
     return [log] { return log; };
   }
@@ -64,7 +66,8 @@ class MysqlArchive : public ::testing::Test {
                 .time_s = time_s,
                 .state = timeline.state,
                 .first_log = timeline.last_log + 1,
-                .tested_s = time_s};
+                .tested_s = time_s,
+                .restore_s = 1};
     EXPECT_TRUE(renew_folder(made.path) && write_file(made.path + "/data.tar", "") && write_manifest(made));
     made.path = publish_folder(made.path, timeline.path, "backup").value();
     return made;
@@ -89,7 +92,7 @@ TEST_F(MysqlArchive, only_backups_that_the_last_days_do_not_need_expire) {
   std::vector<Backup> made;
   for (unsigned day = 1; day <= 10; ++day) made.push_back(back_up(day, day * day_s));
   EXPECT_EQ(expire(30, 10 * day_s), 1);
-  made[2].failure = "it differs";
+  made[2].restore_s = 0;
   ASSERT_TRUE(write_manifest(made[2]));
   EXPECT_EQ(expire(7, 10 * day_s + 60), 2) << "it stands in for the one that has failed its test";
   EXPECT_EQ(expire(7, 11 * day_s + 60), 4);
@@ -125,16 +128,32 @@ TEST_F(MysqlArchive, takes_each_committed_transaction_once) {
     EXPECT_EQ(archive(server(logs, "0-1-9", logs[1].size() - log_of(5, committed).size())).state.list[0].sequence,
               committed);
   }
-  EXPECT_EQ(events_sent_, 1U + 3 * 3) << "it continues at its last transaction";
+  EXPECT_EQ(events_sent_, 2 * (1U + 3 * 3)) << "it continues at its last transaction";
   EXPECT_EQ(plan().value().transactions, 6U);
 }
 
 TEST_F(MysqlArchive, skips_a_transaction_that_a_crash_has_cut) {
   back_up(1, 50);
-  archive(server({LogMaker().before({{0, 1, 1}}).transaction(1, 2).gtid(1, 3).rows(),
+  archive(server({LogMaker().before({{0, 1, 1}}).transaction(1, 2).gtid(1, 3).rows().cut(2),
                   LogMaker().before({{0, 1, 2}}).gtid(7, 3, true).statement("DROP TABLE t")},
                  "0-1-2,0-7-3"));
   EXPECT_EQ(plan().value().state, at("0-1-2,0-7-3"));
+}
+
+TEST_F(MysqlArchive, an_incident_ends_only_one_timeline) {
+  back_up(1, 50);
+  LogMaker log = log_of(1, 2).event(26, 1, "lost").transaction(1, 3);
+  archive(server({log}, "0-1-3"));
+  EXPECT_EQ(archive(server({log.transaction(1, 4)}, "0-1-4")).last_log, 1U);
+  EXPECT_EQ(all().size(), 2U);
+  EXPECT_EQ(plan().value().state, at("0-1-2"));
+}
+
+TEST_F(MysqlArchive, a_damaged_file_in_the_middle_is_a_gap) {
+  back_up(1, 50);
+  archive(server({log_of(1, 4).cut(2), log_of(5, 6)}, "0-1-6"));
+  EXPECT_EQ(all().size(), 2U);
+  EXPECT_EQ(plan().value().state, at("0-1-3"));
 }
 
 TEST_F(MysqlArchive, another_server_fills_a_gap_in_the_primarys_log) {
