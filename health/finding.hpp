@@ -51,7 +51,11 @@ enum class Kind {
   failure_ignored,  // an operation fails, and on-fail=ignore
   database_warning,
   tables_unproven,  // they are being compared, so no alert is sent
-  backup_too_old,
+  archive_behind,
+  backup_failed,
+  backup_damaged,
+  backup_gap,
+  backup_overdue,
   certificate_expires,
   web_failed,
   // Only shown; it does not change the verdict.

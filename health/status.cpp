@@ -475,25 +475,6 @@ void add_complaints(const Situation& situation, Findings& findings) {
   }
 }
 
-/// Adds the databases whose daily backup is overdue. A backup may take some hours.
-void judge_backups(const Situation& now, Findings& findings) {
-  constexpr std::int64_t age_max_s = 36 * 3600;
-  for (const cib::AttributeSet& set : now.configuration.cluster_properties) {
-    if (set.id != backup_properties) continue;
-    for (const auto& [name, value] : set.pairs) {
-      const std::string resource = name.substr(std::min(name.size(), backup_property.size()));
-      const std::int64_t time_s = parse_int<std::int64_t>(value).value_or(0);
-      if (!now.databases.contains(resource) || time_s >= now.now_s - age_max_s) continue;
-      findings.add(
-          {Kind::backup_too_old,
-           "",
-           resource,
-           fmt::format("{}: the last good backup is from {}", resource, local_time(time_s, "%Y-%m-%d %H:%M")),
-           {fmt::format("on the node that takes the backups, see 'journalctl -u systole-backup-{}'", resource)}});
-    }
-  }
-}
-
 /// Adds the certificates that expire soon.
 void judge_certificates(const Situation& now, Findings& findings) {
   for (const CertificateView& each : certificates_in(now)) {
@@ -558,7 +539,9 @@ void judge_cluster(const Situation& situation, StatusView& view) {
   judge_quorum(view.cluster, findings);
   add_failures(situation, endings, view);
   add_complaints(situation, findings);
-  judge_backups(situation, findings);
+  for (const auto& [resource, facts] : situation.databases)
+    if (const auto backups = judge_backups(resource, facts, situation.now_s, findings))
+      view.backups.push_back(*backups);
   judge_certificates(situation, findings);
   judge_mode(situation, findings);
   judge_restores(situation, findings);

@@ -9,6 +9,7 @@
 #include "common/client/json.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/wire/ipc.hpp"
+#include "health/backups.hpp"
 #include "health/continuity.hpp"
 #include "health/finding.hpp"
 
@@ -63,6 +64,7 @@ struct StatusView {
   std::vector<ResourceView> resources;
   std::vector<DatabaseView> databases;  // those that have a working primary
   std::vector<AddressView> addresses;
+  std::vector<BackupView> backups;
   Findings findings;
   std::vector<std::string> unsupported;
   std::vector<std::string> moves;  // constraints of `systole move` that are still in force
@@ -75,10 +77,6 @@ struct StatusView {
   bool knows_only_itself() const { return is_cut_off() || findings.has(Kind::joining) || findings.has(Kind::starting); }
 };
 
-/// The set of cluster properties with the time of the last daily backup of each database, in seconds since 1970.
-inline constexpr std::string_view backup_properties = "systole-backups";
-/// What the name of such a property begins with; the resource follows.
-inline constexpr std::string_view backup_property = "last-backup-";
 /// Runs all checks. Each is a function judge_…() that adds findings; a new check goes there, too.
 StatusView make_status(const Situation& situation);
 

@@ -263,6 +263,8 @@ std::string status_text(const StatusView& view, bool colours) {
                         database.durability.empty() ? "" : ", durability " + database.durability, database.risk);
     if (!database.versions.empty()) text += fmt::format("    {}\n", database.versions);
   }
+  for (const BackupView& each : view.backups)
+    text += fmt::format("\nBackups of {}: {}\n", each.resource, join(backup_lines(each), "\n  "));
   text += "\n";
   text += list("Under way", cluster.under_way);
   text += list(paint.yellow("Problems"), problems(view, false));
@@ -291,6 +293,7 @@ std::string status_json(const StatusView& view) {
                   {"resources", array(view.resources, resource_json)},
                   {"databases", array(view.databases, database_json)},
                   {"addresses", array(view.addresses, address_json)},
+                  {"backups", array(view.backups, backups_json)},
                   {"maintenance", view.maintenance},
                   {"health", to_words(view.health())},
                   {"under_way", cluster.under_way},

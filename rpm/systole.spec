@@ -84,6 +84,8 @@ starts change to their own domains.
 
 %package -n resource-agents-systole
 Summary:        OCF resource agents for addresses and MariaDB or MySQL servers
+Requires(pre):  /usr/sbin/useradd
+Requires:       tar
 %{?systole_bundled:%include %{systole_bundled}/resource-agents-systole/provides}
 
 %description -n resource-agents-systole
@@ -209,6 +211,10 @@ if [ "$1" = 0 ]; then
   systemctl --quiet disable systole-ha-log.service || :
 fi
 
+%pre -n resource-agents-systole
+getent passwd systole-backup >/dev/null ||
+  useradd -r -U -d / -s /sbin/nologin -c "Systole database backups" systole-backup || :
+
 %preun -n resource-agents-systole
 if [ "$1" = 0 ]; then
   # A server that `systole mysql` gave to the cluster: its own service is disabled, and it takes no writes.
@@ -273,6 +279,7 @@ fi
 %config(noreplace) %{_sysconfdir}/apparmor.d/abstractions/mysql.d/systole
 %config(noreplace) %{_sysconfdir}/ufw/applications.d/systole-mysql
 %{_prefix}/lib/firewalld/services/systole-mysql*.xml
+%{_prefix}/lib/sysusers.d/systole-backup.conf
 %{_datadir}/selinux/packages/systole.cil
 %dir %{vendor_lib}
 %{vendor_lib}/load-policies

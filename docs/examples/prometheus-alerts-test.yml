@@ -44,3 +44,17 @@ tests:
             exp_annotations:
               summary: No node of the cluster answers
               description: All nodes may be off, or cut off from this Prometheus server.
+  - interval: 1m
+    input_series:
+      - series: 'systole_backup_restorable_to_timestamp_seconds{job="systole",resource="db"}'
+        values: 0x19 1200x20
+    alert_rule_test:
+      - eval_time: 19m
+        alertname: SystoleBackupsBehind
+      - eval_time: 36m
+        alertname: SystoleBackupsBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: systole, resource: db }
+            exp_annotations:
+              summary: The latest writes in db are in no backup
+              description: "On any node, run 'systole status': it says what to do."

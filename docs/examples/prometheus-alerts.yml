@@ -30,6 +30,13 @@ groups:
         annotations:
           summary: "Commits in {{ $labels.resource }} wait for a replica"
           description: "On any node, run 'systole mysql status': it says what to do."
+      - alert: SystoleBackupsBehind
+        expr: time() - max by (job, resource) (systole_backup_restorable_to_timestamp_seconds > 0) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The latest writes in {{ $labels.resource }} are in no backup"
+          description: "On any node, run 'systole status': it says what to do."
       - alert: SystoleNoReport
         expr: sum by (job) (up{job="systole"}) == 0
         for: 1m

@@ -460,19 +460,11 @@ If the replica's server is not running, the cluster tries to start it once more,
 
 ## systole mysql backup [RESOURCE]
 
-Takes a physical backup of this node's database while clients write, starts a server on it to test it, and archives the transactions since
-the previous backup. Run it on the replica; it also works on the primary.
+Takes an additional backup of this node's database while clients write, and tests it by a restore. For daily backups, see _backup.to_ under
+*systole config*.
 
 *--to* _DIR_
-	The directory of the backups. Only root must be able to write to it. It is created if it is missing.
-
-*--keep* _DAYS_
-	Keep the backups that are needed to restore any moment of the last _DAYS_ days, and at least _DAYS_ of them. The directory remembers
-	this; at first it is 7. Only a run with *--keep* or *--daily* removes older backups, and a new backup never does.
-
-*--daily*
-	Take a backup only if the newest one is a day old or its archive has ended, and install the timer *systole-backup-*_RESOURCE_, which
-	repeats this command every 5 minutes. From now on, *systole status* warns if the last backup is older than 36 hours.
+	The directory of the backups. Only root must be able to write to it. It is created if it is missing. Default: _backup.to_.
 
 ## systole mysql restore [RESOURCE]
 
@@ -480,11 +472,20 @@ Brings the database on all nodes back to an earlier moment, and makes this node 
 A damaged or incomplete backup is refused before any server is stopped. If the command is interrupted, run it again.
 
 *--from* _DIR_
-	The directory of the backups. To begin with a particular backup, name its folder in that directory.
+	The directory of the backups. To begin with a particular backup, name its folder. Default: _backup.to_.
 
 *--until* _TIME_|_GTID_
 	Leave out the first transaction at or after this time, or the one with this GTID, and all later ones. A time has the form
 	_2027-01-31 14:05:00_, and is local unless it ends with _Z_. Default: apply the whole archive.
+
+*--skip* _GTID_
+	Leave out this transaction, such as one that the server refuses. Can be repeated.
+
+*--list*
+	Only show what can be restored, with the times of the DDL statements and of the largest transactions.
+
+*--table* _SCHEMA.TABLE_ *--as* _SCHEMA.TABLE_
+	Put one table of that moment beside the live one on the primary, under a new name. Nothing else changes.
 
 *--beside*
 	Leave the cluster as it is, and run a read-only server with the database of that moment until Ctrl-C.
@@ -622,6 +623,9 @@ files.
 *--fix*
 	With *--database*: apply the cures of *systole mysql check*. Without this option, the command asks for each if it has a terminal.
 
+*--backup-to* _DIR_, *--backup-at* _HH:MM_, *--backup-keep* _DAYS_
+	With *--database*: set _backup.to_, _backup.at_ and _backup.keep_; see *systole config*. They also apply to nodes that join later.
+
 *--secret* _SECRET_, *--json*
 	With *--database*: as for *systole node add*.
 
@@ -696,6 +700,11 @@ be online, and the cluster finishes the change if the command is interrupted.
 
 _DATABASE_.server._VARIABLE_ is a variable of all servers of a database, and overrides their _my.cnf_. This node's server checks the value first.
 A dynamic variable changes at once; for any other, the servers restart in turn. Two single quotes stand for an empty text.
+
+_backup.to_ is the directory in which each node keeps a daily backup and an archive of all transactions, or _none_ if you want no backups.
+It must be outside the datadir, and only root must be able to write to it. _backup.at_ is the local time of the daily backup (default:
+03:00), and _backup.keep_ the number of days that can be restored (default: 7). With several databases, write _DATABASE_.backup.to. No
+server restarts for these settings.
 
 *--yes*
 	Make the change.

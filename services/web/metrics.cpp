@@ -101,6 +101,23 @@ void add_databases(const health::Situation& situation, Gauges& to) {
     }
 }
 
+void add_backups(const health::BackupView& view, Gauges& to) {
+  const mysql::BackupReport& all = view.all;
+  if (all.folder.empty()) return;
+  const auto set = [&](const std::string& name, std::string_view help, auto value) {
+    to.set("systole_backup_" + name, help, static_cast<double>(value), {{"resource", view.resource}});
+  };
+  const auto spans = all.spans.empty() ? std::vector<mysql::TimeSpan>(1) : all.spans;
+  set("restorable_from_timestamp_seconds", "The first moment that can be restored; 0: none", spans.front().from_s);
+  set("restorable_to_timestamp_seconds", "The last moment that can be restored; 0: none", spans.back().to_s);
+  set("gaps", "How many periods between those moments cannot be restored", spans.size() - 1);
+  set("proven_timestamp_seconds", "When a test restore last succeeded; 0: never", all.proven_s);
+  set("restore_seconds", "How long that restore took", all.restore_s);
+  for (const auto& [node, bytes] : view.room)
+    to.set("systole_backup_room_bytes", "The room that is left for backups", static_cast<double>(bytes),
+           {{"resource", view.resource}, {"node", node}});
+}
+
 void add_links(const wire::ipc::ClusterInfo& cluster, Gauges& to) {
   for (const wire::ipc::NodeInfo& node : cluster.nodes)
     for (std::size_t i = 0; i < node.links.size(); ++i) {
@@ -155,6 +172,7 @@ std::string metrics_text(const health::Situation& situation, const std::vector<w
     all.set("systole_certificate_expiry_timestamp_seconds",
             "When a TLS certificate expires; without a resource: that of the web page",
             static_cast<double>(each.expires_s), {{"resource", each.resource}, {"node", each.node}});
+  for (const health::BackupView& each : view.backups) add_backups(each, all);
   add_links(situation.cluster, all);
   add_outages(entries, all);
   return all.text();

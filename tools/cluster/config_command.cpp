@@ -469,7 +469,7 @@ class ConfigCommand {
       if (!wanted.contains(name) || before == after) continue;
       if (auto valid = mysql::check_backup_setting(server_of(each.database).settings, each.key, after); !valid)
         return valid;
-      if (each.key == "keep") tell_("\nOlder backups are removed at once, and 'undo' does not bring them back.\n");
+      if (each.key == "keep") tell_("\nBackups beyond that age are removed, and 'undo' does not bring them back.\n");
       if (after.starts_with('/'))
         tell_(fmt::format("\nEach node keeps its backups in {}/{}-NODE, and begins at once.\n", after, each.database));
       if (before.starts_with('/'))

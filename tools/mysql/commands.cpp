@@ -25,6 +25,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "health/backups.hpp"
 #include "health/database.hpp"
 #include "services/web/check_options.hpp"
 #include "tools/mysql/backup.hpp"
@@ -323,7 +324,14 @@ std::string mysql_status_text(const MysqlView& view) {
   if (!view.archives.empty())
     text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql archives' lists what was rolled back\n",
                         "archives", view.archives.size(), view.archives.rbegin()->substr(0, 20));
+  health::Findings findings;
+  if (const auto backups = health::judge_backups(view.resource, facts_of(view), std::time(nullptr), findings))
+    // `systole config` does not work under Pacemaker.
+    text += fmt::format("  {:<12} {}\n", "backups",
+                        backups->all.folder.empty() ? "none: the parameter backup_to is not set"
+                                                    : join(backup_lines(*backups), fmt::format("\n{:15}", "")));
   text += "\n" + health::verdict_on(view).text + "\n";
+  for (const health::Finding& each : findings.all()) text += each.text + "\n";
   for (const std::string& each : mysql::warnings_of(facts_of(view), view.resource)) text += each + "\n";
   for (const std::string& each : mysql::comparisons_under_way(facts_of(view))) text += each + "\n";
   for (const std::string& each : mysql::uncompared_tables(facts_of(view))) text += each + "\n";

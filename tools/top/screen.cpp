@@ -171,6 +171,9 @@ Lines Screen::table() const {
       if (database.resource == resource.id)
         lines.push_back(
             {fmt::format("{:23}{}", "", database.summary), database.copies.size() > 1 ? Tone::plain : Tone::warning});
+    for (const health::BackupView& each : view_->backups)
+      if (each.resource == resource.id && !each.all.folder.empty())
+        lines.push_back({fmt::format("{:23}{}", "", backup_lines(each).front()), Tone::plain});
   }
   return lines;
 }

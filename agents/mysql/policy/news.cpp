@@ -65,6 +65,17 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
   if (server.archives == Archives::errant)
     all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql archives'",
                      "the removed writes were reviewed");
+  const BackupReport& backups = server.checks.backups;
+  if (!backups.archive_fault.empty())
+    all.emplace_back("it does not archive new transactions: " + backups.archive_fault,
+                     "it archives transactions again");
+  if (!backups.backup_fault.empty())
+    all.emplace_back("its backup has failed: " + backups.backup_fault, "its backup no longer fails");
+  if (!backups.damage.empty())
+    all.emplace_back("its backups have a defect: " + backups.damage, "its backups no longer have a defect");
+  if (!backups.gap.empty() && backups.spans.size() > 1 &&
+      backups.spans.back().to_s - backups.spans.back().from_s < 24 * 3600)
+    all.emplace_back("its backups have a gap: " + backups.gap, "the warning about the gap in its backups has ended");
   return all;
 }
 

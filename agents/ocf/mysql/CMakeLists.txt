@@ -9,3 +9,5 @@ install(FILES ${system}/ufw/systole-mysql DESTINATION ${CMAKE_INSTALL_FULL_SYSCO
 install(FILES ${system}/policies/apparmor DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/apparmor.d/abstractions/mysql.d RENAME systole)
 install(FILES ${system}/policies/systole.cil DESTINATION share/selinux/packages)
 install(PROGRAMS ${system}/policies/load-policies DESTINATION lib/systole)
+
+install(FILES ${system}/systole-backup.sysusers DESTINATION lib/sysusers.d RENAME systole-backup.conf)

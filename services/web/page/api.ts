@@ -72,6 +72,8 @@ export interface Status {
   resources: Resource[];
   databases: {resource: string; copies: string[]; since_s: number; risk: string; clients: Client[];
     client_notes: string[]}[];
+  backups: {resource: string; directory: string; spans: {from_s: number; to_s: number}[]; proven_s: number;
+    restore_s: number; room_bytes: Record<string, number>; summary: string}[];
   addresses: {address: string; resource: string; database: string; node: string}[];
   maintenance: boolean;
   cut_off: boolean;

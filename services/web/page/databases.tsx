@@ -157,6 +157,27 @@ function Clients({resource, status}: {resource: string; status: Status}) {
   );
 }
 
+function Backups({resource, status}: {resource: string; status: Status}) {
+  const backups = status.backups.find((each) => each.resource === resource);
+  if (!backups) return null;
+  const {directory, spans, proven_s, restore_s, room_bytes} = backups;
+  const at = (seconds: number) => dayAndTimeOf(seconds * 1000);
+  const room = Object.entries(room_bytes).map(([node, count]) => `${bytes(count)} on ${node}`);
+  const row = (name: string, value: string) => <li><span class="quiet">{name}</span><span>{value}</span></li>;
+  return (
+    <div class="backups">
+      <h3>Backups</h3>
+      <ul>
+        {spans.length === 0 && <li class="quiet">{backups.summary}</li>}
+        {spans.map(({from_s, to_s}, i) => row(i ? "After a gap" : "Can restore", `${at(from_s)} to ${at(to_s)}`))}
+        {spans.length > 0 && row("Last proven",
+          proven_s ? `${at(proven_s)}, by a restore that took ${duration(restore_s * 1000)}` : "not yet")}
+        {room.length > 0 && row("Room left", `${room.join(", ")}, in ${directory}`)}
+      </ul>
+    </div>
+  );
+}
+
 interface Props {
   state: State;
   onOpen: (prompt: Prompt) => void;
@@ -181,6 +202,7 @@ function DatabaseCard({database, state, onOpen}: Props & {database: Database}) {
           </div>
         )}
       </div>
+      <Backups resource={resource} status={state.status} />
       <Clients resource={resource} status={state.status} />
     </section>
   );

@@ -228,6 +228,21 @@
 <shortdesc lang="en">TCP port on which a node receives a copy</shortdesc>
 <content type="integer" default="5409"/>
 </parameter>
+<parameter name="backup_to" unique="0" required="0" reloadable="1">
+<longdesc lang="en">Each node keeps a daily backup and an archive of all transactions there, and tests them. 'none' says that no backups are wanted.</longdesc>
+<shortdesc lang="en">Directory for backups</shortdesc>
+<content type="string"/>
+</parameter>
+<parameter name="backup_at" unique="0" required="0" reloadable="1">
+<longdesc lang="en">HH:MM, in each node's local time.</longdesc>
+<shortdesc lang="en">Time of the daily backup</shortdesc>
+<content type="string" default="03:00"/>
+</parameter>
+<parameter name="backup_keep" unique="0" required="0" reloadable="1">
+<longdesc lang="en">Any moment of this many days can be restored. With an invalid value, no backup expires.</longdesc>
+<shortdesc lang="en">Days for which backups are kept</shortdesc>
+<content type="string" default="7"/>
+</parameter>
 </parameters>
 <actions>
 <action name="start" timeout="120s"/>

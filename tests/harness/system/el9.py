@@ -20,7 +20,7 @@ LIBRARIES = {
 }
 OTHERS = {
     "glibc": ("rtld(GNU_HASH)",), "bash": ("/bin/sh",), "shadow-utils": ("/usr/sbin/useradd", "/usr/sbin/groupadd"),
-    "systemd": (), "pacemaker": (), "corosync": (), "booth": (),
+    "systemd": (), "tar": (), "pacemaker": (), "corosync": (), "booth": (),
 }
 REQUIRES = {"booth": "Requires: pacemaker >= 3.0.0, corosync >= 3.0\n"}
 

@@ -1,2 +1,3 @@
-systole_test(health_test SOURCES continuity_test.cpp finding_test.cpp lag_test.cpp outages_test.cpp question_test.cpp readiness_test.cpp status_test.cpp
+systole_test(health_test
+  SOURCES backups_test.cpp continuity_test.cpp finding_test.cpp lag_test.cpp outages_test.cpp question_test.cpp readiness_test.cpp status_test.cpp
   USES status_commands chronicle)

@@ -159,5 +159,15 @@ TEST_F(AlertScheduleTest, each_recipient_has_its_own_news) {
   EXPECT_TRUE(schedule_.is_due(entries_, "ben"));
 }
 
+TEST(AlertTopic, stays_while_the_free_space_for_backups_changes) {
+  const auto topic = [](const char* node, const char* text) {
+    health::StatusView view;
+    view.findings.add({health::Kind::archive_behind, node, "db", text});
+    return condition_of(view).topic;
+  };
+  EXPECT_EQ(topic("n1", "9 MB are free"), topic("n1", "8 MB are free"));
+  EXPECT_NE(topic("n1", "9 MB are free"), topic("n2", "9 MB are free"));
+}
+
 }  // namespace
 }  // namespace systole::tools
