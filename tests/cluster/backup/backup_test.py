@@ -1,15 +1,16 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Backs up a pair while clients write, drops their table, and restores it with `systole mysql restore`.
+"""Backs up a pair while clients write, through faults and attacks, and looks at what can be restored.
 
 usage: backup_test.py BUILD_FOLDER [unittest's arguments]"""
+import contextlib
 import hashlib
 import json
 import os
+import re
 import secrets
 import shutil
 import signal
-import subprocess
 import time
 import unittest
 
@@ -18,18 +19,13 @@ from harness.cluster import VIP
 from harness.debian import USER_SQL, DebianPair
 from harness.mariadb import MARIADB
 from harness.programs import SOURCES, build_folder
-from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 300  # s
 DIR = "/var/backups/db"
+STATE = "/run/resource-agents/systole-mysql-db"
 LEDGER = "CREATE TABLE IF NOT EXISTS " + USER_SQL.split("CREATE TABLE ")[1].split(";")[0]
-JOURNAL = "/var/lib/systole/restore-db"
-SYSTEMCTL = """#!/bin/sh
-[ "$1" = enable ] || exit 0
-mkdir -p /etc/systemd/system/timers.target.wants && ln -sf ../$3 /etc/systemd/system/timers.target.wants
-"""
 
 
 class SmallPair(DebianPair):
@@ -109,8 +105,8 @@ class Case(unittest.TestCase):
     def sql(self, node, statement):
         return self.pair.at(node, *MARIADB, "-BNe", statement).stdout.strip()
 
-    def backups(self):
-        return sorted(self.pair.rig.disk("n2", DIR).glob("0*"))
+    def backups(self, node="n2"):
+        return sorted(self.pair.rig.disk(node, DIR).glob("*/timeline-*/backup-*"))
 
     def await_pair(self):
         return wait_until(self.pair.redundant, PATIENCE, "a replica in sync", 0.3, self.pair.summary)
@@ -155,25 +151,12 @@ class Case(unittest.TestCase):
         self.assertEqual(self.earlier - rows, set(), "earlier writes are missing")
         self.assertEqual(self.later & rows, set(), "later writes are there")
 
-    def assert_restored(self, primary):
-        self.assertEqual(self.await_pair(), primary)
-        for node in self.pair.names:
-            self.assert_moment(self.rows(node))
-            self.assertTrue(list(self.pair.rig.disk(node, "var/lib").glob("**/*.systole-old*/demo")), node)
-            self.systole(node, "status")
-        self.assertNotIn("db-restore", self.pair.cib())
-        self.assertIsNone(self.pair.file(primary, JOURNAL))
-        name = "after" + secrets.token_hex(4)
-        self.sql(primary, f"CREATE DATABASE {name}")
-        wait_until(lambda: name in self.sql(self.pair.other(primary), "SHOW DATABASES"), PATIENCE, "replication")
-
     def gtid_before(self, pattern):
-        """Returns the GTID of the first transaction in the newest archive that has a line with this pattern."""
-        logs = f"{DIR}/{self.backups()[-1].name}/logs"
-        decoder = "mysqlbinlog" if self.pair.is_mysql else "mariadb-binlog"
-        found = self.pair.at("n2", "sh", "-c", f"for log in {logs}/*; do {decoder} --no-defaults $log; done | grep -aE "
-                             f"'GTID [0-9]+-|GTID_NEXT= .[0-9a-f]|{pattern}' | grep -B1 -E '{pattern}'").stdout
-        return found.split("'")[1] if self.pair.is_mysql else found.split("GTID ")[1].split()[0]
+        """Returns the GTID of the first transaction in `restore --list` whose statement begins with the pattern."""
+        listed = self.systole("n2", "restore", "--from", DIR, "--list")
+        found = re.search(rf"GTID (\S+) of [^A-Z]+[A-Z]+: {pattern.lstrip('^')}", listed)
+        self.assertTrue(found, listed)
+        return found[1]
 
     def restore_up_to(self, line, *words):
         """Starts a restore on n2, and returns its output when that has the line."""
@@ -184,267 +167,267 @@ class Case(unittest.TestCase):
         return out.read_text()
 
 
-class Short(Case):
-    def test_dropped_table_is_back_after_a_switchover(self):
+class Inspected(Case):
+    @contextlib.contextmanager
+    def beside(self, *words):
+        """Yields the options for a client of the side server on n2."""
+        said = self.restore_up_to("--socket=", *words, "--beside")
+        try:
+            yield "-S", said.split("--socket=")[1].split()[0]
+        finally:
+            self.pair.end_children("restore", seconds=60)
+            wait_until(lambda: not self.pair.rig.disk("n2", f"{DIR}/db-n2.beside").exists(), PATIENCE, "its removal")
+
+    def back_up(self, code=0):
+        return self.systole("n2", "backup", "--to", DIR, code=code)
+
+    def as_user(self, user, *command):
+        return self.pair.at("n2", "setpriv", "--reuid", user, "--clear-groups", "--regid", "65534", *command,
+                            check=False)
+
+    def on_both(self, statement):
+        for node in self.pair.names:
+            self.sql(node, self.pair.forced(f"SET sql_log_bin=0; {statement}") if node == "n2" else
+                     f"SET sql_log_bin=0; {statement}")
+
+
+class Short(Inspected):
+    def test_a_dropped_table_is_there_after_a_switchover(self):
         self.start_writers()
-        self.systole("n2", "backup", "--to", DIR)
+        self.back_up()
         self.systole("n1", "switch", "--yes")
+        self.sql(self.await_pair(), "CREATE TABLE demo.saved AS SELECT id FROM demo.ledger")
         self.drop_table()
-        self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes")
-        self.assert_restored("n2")
+        self.assertIn("has succeeded", self.back_up())
+        with self.beside(DIR, "--until", self.gtid_before("DROP TABLE.*ledger")) as socket:
+            self.assertEqual(self.written - self.rows("n2", *socket), set())
+            deleted = self.pair.at("n2", *MARIADB, *socket, "-e", "DELETE FROM demo.ledger", check=False)
+            self.assertEqual(deleted.returncode, 1)
 
-    def test_no_statement_can_hide_its_end_from_the_client(self):
-        """Only the server takes the quotes for comments. Between them, the client would see code in data."""
-        self.systole("n1", "backup", "--to", DIR)
-        for table in ("a", "b"):
-            self.sql("n1", f"EXECUTE IMMEDIATE CONCAT('CREATE TABLE demo.{table} (x INT) --', CHAR(1, 39))")
-        self.assertIn("No database was changed", self.systole("n1", "restore", "--from", DIR, "--yes", code=1))
-
-
-class Rows(Case):
-    def recipe(self):
-        """Returns the node and the command of the lines in the guide's section that follow the restore."""
-        section = (SOURCES / "docs/backups.md").read_text().split("## Fetch a few rows")[1].split("\n## ")[0]
-        lines = [line.strip().split("# ", 1) for line in section.splitlines() if line.startswith("    n")][1:]
-        if self.pair.is_mysql:
-            return [(node, line.replace("mariadb-dump", "mysqldump --set-gtid-purged=OFF").replace("mariadb", "mysql"))
-                    for node, line in lines]
-        return lines
-
-    def test_fetching_rows_keeps_the_newer_ones(self):
-        self.sql("n1", "CREATE DATABASE shop; CREATE TABLE shop.orders LIKE demo.ledger; DROP TABLE demo.ledger; "
-                       "CREATE VIEW demo.ledger AS SELECT * FROM shop.orders")
-        self.addCleanup(self.sql, "n1", "DROP VIEW demo.ledger; DROP DATABASE shop")
-        self.start_writers()
-        self.systole("n2", "backup", "--to", DIR)
-        self.sql("n1", "DELETE FROM shop.orders ORDER BY id LIMIT 10")
-        oldest = "SELECT MIN(id) FROM shop.orders"
-        wait_until(lambda: self.sql("n2", oldest) == self.sql("n1", oldest), PATIENCE, "n2 to apply the delete")
-        self.await_writes()
-        self.restore_up_to("--socket=", DIR, "--until", self.first_delete(), "--beside")
-        for node, line in self.recipe():
-            self.pair.at(node, "sh", "-c", f"cd /var/log && {line}")
-            shutil.copy(self.pair.rig.disk("n2", "var/log/orders.sql"), self.pair.rig.disk("n1", "var/log"))
-        self.await_writes()
-        self.pair.end_children("writers")
-        counts = self.pair.verify(PATIENCE)
-        self.assertEqual({node: (each["lost"], each["duplicated"]) for node, each in counts.items()},
-                         {"n1": (0, 0), "n2": (0, 0)})
-
-    def first_delete(self):
-        self.pair.at("n2", "systole", "mysql", "restore", "--from", DIR, check=False)  # archives the newest writes
-        return self.gtid_before("Delete_rows")
-
-
-class Age(Case):
-    def make_older(self, backup, days):
-        manifest = json.loads((backup / "manifest").read_text().partition("\n")[2])
-        body = json.dumps(manifest | {"time": manifest["time"] - days * 86400})
-        (backup / "manifest").write_text(hashlib.sha256(body.encode()).hexdigest() + "\n" + body)
-
-    def test_only_their_age_removes_backups(self):
-        self.systole("n2", "backup", "--to", DIR, "--keep", "10")
-        first, = self.backups()
-        for number in range(2, 14):  # one for each of the last 13 days
-            subprocess.run(["cp", "-a", first, first.with_name(f"{number:06}{first.name[6:]}")], check=True)
-        for days, backup in enumerate(reversed(self.backups())):
-            self.make_older(backup, days)
-        before = self.backups()
-        self.systole("n2", "backup", "--to", DIR)
-        self.assertEqual(self.backups()[:-1], before)
-        self.systole("n2", "backup", "--to", DIR, "--daily")
-        self.assertEqual(self.backups()[:-1], before[2:], "the directory must remember the 10 days")
-        # An account that may only insert makes the replica rejoin, which ends the archive.
-        self.pair.at("n2", *MARIADB, "-uapp", "-papp", "-e", "ANALYZE TABLE demo.ledger PERSISTENT FOR ALL")
-
-        def has_taken_another():
-            self.pair.systole("n2", "backup", "--to", DIR, "--daily")
-            return len(self.backups()) != len(before[2:]) + 1
-        wait_until(has_taken_another, PATIENCE, "an unplanned backup", 1)
-        self.assertEqual(self.backups()[:-2], before[2:])
-
-
-class Directory(Case):
-    def test_only_complete_backups_count_and_only_root_reads_them(self):
-        killed = self.pair.at("n2", "strace", "-o", "/dev/null", "-P", f"{DIR}/next/backup", "-e",
-                              "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
-        self.assertIn("a server starts on the copy", killed.stdout)
-        self.systole("n2", "restore", "--from", DIR, code=1)
-        self.assertIn("a server starts on the copy", self.systole("n2", "backup", "--to", DIR))
-        self.assertEqual([each.name[:6] for each in self.backups()], ["000001"])
+    def test_other_users_can_neither_read_nor_block_backups(self):
+        self.pair.at("n2", "install", "-d", DIR)
+        self.pair.background("lock", "n2", "setpriv", "--reuid", "nobody", "flock", DIR, "sleep", "600")
+        self.back_up()
         for user in ("mysql", "nobody"):
-            for path in (DIR, f"{DIR}/{self.backups()[0].name}"):
-                done = self.pair.at("n2", "setpriv", "--reuid", user, "--clear-groups", "--regid", "65534", "ls", path,
-                                    check=False)
-                self.assertEqual(done.returncode, 2, f"{user} can read {path}")
+            for command in (("ls", f"{DIR}/db-n2"), ("mv", f"{DIR}/db-n2", f"{DIR}/x"), ("mkdir", f"{DIR}/db-n2.work"),
+                            ("flock", f"{DIR}/db-n2/lock", "true"),
+                            ("flock", "/run/systole-mysql-backup-db.lock", "true")):
+                self.assertIn("Permission denied", self.as_user(user, *command).stderr, command)
         self.systole("n2", "backup", "--to", "/var/lib/mysql/backups", code=1)
 
-    def test_tables_outside_the_datadir_are_refused(self):
-        if self.pair.is_mysql:
-            outside = "ENGINE=MyISAM"
-        else:
-            outside = "DATA DIRECTORY='/var/outside'"
-            self.pair.at("n1", "install", "-d", "-o", "mysql", "/var/outside")
-        self.sql("n1", f"SET sql_log_bin=0; CREATE TABLE demo.odd (id INT PRIMARY KEY) {outside}")
-        self.assertIn("odd", self.systole("n1", "backup", "--to", DIR, code=1))
-        self.sql("n1", "SET sql_log_bin=0; DROP TABLE demo.odd")
 
-    def test_daily_installs_a_timer_and_watches_the_age(self):
-        (self.pair.stage / "bin/systemctl").write_text(SYSTEMCTL)
-        (self.pair.stage / "bin/systemctl").chmod(0o755)
-        self.pair.at("n2", "mkdir", "-p", "/run/systemd/system", "/etc/systemd/system")
-        self.assertIn("systole-backup-db.timer", self.systole("n2", "backup", "--to", DIR, "--daily"))
-        unit = "/etc/systemd/system/systole-backup-db"
-        if shutil.which("systemd-analyze"):
-            self.pair.at("n2", "systemd-analyze", "verify", "--recursive-errors=no", f"{unit}.timer", f"{unit}.service")
-        command = self.pair.file("n2", f"{unit}.service").split("ExecStart=")[1].split()
-        self.pair.at("n1", "crm_attribute", "--type", "crm_config", "--set-name", "systole-backups", "--name",
-                     "last-backup-db", "--update", int(time.time()) - 2 * 86400)
+class Defects(Inspected):
+    def test_the_test_restore_finds_changes_that_were_not_logged(self):
+        self.sql("n1", "CREATE TABLE demo.quiet (id INT PRIMARY KEY, x INT)")
+        self.back_up()
+        self.on_both("INSERT INTO demo.quiet VALUES (1, 1)")
+        self.assertIn("the rows of demo.quiet", self.back_up(code=1))
+        self.on_both("CREATE USER quiet@somewhere IDENTIFIED BY 'x'")
+        self.assertIn("quiet@somewhere", self.back_up(code=1))
+        self.back_up()
 
-        def warns():
-            return "backup_too_old" in self.pair.at("n2", "systole", "status", "--json", check=False).stdout
-        wait_until(warns, PATIENCE, "the warning")
-        self.assertNotIn("timer", self.pair.at("n2", *command).stdout)
-        wait_until(lambda: not warns(), PATIENCE, "the end of the warning")
+    def test_a_refused_transaction_is_named_and_can_be_skipped(self):
+        self.back_up()
+        self.on_both("CREATE TABLE demo.unlogged (id INT PRIMARY KEY)")
+        self.sql("n1", "ALTER TABLE demo.unlogged ADD x INT COMMENT 'secret'; CREATE DATABASE afterwards")
+        gtid = self.gtid_before("ALTER TABLE")
+        for said in (self.systole("n2", "restore", "--from", DIR, "--beside", code=1), self.back_up(code=1)):
+            refusal = said[said.index("refuses"):]
+            self.assertRegex(refusal, rf"GTID {gtid} of \d{{4}}-.*ALTER TABLE demo.unlogged.*--skip {gtid}")
+            self.assertNotIn("secret", said)
+        with self.beside(DIR, "--skip", gtid) as socket:
+            self.pair.at("n2", *MARIADB, *socket, "-e", "USE afterwards")
+
+    def test_damaged_files_are_named_and_an_older_backup_helps(self):
+        self.start_writers()
+        self.back_up()
+        self.back_up()
+        self.drop_table()
+        until = "--until", self.gtid_before("DROP TABLE.*ledger")
+        older, newest = self.backups()
+        for file in (max(newest.parent.glob("logs/*")), newest / "data.tar"):
+            with open(file, "r+b", buffering=0) as opened:
+                sound = os.pread(opened.fileno(), 1, 200)
+                os.pwrite(opened.fileno(), bytes([sound[0] ^ 1]), 200)
+                self.assertIn(file.name, self.systole("n2", "restore", "--from", DIR, *until, "--beside", code=1))
+                if file.name != "data.tar":
+                    os.pwrite(opened.fileno(), sound, 200)
+        with self.beside(f"{DIR}/db-n2/{older.parent.name}/{older.name}", *until) as socket:
+            self.assertEqual(self.written - self.rows("n2", *socket), set())
+        for moment in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
+            self.systole("n2", "restore", "--from", DIR, "--until", moment, "--beside", code=1)
+
+    def test_only_complete_backups_count(self):
+        self.pair.at("n2", "strace", "-f", "-b", "execve", "-o", "/dev/null", "-P", f"{DIR}/db-n2/incoming", "-e",
+                     "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
+        self.assertIn("no complete backup", self.systole("n2", "restore", "--from", DIR, "--list"))
+        self.back_up()
         self.assertEqual(len(self.backups()), 1)
-        self.pair.at("n2", "rm", "-r", "/run/systemd")
+
+    def test_a_table_that_the_copy_lacks_is_named(self):
+        self.back_up()
+        self.addCleanup(self.sql, "n1", "DROP TABLE demo.odd")
+        for node in self.pair.names:
+            self.pair.at(node, "install", "-d", "-o", "mysql", "/var/outside")
+        odd = "ENGINE=MyISAM" if self.pair.is_mysql else "DATA DIRECTORY='/var/outside'"
+        self.sql("n1", f"CREATE TABLE demo.odd (id INT PRIMARY KEY) {odd}; INSERT INTO demo.odd VALUES (7)")
+        self.assertIn("odd", self.back_up(code=0 if self.pair.is_mysql else 1))
+        with self.beside(DIR) as socket:
+            self.assertIn("7", self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.odd").stdout)
 
 
-class Story(Scenarios, Case):
-    """A dropped table is restored in every way. Each test begins where its state was left."""
+class Jobs(Inspected):
+    """The cluster takes the backups by itself, as the guide sets it up."""
     witness = "n3"
 
-    @given(NEW, leaves="dropped")
-    def test_the_archive_continues_across_power_failures(self):
-        Case.setUp(self)
+    @staticmethod
+    def recipe(title):
+        section = (SOURCES / "docs/backups.md").read_text().split(f"## {title}\n")[1].split("\n#")[0]
+        return re.findall(r"^    (n\d)# (.*)", section, re.M)
+
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(self.switch_off)
         self.start_writers()
-        for _ in range(2):
-            self.systole("n2", "backup", "--to", DIR)
-        self.pair.rig.poweroff("n1")
-        wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the failover", 0.3, self.pair.summary)
-        self.await_writes()
-        self.assertIn("archived", self.systole("n2", "backup", "--to", DIR, "--daily"))
-        self.assertEqual(len(self.backups()), 2)
-        self.pair.rig.poweron("n1")
-        self.await_pair()
-        self.pair.rig.poweroff("n2")
-        wait_until(lambda: self.pair.primary() == "n1", PATIENCE, "the failover", 0.3, self.pair.summary)
-        self.await_writes()
-        self.pair.rig.poweron("n2")
-        self.await_pair()
-        self.drop_table()
-
-    @given("dropped")
-    def test_without_yes_it_only_shows_the_plan(self):
-        said = self.systole("n2", "restore", "--from", DIR, "--until", self.until, code=107)
-        self.assertIn(self.backups()[-1].name, said)
-        for until in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
-            self.systole("n2", "restore", "--from", DIR, "--until", until, "--yes", code=1)
-
-    @given("dropped")
-    def test_damaged_or_incomplete_backups_are_refused(self):
-        servers = [self.pair.server(node) for node in self.pair.names]
-        newest = self.backups()[-1]
-        for file in (newest / "manifest", newest / "data/demo/ledger.ibd", newest / "logs/log.000001"):
-            sound = file.read_bytes()
-            middle = len(sound) // 2
-            for harm in (lambda: file.write_bytes(sound[:middle] + bytes([sound[middle] ^ 1]) + sound[middle + 1:]),
-                         file.unlink):
-                harm()
-                said = self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes", code=1)
-                self.assertIn(file.name, said)
-            file.write_bytes(sound)
-        self.assertEqual([self.pair.server(node) for node in self.pair.names], servers)
-        self.assertFalse(self.pair.rig.disk("n2", "var/lib/mysql.systole-restore").exists())
-
-    @given("dropped")
-    def test_beside_serves_an_older_backup_up_to_a_gtid(self):
-        gtid = self.gtid_before("^DROP TABLE.*ledger")
-        said = self.restore_up_to("--socket=", f"{DIR}/{self.backups()[0].name}", "--until", gtid, "--beside")
-        self.assertIn("DROP TABLE", said)
-        socket = ("-S", said.split("--socket=")[1].split()[0])
-        self.assertEqual(self.written - self.rows("n2", *socket), set())
-        deleted = self.pair.at("n2", *MARIADB, *socket, "-e", "DELETE FROM demo.ledger", check=False)
-        self.assertEqual(deleted.returncode, 1)
-        if not self.pair.is_mysql:
-            self.assertIn("INSERT INTO", self.pair.at("n2", "mariadb-dump", *socket, "demo", "ledger").stdout)
-        self.pair.end_children("restore", seconds=60)
-        wait_until(lambda: not self.pair.rig.disk("n2", f"{DIR}/beside").exists(), PATIENCE, "its files to be removed")
-        self.await_pair()
-
-    def kill_at(self, node, calls, path, number=1):
-        """Runs the restore, and kills it just before one of these system calls on the path."""
-        done = self.pair.at(node, "sh", "-c", 'exec "$@" >/var/log/restore 2>&1', "-", "strace", "-o", "/dev/null",
-                            *(("-P", path) if path else ()), "-e", f"inject={calls}:signal=KILL:when={number}",
-                            "systole", "mysql", "restore", "--from", DIR, "--until", self.until, "--yes", check=False)
-        said = self.pair.file(node, "var/log/restore")
-        self.assertIn(done.returncode, (-signal.SIGKILL, 128 + signal.SIGKILL), f"{calls} {path}: {said}")
-        return said
-
-    @given("dropped", leaves="restored")
-    def test_restore_survives_a_kill_at_each_step(self):
-        renames, staged = "/^rename", "/var/lib/mysql.systole-restore"
-        self.kill_at("n2", "fsync", f"{staged}/data/demo/ledger.ibd")
-        self.kill_at("n2", "syncfs", None)
-        self.assertEqual(self.pair.redundant(), "n1", "clients must not notice the first steps")
-        self.assertIn("stopping", self.kill_at("n2", "mkdir,mkdirat", os.path.dirname(JOURNAL)))
-        self.assertIsNone(self.pair.file("n2", JOURNAL))
-        self.kill_at("n2", renames, staged)
-        for folder in ("outgoing", "entering"):
-            self.assertIn("continues", self.kill_at("n2", renames, f"/var/lib/mysql.systole-{folder}", 3))
-        self.assertIn("is in", self.kill_at("n2", "unlink,unlinkat", "/var/lib/systole/records/db"))
-        self.systole("n2", "restore", "--from", DIR, "--yes", code=1)
-        self.kill_at("n2", "unlink,unlinkat", "/var/lib/systole/records/db.forced")
-        self.kill_at("n2", "write", "/var/log/restore", 3)
-        self.assertEqual([self.pair.server(node) for node in self.pair.names], [None, None])
-        self.kill_at("n2", "write", "/var/log/restore", 4)
-        wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the primary", 0.3, self.pair.summary)
-        self.sql("n2", "CREATE DATABASE meanwhile")
-        self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes")
-        self.assert_restored("n2")
-        self.assertIn("meanwhile", self.sql("n2", "SHOW DATABASES"), "the last run has restored the backup again")
-
-    @given("restored", leaves="backed up again")
-    def test_after_a_restore_daily_takes_a_new_backup(self):
-        self.systole("n2", "backup", "--to", DIR, "--daily")
-        self.assertEqual(len(self.backups()), 3)
-
-    @given("backed up again")
-    def test_it_works_when_no_server_starts(self):
+        for node, line in self.recipe("Set them up"):
+            self.pair.at(node, "sh", "-c", line.replace("02:30", time.strftime("%H:%M", time.gmtime(time.time() - 60))))
         for node in self.pair.names:
-            self.pair.at(node, "sh", "-c", "head -c 100000 /dev/urandom >/var/lib/mysql/x; mv /var/lib/mysql/x "
-                         "/var/lib/mysql/ibdata1")
-        for server in [self.pair.server(node) for node in self.pair.names]:
-            os.kill(server, signal.SIGKILL)
-        wait_until(lambda: not any(map(self.pair.holds_address, self.pair.names)), PATIENCE, "the end of the service")
-        self.restore_up_to("clients can use", DIR, "--until", self.until, "--yes")
-        self.systole("n1", "reseed")
-        self.assertEqual(self.pair.children.pop("restore").wait(300), 0, (self.pair.logs / "restore.err").read_text())
-        self.assert_restored("n2")
+            self.await_report(node, lambda report: report["proven_s"] and self.backups(node), "the first backup")
 
-    @given("backed up again", leaves=SPENT)
-    def test_new_machines_get_the_database(self):
-        saved = subprocess.run(["tar", "-cC", self.pair.rig.disk("n2", "var"), "backups/db"], capture_output=True,
-                               check=True).stdout
-        self.pair.stop()
-        self.new_pair("CREATE DATABASE demo;\n", mounted=True)
-        subprocess.run(["tar", "-xpC", self.pair.rig.disk("n2", "var")], input=saved, check=True)
-        self.kill_at("n2", "/^rename", "/var/lib/mysql/.systole-entering")  # the datadir is empty at this moment
-        self.assertIn("continues", self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes"))
-        self.assert_restored("n2")
-        self.systole("n2", "switch", "--yes")
-        self.assertEqual(self.await_pair(), "n1")
+    def switch_off(self):
+        self.pair.at("n1", "systole", "config", "set", "backup.to=none", "--yes")
+        wait_until(lambda: not any(self.job(node, "archiver") for node in self.pair.names), PATIENCE, "their end")
+
+    def job(self, node, name):
+        return self.pair.at(node, "cut", "-d ", "-f1", f"{STATE}.{name}.pid", check=False).stdout.strip()
+
+    def await_report(self, node, condition, what):
+        def report():
+            text = self.pair.at(node, "cat", f"{STATE}.state", check=False).stdout
+            return json.loads(text)["backups"]["report"] if text else None
+        return wait_until(lambda: (now := report()) and condition(now) and now, PATIENCE, what, 0.5,
+                          lambda: str(report()))
+
+    def await_finding(self, kinds, present=True):
+        def status():
+            return self.pair.at("n1", "systole", "status", "--json", check=False).stdout
+        wait_until(lambda: bool(re.search(f'"({kinds})"', status())) == present, PATIENCE, kinds, 0.5, status)
+
+    def assert_no_gap(self, since):
+        now = time.time()
+        for node in self.pair.names:
+            report = self.await_report(node, lambda it: it["spans"] and it["spans"][-1]["to_s"] > now, "the archive")
+            self.assertLessEqual(report["spans"][-1]["from_s"], since, report)
+
+    def fail_over(self):
+        primary = self.await_pair()
+        self.pair.rig.poweroff(primary)
+        wait_until(lambda: self.pair.primary() == self.pair.other(primary), PATIENCE, "the failover", 0.3,
+                   self.pair.summary)
+        self.await_writes()
+        self.pair.rig.poweron(primary)
+        self.await_pair()
+
+    def test_no_gap_after_failovers_a_copy_and_a_purge(self):
+        since = time.time() + 1
+        self.fail_over()
+        self.fail_over()
+        self.systole("n2", "reseed", "--yes")
+        self.await_pair()
+        self.assert_no_gap(since)
+        self.sql("n1", "FLUSH BINARY LOGS")
+
+        def is_purged():
+            self.sql("n1", f"PURGE BINARY LOGS TO '{self.sql('n1', 'SHOW BINARY LOGS').splitlines()[-1].split()[0]}'")
+            return len(self.sql("n1", "SHOW BINARY LOGS").splitlines()) == 1
+        wait_until(is_purged, PATIENCE, "the purge", 0.5)
+        self.drop_table()
+        self.assert_no_gap(since)
+        self.assertEqual([len(self.backups(node)) for node in self.pair.names], [1, 1])
+        self.await_finding("archive_behind|backup_[a-z]{2,}", present=False)
+        with self.beside(DIR, "--until", self.gtid_before("DROP TABLE.*ledger")) as socket:
+            self.assertEqual(self.written - self.rows("n2", *socket), set())
+        for node in self.pair.names:
+            self.systole(node, "backup")
+
+    def test_until_takes_nothing_that_was_committed_later(self):
+        self.sql("n1", "CREATE TABLE demo.timed (id INT PRIMARY KEY); SET timestamp = 2000000000; "
+                       "INSERT INTO demo.timed VALUES (1)")
+        written, folder = time.time(), self.pair.rig.disk("n2", f"{DIR}/db-n2")
+        wait_until(lambda: any(each.stat().st_mtime > written + 2 for each in folder.glob("commits-*")), PATIENCE,
+                   "the archiver to see it")
+        second = int(time.time()) + 2
+        self.sql("n1", "INSERT INTO demo.timed VALUES (2 + SLEEP(3)); SET timestamp = 1000; "
+                       "INSERT INTO demo.timed VALUES (3)")
+        with self.beside(DIR, "--until", time.strftime("%F %TZ", time.gmtime(second))) as socket:
+            self.assertEqual(self.pair.at("n2", *MARIADB, *socket, "-BNe", "SELECT * FROM demo.timed").stdout, "1\n")
+        self.drop_table()
+        with self.beside(DIR, "--until", self.until) as socket:
+            self.assertEqual(self.later & self.rows("n2", *socket), set())
+
+    def test_a_full_disk_costs_a_warning_and_no_gap(self):
+        since, servers = time.time() + 1, [self.pair.server(node) for node in self.pair.names]
+        self.switch_off()
+        self.pair.at("n2", "sh", "-c", f"cd {DIR} && mount -t tmpfs -o size=500m,mode=755 none {DIR} && cp -a . {DIR}; "
+                                       f"cat /dev/zero >{DIR}/junk; true")
+        self.addCleanup(self.pair.at, "n2", "umount", "-l", DIR)
+        self.pair.at("n1", "systole", "config", "set", f"backup.to={DIR}", "--yes")
+        self.await_finding("archive_behind")
+        self.await_writes()
+        self.pair.at("n2", "rm", f"{DIR}/junk")
+        self.assert_no_gap(since)
+        self.await_finding("archive_behind", present=False)
+        self.assertEqual([self.pair.server(node) for node in self.pair.names], servers)
+
+    def test_a_reset_log_is_reported_and_removes_no_backup(self):
+        before = self.backups()
+        self.pair.at("n1", *MARIADB, "-e", self.pair.worded("RESET MASTER"))
+        self.await_finding("backup_gap")
+        self.await_report("n2", lambda report: len(report["spans"]) == 2 and not report["is_due"], "a new backup")
+        self.assertEqual(self.backups()[:1], before)
+
+    def test_a_killed_or_frozen_archiver_is_replaced(self):
+        since = time.time() + 1
+        for number in (signal.SIGKILL, signal.SIGSTOP):
+            pid = self.job("n2", "archiver")
+            self.pair.at("n2", "kill", f"-{number}", pid)
+            wait_until(lambda: self.job("n2", "archiver") not in ("", pid), PATIENCE, "another archiver")
+        self.assert_no_gap(since)
+        self.assertEqual({each.stat().st_uid for each in self.pair.rig.disk("n2", DIR).rglob("*")} & {0}, set())
+
+    def test_the_next_day_brings_a_backup_and_removes_one(self):
+        self.systole("n2", "backup")
+        self.switch_off()
+        first, second = self.backups()
+        for folder, change in ((first, {"time_s": 86400}), (second, {"time_s": 2 * 86400}),
+                               (first.parent, {"span": {"from_s": 1, "to_s": int(time.time())}})):
+            body = json.dumps(json.loads((folder / "manifest").read_text().partition("\n")[2]) | change)
+            (folder / "manifest").write_text(hashlib.sha256(body.encode()).hexdigest() + "\n" + body)
+        now = time.time()
+        self.pair.at("n1", "systole", "config", "set", f"backup.to={DIR}", "backup.keep=1", "--yes")
+        self.await_report("n2", lambda report: report["proven_s"] > now, "the daily backup")
+        self.assertEqual([each.name for each in self.backups()], [second.name, "backup-00000003"])
+
+    def test_a_copy_by_restic_can_be_restored(self):
+        (node, line), = self.recipe("Keep a copy elsewhere")
+        before = self.rows("n2")
+        self.systole("n2", "restore", "--list")
+        self.pair.at(node, "sh", "-ec", "export RESTIC_PASSWORD=x RESTIC_CACHE_DIR=/var/restic-cache; restic -r "
+                     f"/var/restic init; {line.replace('sftp:store:', '/var')}; restic -r /var/restic restore latest "
+                     "--target /var/back; chmod -R o+X /var/back")
+        with self.beside(f"/var/back{DIR}") as socket:
+            self.assertEqual(before - self.rows("n2", *socket), set())
 
 
-class DirectoryOnMysql(Directory):
+class ShortOnMysql(Short):
     product = "mysql"
 
 
-class RowsOnMysql(Rows):
+class DefectsOnMysql(Defects):
     product = "mysql"
 
 
-class StoryOnMysql(Story):
+class JobsOnMysql(Jobs):
     product = "mysql"
 
 
