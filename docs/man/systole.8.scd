@@ -490,6 +490,12 @@ A damaged or incomplete backup is refused before any server is stopped. If the c
 *--beside*
 	Leave the cluster as it is, and run a read-only server with the database of that moment until Ctrl-C.
 
+*--table* _SCHEMA_._TABLE_
+	Restore only this table, as a new table on the primary. Nothing is replaced, so *--yes* is not needed.
+
+*--as* _SCHEMA_._TABLE_
+	The name of that new table. Its schema must exist.
+
 *--yes*
 	Replace the databases. Without this option, the command checks the backup, shows its plan, and exits with code 107.
 

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "agents/mysql/backup/table_copy.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
@@ -44,6 +45,12 @@ Result<void> serve_beside(const OwnServer& server, const mysql::Backups& backups
                   program_of(server.settings.product, mysql::Tool::client), side->process.socket()));
   for (const Time end = boot_time() + beside_timeout; !InterruptMark::is_set() && pause_for(100ms, end);) continue;
   return {};
+}
+
+Result<void> fetch_table(const OwnServer& server, const BackupOptions& options, Result<mysql::SideServer> side) {
+  const auto copied = side ? copy_table(*side, server.settings, options.table, options.copy) : side.error();
+  if (copied) say(*copied + ".\n");
+  return copied ? Result<void>() : copied.error();
 }
 
 int exit_code_for(std::string_view verb, const Result<void>& done) {
@@ -98,12 +105,19 @@ int inspect_backups(const BackupOptions& options, const std::string& resource) {
     if (text) say(without_controls(*text, "\n"));
     return exit_code_for("restore", text ? Result<void>() : text.error());
   }
-  const auto alone = lock_command("beside", "'restore --beside'");
+  const std::string purpose = options.beside ? "beside" : "table";
+  auto possible = options.beside ? Result<void>() : check_table_copy(server.settings, options.table, options.copy);
+  if (!possible && possible.error().code == Errc::refused)
+    if (const auto record = mysql::OwnCopy(agents::paths_from(process_environment()), resource).read())
+      possible = Error{Errc::refused, possible.error().what + ": run the command on " + record->primary};
+  const auto alone = possible ? lock_command(purpose, "'restore --" + purpose + "'") : possible.error();
   const auto plan = alone ? show_plan(*backups, options, resource, false) : alone.error();
   if (!plan) return refuse("restore", {plan.error().what});
   const InterruptMark mark;
-  const std::string workspace = backups->folder() + ".beside";
-  const auto served = serve_beside(server, *backups, *plan, workspace), gone = mysql::remove_tree(workspace);
+  const std::string workspace = backups->folder() + "." + purpose;
+  const auto served = options.beside ? serve_beside(server, *backups, *plan, workspace)
+                                     : fetch_table(server, options, backups->rebuild(*plan, workspace, purpose));
+  const auto gone = mysql::remove_tree(workspace);
   return exit_code_for("restore", served ? gone : served);
 }
 

@@ -16,7 +16,7 @@ Result<mysql::RestorePlan> show_plan(const mysql::Backups& backups, const Backup
                                      const std::string& resource, bool reads_data);
 
 int mysql_backup(const BackupOptions& options, const std::string& resource);
-/// `restore --list` and `--beside`, which leave the cluster as it is.
+/// `restore --list`, `--beside` and `--table`, which replace nothing.
 int inspect_backups(const BackupOptions& options, const std::string& resource);
 int mysql_restore(const MysqlOptions& options, const std::string& resource, const ViewReader& read_view, Log& log);
 

@@ -219,6 +219,10 @@ void describe_backups(CLI::App& verb, MysqlOptions& options) {
   restore->add_option("--until", own.until,
                       "stop before this time ('2027-01-31 14:05:00') or GTID (default: apply the whole archive)");
   restore->add_flag("--beside", own.beside, "leave the cluster as it is, and run a read-only server until Ctrl-C");
+  auto* const table = restore->add_option("--table", own.table, "restore only this SCHEMA.TABLE, beside the live one");
+  table->needs(restore->add_option("--as", own.copy, "the new SCHEMA.TABLE that gets its rows")->needs(table));
+  // An empty name must not turn this into a restore of the whole database.
+  table->excludes("--beside", "--list")->check([](const std::string& name) { return name.empty() ? "is empty" : ""; });
   restore->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   for (auto* const each : {backup, restore})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");
@@ -436,7 +440,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     view->cut_off = *cut_off;
     return view;
   };
-  if (name == "restore" && (options.backup.list || options.backup.beside))
+  if (name == "restore" && (options.backup.list || options.backup.beside || !options.backup.table.empty()))
     return inspect_backups(options.backup, *resource);
   if (name == "backup") return mysql_backup(options.backup, *resource);
   if (name == "restore") return mysql_restore(options, *resource, read_view, log);

@@ -407,6 +407,24 @@ Reply Connection::script(const std::string& statements, Deadline deadline) {
   return all;
 }
 
+Result<void> Connection::stream(const std::string& question, Deadline deadline,
+                                const std::function<bool(const std::vector<std::optional<std::string_view>>&)>& take) {
+  MYSQL* const mysql = mysql_.get();
+  const TlsLimit limit(mysql_get_socket(mysql), deadline);
+  const bool runs = mysql_real_query(mysql, question.c_str(), question.size()) == 0;
+  const Result_ result(runs ? mysql_use_result(mysql) : nullptr, &mysql_free_result);
+  while (MYSQL_ROW row = result ? mysql_fetch_row(result.get()) : nullptr) {
+    const unsigned long* const lengths = mysql_fetch_lengths(result.get());
+    std::vector<std::optional<std::string_view>> cells(mysql_num_fields(result.get()));
+    for (std::size_t i = 0; i < cells.size(); ++i)
+      if (row[i] != nullptr) cells[i].emplace(row[i], lengths[i]);
+    if (take(cells)) continue;
+    abandon(mysql);
+    return {};
+  }
+  return mysql_errno(mysql) == 0 ? Result<void>() : Error(error_of(mysql, fmt::format("'{}'", opening(question))));
+}
+
 Result<void> Connection::send(const std::string& statement, Deadline deadline) {
   MYSQL* const mysql = mysql_.get();
   int failed = 0;

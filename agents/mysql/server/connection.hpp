@@ -122,6 +122,9 @@ class Connection {
               const std::function<void()>& meanwhile = {});
   /// Runs statements that are separated by semicolons, until one fails. Returns the rows of all of them.
   Reply script(const std::string& statements, Deadline deadline);
+  /// Passes on the rows of a local server one by one. If `take` returns false, the connection can only be closed.
+  Result<void> stream(const std::string& question, Deadline deadline,
+                      const std::function<bool(const std::vector<std::optional<std::string_view>>&)>& take);
   /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
   Result<void> send(const std::string& statement, Deadline deadline);
   /// Reads a binary log as a replica does, but with the schema `systole` and without acknowledgements. `take` gets the
