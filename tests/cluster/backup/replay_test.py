@@ -1,0 +1,321 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs everyday and hostile SQL (episodes.txt) in random order on a pair with failovers. A restore to a random GTID
+must equal an ordinary replica that was stopped there, according to the vendor's dump program.
+
+usage: [SYSTOLE_TEST_SEED=NUMBER] replay_test.py BUILD_FOLDER [unittest's arguments]"""
+import difflib
+import os
+import pathlib
+import random
+import re
+import subprocess
+import unittest
+import unittest.mock
+
+import backup_test
+from backup_test import DIR, PATIENCE, Case
+from harness import mariadb, mysql
+from harness.cluster import VIP
+from harness.sql_session import Session
+from harness.waiting import Failure, wait_until
+from table_test import start_backups
+
+SEED = int(os.environ.get("SYSTOLE_TEST_SEED", 1))
+PIECES = ("/*!*/;", "\n", "''", "\\\\", "\\0", "é😀", "-- ", "COMMIT", "DELIMITER ;", "`", "\\Z")
+PROLOGUE = ["SET NAMES utf8mb4", "CREATE DATABASE $db CHARSET utf8mb4", "USE $db",
+            "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, n INT, s VARCHAR(200))",
+            "INSERT t (n, s) VALUES ($n, $s), ($n, $s), ($n, $s)"]
+LOGIN = ["M CREATE USER $db@localhost IDENTIFIED BY '$db'",
+         "Y CREATE USER $db@localhost IDENTIFIED WITH auth_socket AS 'root'",
+         "GRANT ALL ON $db.* TO $db@localhost WITH GRANT OPTION"]
+# Each update logs 3 rows of 1 MB twice.
+LARGE = ["ALTER TABLE t ADD b LONGBLOB", "UPDATE t SET b = REPEAT('b', 1000000)", "BEGIN",
+         *["UPDATE t SET n = n + 1"] * 185, "COMMIT", "ALTER TABLE t DROP b"]
+OUTSIDE = ["CREATE TABLE o (id INT PRIMARY KEY) DATA DIRECTORY '/var/outside'", "INSERT o VALUES (1)", "DROP TABLE o",
+           "CREATE TABLE o (id INT PRIMARY KEY) PARTITION BY HASH (id) (PARTITION p DATA DIRECTORY '/var/outside')",
+           "M CREATE TABLE m (id INT PRIMARY KEY) ENGINE = MyISAM DATA DIRECTORY '/var/outside'",
+           "M SET STATEMENT sql_mode = '' FOR CREATE TABLE s (id INT PRIMARY KEY) DATA DIRECTORY '/var/outside'",
+           "INSERT o VALUES ($n)"]
+
+
+def output(*command, data=""):
+    done = subprocess.run(command, input=data, capture_output=True, text=True, errors="surrogateescape", timeout=1800)
+    if done.returncode != 0:
+        raise Failure(f"{command[0]} exited with {done.returncode}: {done.stderr[-1000:]}")
+    return done.stdout
+
+
+class Generator:
+    def __init__(self, pair):
+        self.pair, self.random, self.count = pair, random.Random(SEED), 0
+        self.own, self.foreign = ("Y ", "M ") if pair.is_mysql else ("M ", "Y ")
+
+    def episodes(self, node):
+        paragraphs = pathlib.Path(__file__).with_name("episodes.txt").read_text().strip().split("\n\n== ")[1:]
+        return [self.episode(node, re.split(r"\n(?! )", each)[1:]) for each in paragraphs
+                if not each.startswith(self.foreign)]
+
+    def episode(self, node, lines):
+        """Runs one line for each item that it yields."""
+        self.count += 1
+        number, session = self.count, Session(self.pair, node, "root")
+        session.channel.settimeout(1800)
+        values = {"db": lambda: f"e{number}", "k": lambda: number, "n": lambda: self.random.randrange(1, 100000),
+                  "s": lambda: "'" + "".join(self.random.choices(PIECES, k=5)) + "'"}
+        for line in PROLOGUE + LOGIN * ("LOGIN" in lines) + lines:
+            line = re.sub(r"\$(db|k|n|s)", lambda name: str(values[name[1]]()), line.replace("\n  ", "\n"))
+            line = line.removeprefix(self.own)
+            if line == "LOGIN":
+                session.close()
+                session = Session(self.pair, node, f"e{number}", "SET NAMES utf8mb4", f"USE e{number}")
+            elif line != "BACKUP" and not line.startswith(self.foreign):
+                self.send(session, line)
+            yield line
+        session.close()
+
+    def send(self, session, line):
+        error = None
+        try:
+            session.send(0, b"\x03" + line.removeprefix("! ").encode())
+            for _ in range(2 if session.answer()[0] else 0):  # columns and rows
+                while session.answer()[0] != 0xFE:
+                    pass
+        except OSError as failure:
+            error = failure
+        with open(self.pair.logs / "statements", "a") as log:
+            print(session.id, line, f"-> {error}" if error else "", file=log)
+        if bool(error) != line.startswith("! "):
+            print(f"UNEXPECTED {line}: {error or 'it has succeeded'}", flush=True)
+
+    def interleave(self, episodes):
+        """Runs each episode to its end, or to the line BACKUP."""
+        running = list(episodes)
+        while running:
+            if next(each := self.random.choice(running), "BACKUP") == "BACKUP":
+                running.remove(each)
+
+
+class Server:
+    def __init__(self, pair, socket):
+        self.pair, self.socket = pair, socket
+
+    def sql(self, text):
+        said = output(*mariadb.client(self.socket), "--default-character-set=utf8mb4", "-BN", data=text)
+        return [line.split("\t") for line in said.split("\n")[:-1]]
+
+    def dump(self, *options):
+        program = mysql.prefix() / "bin/mysqldump" if self.pair.is_mysql else "mariadb-dump"
+        return output(program, "--no-defaults", "-uroot", "-S", self.socket, "--single-transaction", "--hex-blob",
+                      "--skip-comments", *options)
+
+    def contents(self):
+        """Returns rows, definitions, privileges and prepared transactions as lines."""
+        schemas = [name for name, in self.sql("SHOW DATABASES") if re.match(r"e\d|demo", name)]
+        volatile = self.sql("SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'volatile'")
+        text = self.dump("--routines", "--events", "--skip-extended-insert", "--order-by-primary",
+                         "--set-gtid-purged=OFF" if self.pair.is_mysql else "--dump-history",
+                         *(f"--ignore-table={name}.volatile" for name, in volatile),
+                         "--ignore-table=demo.seq_1_to_500", "--databases", *schemas)
+        # These also differ between a primary and its replica.
+        text = re.sub(r" AUTO_INCREMENT=\d+|(?<=PRESERVE) (ENABLE|DISABLE( ON \w+)?)", "", text)
+        tables = ["db", "tables_priv", "columns_priv", "proxies_priv"]
+        tables += ["user", "role_edges", "default_roles", "global_grants"] if self.pair.is_mysql else [
+            "global_priv", "roles_mapping"]
+        rows = self.sql("".join(f"SELECT '{name}', t.* FROM mysql.{name} t;" for name in tables) + "XA RECOVER")
+        rights = (re.sub(r"\d{4}-\d\d-\d\d [\d:]{8}", "", " ".join(row)) for row in rows)
+        return text.split("\n") + sorted(line for line in rights if re.search(r"\be\d", line))
+
+
+class Replica(Server):
+    """It runs on the clients' machine, begins with a dump, and follows the clients' address only when it is told to."""
+
+    def __init__(self, pair, primary):
+        home = pair.rig.dir / "replica"
+        super().__init__(pair, home / "socket")
+        home.mkdir()
+        (mysql if pair.is_mysql else mariadb).create_database(home / "data", "CREATE DATABASE demo;\n", home / "log")
+        program = [mysql.prefix() / "bin/mysqld", "--no-defaults", *mysql.REPLICA, "--replica-parallel-workers=0"
+                   ] if pair.is_mysql else ["mariadbd", "--no-defaults", "--innodb-log-file-size=16M"]
+        pair.client("replica", *program, "--user=root", f"--datadir={home}/data", f"--socket={self.socket}",
+                    f"--tmpdir={home}", "--skip-networking", "--skip-log-bin", "--server-id=99", "--secure-file-priv=",
+                    "--event-scheduler=OFF", "--innodb-flush-log-at-trx-commit=0")
+        wait_until(self.socket.exists, PATIENCE, "the independent replica")
+        primary.sql("CREATE USER follower IDENTIFIED BY 'follower'; GRANT REPLICATION SLAVE ON *.* TO follower")
+        self.sql(primary.dump("--all-databases", *(() if pair.is_mysql else ("--gtid", "--master-data"))))
+        self.sql(pair.worded(f"FLUSH PRIVILEGES; CHANGE MASTER TO MASTER_HOST='{VIP}', MASTER_USER='follower', "
+                             "MASTER_PASSWORD='follower', MASTER_USE_GTID=slave_pos"))
+
+    def position(self):
+        """MariaDB: returns the last GTID of each domain."""
+        return {gtid.split("-")[0]: gtid for gtid in self.sql("SELECT @@gtid_slave_pos")[0][0].split(",")}
+
+    def missing(self, primary):
+        """Returns the GTIDs that it has not applied, in the order of the primary's log."""
+        events = primary.sql("".join(f"SHOW BINLOG EVENTS IN '{log[0]}';" for log in primary.sql("SHOW BINARY LOGS")))
+        gtids = [re.search(r"GTID(?: |_NEXT= ')([-\w:]+)", event[5])[1] for event in events
+                 if event[2].startswith("Gtid") and event[2] != "Gtid_list"]
+        if self.pair.is_mysql:
+            known = self.sql("".join(f"SELECT GTID_SUBSET('{gtid}', @@gtid_executed);" for gtid in gtids))
+            return [gtid for gtid, has in zip(gtids, known) if has == ["0"]]
+        last = {domain: int(gtid.split("-")[2]) for domain, gtid in self.position().items()}
+        return [gtid for gtid in gtids if int(gtid.split("-")[2]) > last.get(gtid.split("-")[0], 0)]
+
+    def apply(self, gtids):
+        if self.pair.is_mysql:
+            goal, until = gtids[-1], "SQL_AFTER_GTIDS"
+        else:
+            goal = ",".join((self.position() | {gtid.split("-")[0]: gtid for gtid in gtids}).values())
+            until = "master_gtid_pos"
+        self.sql(self.pair.worded(f"START SLAVE UNTIL {until} = '{goal}'"))
+
+        def has_arrived():
+            if self.sql(self.pair.worded(f"SELECT MASTER_GTID_WAIT('{goal}', 2)")) == [["0"]]:
+                return True
+            status = output(*mariadb.client(self.socket), "-Ee", self.pair.worded("SHOW SLAVE STATUS"))
+            if error := re.search(r"Last_\w+_Error: .+", status):
+                raise Failure(f"the independent replica has failed: {error[0]}")
+            return False
+        wait_until(has_arrived, 1800, f"the independent replica to reach {goal}")
+        self.sql(self.pair.worded("STOP SLAVE"))
+
+
+class PairWithFiles(backup_test.SmallPair):
+    def write_settings(self, node, number, key):
+        super().write_settings(node, number, key)
+        self.rig.disk(node, "var/outside").mkdir()
+        self.rig.disk(node, "var/outside").chmod(0o777)
+        self.rig.disk(node, "etc/mysql/conf.d/files.cnf").write_text(
+            "[mysqld]\nsecure-file-priv = ''\n" + "innodb-directories = /var/outside\n" * self.is_mysql)
+
+
+class Few(Case):
+    witness = "n3"
+    rounds, moments_per_round, is_large = 1, 4, False
+
+    @classmethod
+    def setUpClass(cls):
+        with unittest.mock.patch.object(backup_test, "SmallPair", PairWithFiles):
+            super().setUpClass()
+
+    def setUp(self):
+        start_backups(self.pair)
+        self.primary = self.await_pair()
+        self.generator, self.random = Generator(self.pair), random.Random(SEED)
+        self.replica = Replica(self.pair, self.server(self.primary))
+        self.expected = {}  # what precedes each of the chosen GTIDs
+        self.follow(0)
+
+    def server(self, node, socket="/run/mysqld/mysqld.sock"):
+        return Server(self.pair, f"/proc/{self.pair.rig.pid(node)}/root{socket}")
+
+    def mark(self):
+        """Commits a transaction that no other one depends on, and returns its GTID."""
+        write = "INSERT demo.ledger (writer, seq, mark) VALUES (0, 0, 0)"
+        if not self.pair.is_mysql:
+            return self.sql(self.primary, f"{write}; SELECT @@last_gtid")
+        gtid = f"bbbbbbbb-0000-0000-0000-000000000000:{self.random.randrange(1, 1 << 40)}"
+        self.sql(self.primary, f"SET gtid_next = '{gtid}'; {write}")
+        return gtid
+
+    def follow(self, count, *chosen):
+        """Lets the replica catch up. It stops before the chosen GTIDs, and before this many random ones."""
+        self.mark()
+        gtids = self.replica.missing(self.server(self.primary))
+        stops = self.random.sample([gtid for gtid in gtids[1:] if gtid not in chosen], count) + list(chosen)
+        for index in sorted(map(gtids.index, stops)):
+            self.replica.apply(gtids[:index])
+            self.expected[gtids[index]] = self.replica.contents()
+        self.replica.apply(gtids)
+
+    def back_up(self, node):
+        with self.subTest("the test restore", node=node):
+            self.assertIn("test restore has succeeded", self.systole(node, "backup"))
+
+    def fail_over(self):
+        self.assertEqual(self.await_pair(), self.primary)
+        self.follow(0)
+        old, self.primary = self.primary, self.pair.other(self.primary)
+        self.pair.rig.poweroff(old)
+        wait_until(lambda: self.pair.primary() == self.primary, PATIENCE, "the failover", 0.3, self.pair.summary)
+        self.mark()
+        self.pair.rig.poweron(old)
+        self.await_pair()
+
+    def restored(self, node, *options):
+        child = self.pair.background("restore", node, "systole", "mysql", "restore", "--beside", *options)
+        out, err = self.pair.logs / "restore.out", self.pair.logs / "restore.err"
+        try:
+            wait_until(lambda: "--socket=" in out.read_text() or child.poll() is not None, 1800, "the restore", 0.1)
+            self.assertIsNone(child.poll(), out.read_text() + err.read_text())
+            return self.server(node, re.search(r"--socket=(\S+)", out.read_text())[1]).contents()
+        finally:
+            self.pair.end_children("restore", seconds=60) if child.poll() is None else self.pair.children.pop("restore")
+            wait_until(lambda: not any(self.pair.rig.disk(node, DIR).glob("*.beside")), PATIENCE, "its end")
+
+    def difference(self, node, gtid, *options):
+        lines = difflib.unified_diff(self.expected[gtid], self.restored(node, "--until", gtid, *options), "replica",
+                                     "restore", n=0)
+        return "\n".join(ascii(line[:400]) for line in list(lines)[:30])
+
+    def check_outside_tables(self):
+        """A restore has the rows of tables with a DATA DIRECTORY, and leaves the live server's files alone."""
+        def files():
+            return {path: (path.stat().st_ino, path.is_dir() and path.stat().st_mtime_ns)
+                    for path in self.pair.rig.disk(self.primary, "var").glob("outside/**/*")}
+
+        def rows(lines):
+            return [line for line in lines if re.match(r"INSERT INTO `o`|CREATE TABLE", line)]
+        self.generator.interleave([self.generator.episode(self.primary, OUTSIDE)])
+        before = files()
+        self.assertTrue(before)
+        try:
+            self.assertEqual(rows(self.restored(self.primary)), rows(self.server(self.primary).contents()))
+        finally:
+            self.assertEqual(files(), before)
+
+    def test_restores_equal_a_replica_at_the_same_gtid(self):
+        for _ in range(self.rounds):
+            episodes = self.generator.episodes(self.primary)
+            self.generator.interleave(episodes)
+            self.back_up("n2")  # which is the replica and the primary in turn
+            middle = self.mark()
+            self.generator.interleave(episodes)
+            self.follow(self.moments_per_round, middle)
+            self.fail_over()
+        skipped, end = self.mark(), self.mark()
+        self.follow(0, end)
+        with self.subTest("a missing transaction is noticed"):
+            self.assertIn("-INSERT INTO `ledger`", self.difference("n1", end, "--skip", skipped))
+        for number, gtid in enumerate(reversed(self.expected)):
+            node = "n1" if number % 3 == 2 else "n2"  # n1 has only its first backup
+            with self.subTest(seed=SEED, node=node, until=gtid):
+                self.assertFalse(found := self.difference(node, gtid), "\n" + found)
+        if self.is_large:
+            self.generator.interleave([self.generator.episode(self.primary, LARGE)])
+            self.follow(0, end := self.mark())
+            self.assertFalse(self.difference("n2", end))
+            self.assertGreater(max(log.stat().st_size for log in self.pair.rig.disk("n2", DIR).glob("*/*/logs/*")), 1 << 30)
+        self.back_up("n2")
+        self.check_outside_tables()
+
+
+class Hundred(Few):
+    rounds, moments_per_round, is_large = 2, 50, True
+
+    @classmethod
+    def setUpClass(cls):
+        os.environ.pop("SYSTOLE_RIG_IN_MEMORY", None)  # there are ten copies of the large transaction
+        super().setUpClass()
+
+
+class FewOnMysql(Few):
+    product = "mysql"
+
+
+class HundredOnMysql(Hundred):
+    product = "mysql"
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, warnings="ignore")
