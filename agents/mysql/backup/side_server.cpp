@@ -20,10 +20,10 @@ constexpr Duration side_start_timeout = 1h, side_work_timeout = 24h;
 
 Result<SideServer> SideServer::start(const Settings& settings, const std::string& datadir, const std::string& purpose,
                                      const std::vector<std::string>& more_options) {
-  // An applier keeps NO_DIR_IN_CREATE whatever the log says, and so creates each table in its own datadir.
+  // Without symbolic links and innodb_directories, no statement can put a table outside of this datadir.
   std::vector<std::string> options = words(fmt::format(
       "--skip-log-bin --relay-log=systole-restore --relay-log-index={} --replicate-same-server-id --server-id=1 "
-      "--sql-mode=NO_DIR_IN_CREATE --skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
+      "--skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
       "--skip-memlock --skip-large-pages "
       "--innodb-buffer-pool-size=256M --innodb-buffer-pool-load-at-startup=OFF --max-allowed-packet=1G "
       "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
@@ -60,15 +60,19 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
   const auto begun = session.connection().script(
       fmt::format(fmt::runtime(dialect[Phrase::apply_relay_log]), relay_log, to_string(from)), deadline);
   if (!begun) return Error(begun.error());
-  for (;; pause_for(50ms, never)) {
+  for (bool ignores_folders = false;; pause_for(50ms, never)) {
     if (const auto allowed = meanwhile(); !allowed) return allowed.error();
     const auto status = session.ask(std::string(dialect[Phrase::show_replication]), deadline);
     const auto text = status ? session.ask(fmt::format("SELECT {}", dialect[Phrase::replicated]), deadline) : status;
     if (!text) return Error(text.error());
     const auto position = parse_history(text->value());
     if (!position || deadline.over()) return Error{Errc::timeout, "the archive was not applied in time"};
-    if (const std::string error = status->text(0, "Last_SQL_Error");
-        status->text(0, dialect[Phrase::applier_runs]) != "Yes")
+    const bool has_stopped = status->text(0, dialect[Phrase::applier_runs]) != "Yes";
+    // MySQL has refused a DATA DIRECTORY. This mode is not the default, because new routines would store it.
+    if (has_stopped && status->text(0, "Last_SQL_Errno") == "3121" && !std::exchange(ignores_folders, true) &&
+        session.run("SET GLOBAL sql_mode = NO_DIR_IN_CREATE", deadline) && session.run(Phrase::start_applier, deadline))
+      continue;
+    if (const std::string error = status->text(0, "Last_SQL_Error"); has_stopped)
       return Applied{*position, fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),  // without a password
                                             utf8_prefix(error.substr(0, error.find(" Query: ")), 300))};
     if (contains(*position, to)) break;
