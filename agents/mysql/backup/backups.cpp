@@ -327,13 +327,11 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
   copy.datadir = database_in(workspace);
   auto side = SideServer::start(settings_, copy.datadir, "backup-" + resource_);
   if (auto done = side ? side->session.run(Phrase::forget_replication, deadline) : side.error(); !done) return done;
-  if (settings_.traits().clones) {
-    const auto state = side->session.applied(deadline);
-    const auto emptied = side->session.ask(std::string(side->session.dialect()[Phrase::uncloned_tables]), deadline);
-    if (!state || !emptied) return state ? Error(emptied.error()) : state.error();
-    backup->state = *state;
-    for (const auto& row : emptied->rows) backup->emptied.push_back(without_controls(row.at(0).value_or("")));
-  }
+  const auto state = settings_.traits().clones ? side->session.applied(deadline) : backup->state;
+  const auto emptied = side->session.ask(std::string(side->session.dialect()[Phrase::uncloned_tables]), deadline);
+  if (!state || !emptied) return state ? Error(emptied.error()) : state.error();
+  backup->state = *state;
+  for (const auto& row : emptied->rows) backup->emptied.push_back(without_controls(row.at(0).value_or("")));
   auto done = side->stop();
   if (done) done = remove_marks(copy);
   if (done) done = run_tar(copy.datadir, *backup, true);
@@ -465,7 +463,9 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
   };
   if (done) done = file ? as_user(owner_, write_log, file) : errno_error(fmt::format("cannot create '{}'", log));
   file.reset();
-  const auto options = words(backup.emptied.empty() ? "" : "--replica-exec-mode=IDEMPOTENT");
+  const char* const lenient =
+      settings_.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
+  const auto options = words(backup.emptied.empty() ? "" : lenient);
   auto side = done ? SideServer::start(settings_, datadir, purpose, options) : done.error();
   if (!side) return side;
   const auto applied =

@@ -31,7 +31,7 @@ struct Backup {
   std::uint64_t first_log = 1;               // it has all transactions of the earlier logs
   std::uint64_t bytes = 0;                   // of data.tar
   std::string digest = {};                   // of data.tar
-  std::vector<std::string> emptied = {};     // the tables that CLONE has copied without their rows
+  std::vector<std::string> emptied = {};     // the tables that were copied without their rows
   std::int64_t tested_s = 0, restore_s = 0;  // the duration is 0 unless the backup itself is sound
   std::string failure = {};                  // of that test
 };

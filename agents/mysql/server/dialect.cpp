@@ -239,10 +239,12 @@ constexpr std::array dialects{
     Line{Phrase::outside_table, y, any,
          "SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' AND FILE_TYPE = 'TABLESPACE' "
          "AND TABLESPACE_NAME <> 'innodb_system' LIMIT 1"},
-    Line{Phrase::uncloned_tables, a, any, ""},
+    Line{Phrase::uncloned_tables, a, any,
+         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE ENGINE = 'MEMORY' AND "
+         "TABLE_SCHEMA <> 'information_schema' ORDER BY 1 LIMIT 100"},
     Line{Phrase::uncloned_tables, y, any,
          "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE ENGINE IN ('MyISAM', "
-         "'ARCHIVE', 'CSV') AND TABLE_SCHEMA <> 'mysql' ORDER BY 1 LIMIT 100"},
+         "'ARCHIVE', 'CSV', 'MEMORY') AND TABLE_SCHEMA <> 'mysql' ORDER BY 1 LIMIT 100"},
     Line{Phrase::log_position, a, any,
          "SELECT @@global.gtid_binlog_state AS state, '' AS purged, record FROM systole.record WHERE id = 1"},
     Line{Phrase::log_position, y, any,
