@@ -472,6 +472,16 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
       side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });
   if (!applied) return applied.error();
   if (applied->refusal.empty()) return side;
+  // No backup has the temporary tables of open sessions. The archive before it may create them.
+  const RestoreTarget before{.up_to = position_of(backup.state), .older_than = backup.path};
+  if (applied->lacks_table && first_.empty())
+    if (auto longer = this->plan(before); longer && side->stop()) {
+      Backups once = *this;
+      once.first_ = longer->backup.path;
+      return once.rebuild({longer->backup, plan.skipped, longer->transactions + plan.transactions,
+                           longer->log_bytes + plan.log_bytes, plan.state},
+                          workspace, purpose);
+    }
   const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, applied->refusal); });
   return Error{Errc::corrupt, without_controls(named ? *named : applied->refusal)};
 }

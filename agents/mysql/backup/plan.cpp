@@ -100,6 +100,9 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
 const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, const std::string& first) {
   const Backup* best = nullptr;
   for (const Backup& each : timeline.backups) {
+    if (const std::string& end = target.older_than;
+        !end.empty() && (folder_of(end) != timeline.path || each.path == end))
+      break;
     const auto has = [&](const History& gtid) { return !gtid.empty() && contains(position_of(each.state), gtid); };
     if (target.time_s != 0 && target.time_s <= std::max(each.time_s, timeline.span.from_s)) continue;
     if (has(target.gtid) || std::ranges::any_of(target.skipped, has) || (!first.empty() && each.path != first))

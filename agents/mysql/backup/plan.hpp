@@ -14,6 +14,7 @@ struct RestoreTarget {
   History gtid = {};
   History up_to = {};                 // if set: exactly the transactions of this position
   std::vector<History> skipped = {};  // single transactions
+  std::string older_than = {};        // if set: begin before this backup, in its timeline
 };
 /// `until` is "", one GTID, or "2027-01-31 14:05:00" in local time, or with a Z in UTC.
 Result<RestoreTarget> parse_target(const std::string& until, const std::vector<std::string>& skipped = {});

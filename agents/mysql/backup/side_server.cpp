@@ -73,8 +73,10 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
         session.run("SET GLOBAL sql_mode = NO_DIR_IN_CREATE", deadline) && session.run(Phrase::start_applier, deadline))
       continue;
     if (const std::string error = status->text(0, "Last_SQL_Error"); has_stopped)
-      return Applied{*position, fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),  // without a password
-                                            utf8_prefix(error.substr(0, error.find(" Query: ")), 300))};
+      return Applied{*position,
+                     fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),  // without a password
+                                 utf8_prefix(error.substr(0, error.find(" Query: ")), 300)),
+                     status->text(0, "Last_SQL_Errno") == "1146"};
     if (contains(*position, to)) break;
     if (!status->text(0, "Relay_Log_File").ends_with(relay_log)) return Applied{*position, "it was ignored"};
   }

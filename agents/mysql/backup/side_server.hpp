@@ -24,6 +24,7 @@ struct SideServer {
   struct Applied {
     History position;
     std::string refusal;  // why the applier has stopped there; "": it has reached its goal
+    bool lacks_table = false;
   };
   /// Has the server's applier lead from one position to the other. An error of `meanwhile` ends the wait.
   Result<Applied> apply_log(const History& from, const History& to, const std::function<Result<void>()>& meanwhile);
