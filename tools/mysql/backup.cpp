@@ -34,7 +34,17 @@ void try_to_archive(const mysql::Backups& backups, const std::string& resource) 
 Result<void> serve_beside(const OwnServer& server, const mysql::Backups& backups, const mysql::RestorePlan& plan,
                           const std::string& workspace) {
   auto writable = backups.rebuild(plan, workspace, "beside");
-  if (auto stopped = writable ? writable->stop() : writable.error(); !stopped) return stopped;
+  if (!writable) return writable.error();
+  if (!server.traits().has_gtid_sets) {  // with innodb_read_only, the rows of prepared transactions would be visible
+    const auto prepared = writable->session.ask("XA RECOVER FORMAT = 'SQL'", Deadline::in(tool_timeout));
+    if (!prepared) return Error(prepared.error());
+    for (std::size_t i = 0; i < prepared->rows.size(); ++i)
+      if (const auto undone =
+              writable->session.ask("XA ROLLBACK " + prepared->text(i, "data"), Deadline::in(beside_timeout));
+          !undone && undone.error().number != 1402)  // it had changed nothing
+        return Error(undone.error());
+  }
+  if (auto stopped = writable->stop(); !stopped) return stopped;
   const auto side = mysql::SideServer::start(server.settings, mysql::database_in(workspace), "beside",
                                              {"--read-only=ON", std::string(server.traits().sealing_option)});
   if (!side) return side.error();
