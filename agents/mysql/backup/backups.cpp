@@ -344,7 +344,7 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
     return written ? publish_folder(backup->path, after->path, "backup") : written.error();
   });
   if (!path) return path.error();
-  if (!backup->emptied.empty()) progress_("MySQL has not copied the rows of " + join(backup->emptied, ", "));
+  if (!backup->emptied.empty()) progress_("the backup lacks the rows of " + join(backup->emptied, ", "));
   progress_(fmt::format("the backup '{}' is complete: {} as of {}", *path, size_in_words(backup->bytes),
                         time_in_words(backup->time_s)));
   return {};

@@ -302,8 +302,10 @@ const Traits& traits_of(Product product) {
                                    .sealing_option = "--super-read-only=ON",
                                    .trial_option = "--initialize-insecure",
                                    .side_options =
-                                       "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF "
-                                       "--innodb-directories= --skip-log-replica-updates --replica-parallel-workers=0",
+                                       // Without recovery, 8.4 cuts a relay log where a transaction's XID repeats.
+                                   "--relay-log-recovery=ON "
+                                   "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF "
+                                   "--innodb-directories= --skip-log-replica-updates --replica-parallel-workers=0",
                                    .logging_lines = "gtid-mode = ON\nenforce-gtid-consistency = ON\n",
                                    .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n"};
   return product == Product::mysql ? of_mysql : of_mariadb;
