@@ -89,7 +89,7 @@ Result<void> send_rows(LocalServer& old, const std::string& question, LocalServe
     for (std::size_t i = 1; i < row.size(); ++i) {
       const bool is_long = row[i] && row[i]->size() > 100 && rows.size() + row[i]->size() > 2 * batch_bytes;
       for (std::size_t at = 0; is_long && at < row[i]->size(); at += batch_bytes)  // because of max_allowed_packet
-        run(fmt::format("SET @v{0} = CONCAT(IF({1}, @v{0}, ''), {2})", i, at,
+        run(fmt::format("SET @v{} = CONCAT({}{})", i, at > 0 ? fmt::format("@v{}, ", i) : "",
                         literal(row[i]->substr(at, batch_bytes))));
       const std::string value = is_long ? fmt::format("@v{}", i) : row[i] ? literal(*row[i]) : "NULL";
       rows += (i > 1 ? "," : "") + fmt::format(fmt::runtime(casts[i - 1]), value);
