@@ -32,6 +32,13 @@ LOGIN = ["M CREATE USER $db@localhost IDENTIFIED BY '$db'",
 # Each update logs 3 rows of 1 MB twice.
 LARGE = ["ALTER TABLE t ADD b LONGBLOB", "UPDATE t SET b = REPEAT('b', 1000000)", "BEGIN",
          *["UPDATE t SET n = n + 1"] * 185, "COMMIT", "ALTER TABLE t DROP b"]
+# Only the test restore checks these. No backup has the rows of the two tables, and a MariaDB replica fails if it
+# reconnects while the checksums change.
+VOLATILE = (["SET GLOBAL binlog_checksum = NONE", "UPDATE t SET s = $s", "SET GLOBAL binlog_checksum = CRC32"],
+            ["CREATE TABLE m (id INT PRIMARY KEY) ENGINE = MEMORY", "INSERT m VALUES (1)", "BACKUP",
+             "UPDATE m SET id = 2", "DROP TABLE m"],
+            ["SET binlog_format = STATEMENT", "CREATE TEMPORARY TABLE tmp (n INT)", "INSERT tmp VALUES ($n)", "BACKUP",
+             "INSERT t (n) SELECT n FROM tmp"])
 OUTSIDE = ["CREATE TABLE o (id INT PRIMARY KEY) DATA DIRECTORY '/var/outside'", "INSERT o VALUES (1)", "DROP TABLE o",
            "CREATE TABLE o (id INT PRIMARY KEY) PARTITION BY HASH (id) (PARTITION p DATA DIRECTORY '/var/outside')",
            "M CREATE TABLE m (id INT PRIMARY KEY) ENGINE = MyISAM DATA DIRECTORY '/var/outside'",
@@ -86,7 +93,7 @@ class Generator:
         with open(self.pair.logs / "statements", "a") as log:
             print(session.id, line, f"-> {error}" if error else "", file=log)
         if bool(error) != line.startswith("! "):
-            print(f"UNEXPECTED {line}: {error or 'it has succeeded'}", flush=True)
+            raise Failure(f"{line}: {error or 'it has succeeded'}")
 
     def interleave(self, episodes):
         """Runs each episode to its end, or to the line BACKUP."""
@@ -110,19 +117,17 @@ class Server:
                       "--skip-comments", *options)
 
     def contents(self):
-        """Returns rows, definitions, privileges and prepared transactions as lines."""
+        """Returns rows, definitions and privileges as lines."""
         schemas = [name for name, in self.sql("SHOW DATABASES") if re.match(r"e\d|demo", name)]
-        volatile = self.sql("SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'volatile'")
         text = self.dump("--routines", "--events", "--skip-extended-insert", "--order-by-primary",
                          "--set-gtid-purged=OFF" if self.pair.is_mysql else "--dump-history",
-                         *(f"--ignore-table={name}.volatile" for name, in volatile),
                          "--ignore-table=demo.seq_1_to_500", "--databases", *schemas)
         # These also differ between a primary and its replica.
         text = re.sub(r" AUTO_INCREMENT=\d+|(?<=PRESERVE) (ENABLE|DISABLE( ON \w+)?)", "", text)
         tables = ["db", "tables_priv", "columns_priv", "proxies_priv"]
         tables += ["user", "role_edges", "default_roles", "global_grants"] if self.pair.is_mysql else [
             "global_priv", "roles_mapping"]
-        rows = self.sql("".join(f"SELECT '{name}', t.* FROM mysql.{name} t;" for name in tables) + "XA RECOVER")
+        rows = self.sql("".join(f"SELECT '{name}', t.* FROM mysql.{name} t;" for name in tables))
         rights = (re.sub(r"\d{4}-\d\d-\d\d [\d:]{8}", "", " ".join(row)) for row in rows)
         return text.split("\n") + sorted(line for line in rights if re.search(r"\be\d", line))
 
@@ -162,12 +167,14 @@ class Replica(Server):
         return [gtid for gtid in gtids if int(gtid.split("-")[2]) > last.get(gtid.split("-")[0], 0)]
 
     def apply(self, gtids):
-        if self.pair.is_mysql:
-            goal, until = gtids[-1], "SQL_AFTER_GTIDS"
+        """Stops before the last one."""
+        *gtids, last = gtids
+        if self.pair.is_mysql:  # 8.4.2 can crash with SQL_AFTER_GTIDS
+            goal, until = gtids[-1], f"SQL_BEFORE_GTIDS = '{last}'"
         else:
             goal = ",".join((self.position() | {gtid.split("-")[0]: gtid for gtid in gtids}).values())
-            until = "master_gtid_pos"
-        self.sql(self.pair.worded(f"START SLAVE UNTIL {until} = '{goal}'"))
+            until = f"master_gtid_pos = '{goal}'"
+        self.sql(self.pair.worded(f"START SLAVE UNTIL {until}"))
 
         def has_arrived():
             if self.sql(self.pair.worded(f"SELECT MASTER_GTID_WAIT('{goal}', 2)")) == [["0"]]:
@@ -220,11 +227,12 @@ class Few(Case):
 
     def follow(self, count, *chosen):
         """Lets the replica catch up. It stops before the chosen GTIDs, and before this many random ones."""
-        self.mark()
+        for _ in range(2):
+            self.mark()
         gtids = self.replica.missing(self.server(self.primary))
-        stops = self.random.sample([gtid for gtid in gtids[1:] if gtid not in chosen], count) + list(chosen)
+        stops = self.random.sample([gtid for gtid in gtids[1:-1] if gtid not in chosen], count) + list(chosen)
         for index in sorted(map(gtids.index, stops)):
-            self.replica.apply(gtids[:index])
+            self.replica.apply(gtids[:index + 1])
             self.expected[gtids[index]] = self.replica.contents()
         self.replica.apply(gtids)
 
@@ -279,6 +287,8 @@ class Few(Case):
             episodes = self.generator.episodes(self.primary)
             self.generator.interleave(episodes)
             self.back_up("n2")  # which is the replica and the primary in turn
+            # The log of a MariaDB replica lacks some statements that failed half-way, so n1 must archive them now.
+            self.systole("n1", "restore", "--list")
             middle = self.mark()
             self.generator.interleave(episodes)
             self.follow(self.moments_per_round, middle)
@@ -290,13 +300,19 @@ class Few(Case):
         for number, gtid in enumerate(reversed(self.expected)):
             node = "n1" if number % 3 == 2 else "n2"  # n1 has only its first backup
             with self.subTest(seed=SEED, node=node, until=gtid):
-                self.assertFalse(found := self.difference(node, gtid), "\n" + found)
+                if found := self.difference(node, gtid):
+                    self.fail("\n" + found)
         if self.is_large:
             self.generator.interleave([self.generator.episode(self.primary, LARGE)])
             self.follow(0, end := self.mark())
             self.assertFalse(self.difference("n2", end))
-            self.assertGreater(max(log.stat().st_size for log in self.pair.rig.disk("n2", DIR).glob("*/*/logs/*")), 1 << 30)
-        self.back_up("n2")
+            logs = self.pair.rig.disk("n2", DIR).glob("*/*/logs/*")
+            self.assertGreater(max(log.stat().st_size for log in logs), 1 << 30)
+        episodes = [self.generator.episode(self.primary, lines) for lines in VOLATILE]
+        for _ in range(2):
+            for each in episodes:
+                self.generator.interleave([each])
+            self.back_up("n2")
         self.check_outside_tables()
 
 

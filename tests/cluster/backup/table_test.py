@@ -44,20 +44,21 @@ COLUMNS = [f"c{n}" for n in range(len(VALUES))]
 TABLES = f"""SET NAMES utf8mb4, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+09:00';
 CREATE DATABASE shop CHARSET utf8mb4; /*M! CREATE SEQUENCE shop.numbers */ /*!80000 DO 0 */;
 CREATE TABLE shop.parent (id INT PRIMARY KEY); INSERT shop.parent VALUES (1);
-CREATE TABLE {ODD} ({", ".join(map(" ".join, zip(COLUMNS, VALUES)))}, `{{v}}``` INT AS (c20 + 1), s INT AS (c20 * 2) STORED,
+CREATE TABLE {ODD} ({", ".join(map(" ".join, zip(COLUMNS, VALUES)))},
+  `{{v}}``` INT AS (c20 + 1), s INT AS (c20 * 2) STORED,
   CONSTRAINT named CHECK (c20 > 0), CONSTRAINT link FOREIGN KEY (c23) REFERENCES shop.parent (id));
 INSERT {ODD} ({", ".join(COLUMNS)}) VALUES {ROWS};
 CREATE TRIGGER shop.counts AFTER INSERT ON {ODD} FOR EACH ROW INSERT shop.parent VALUES (2);
 CREATE TABLE shop.zoned (t TIMESTAMP NULL, d DATETIME AS (t) STORED, e ENUM('😀', 'a'), j JSON);
 INSERT shop.zoned (t, e, j) VALUES (NOW(), 1, JSON_ARRAY(1.10)), (NOW(), 1, JSON_ARRAY(1.10));
-CREATE TABLE shop.many SELECT seq, REPEAT('x', 100) AS filler FROM demo.seq_1_to_200000 LIMIT 50000;
+CREATE TABLE shop.many SELECT a.seq, REPEAT('x', 100) AS filler
+  FROM demo.seq_1_to_500 a, demo.seq_1_to_500 b LIMIT 50000;
 CREATE TABLE shop.orders LIKE demo.ledger; DROP TABLE demo.ledger; CREATE VIEW demo.ledger AS SELECT * FROM shop.orders;
 """
 
 
 def start_backups(pair):
-    pair.at("n1", "cibadmin", "--modify", "--xml-text", '<primitive id="db"><instance_attributes id="db-backup">'
-            f'<nvpair id="db-backup-to" name="backup_to" value="{DIR}"/></instance_attributes></primitive>')
+    pair.at("n1", "systole", "config", "set", f"backup.to={DIR}", "--yes")
     for node in pair.names:
         wait_until(lambda: "  proven" in pair.systole(node, "restore", "--list")[1], PATIENCE, "a backup", 2)
 
@@ -76,7 +77,7 @@ class Tables(Case):
 
     def assert_same(self, question, table, copy):
         expected = self.sql("n1", question + table)
-        wait_until(lambda: self.pair.sql("n2", f"SET NAMES utf8mb4; SELECT 1 FROM {copy} LIMIT 1"), PATIENCE, "the copy")
+        wait_until(lambda: self.pair.sql("n2", f"SET NAMES utf8mb4; SELECT 1 FROM {copy} LIMIT 1"), PATIENCE, copy)
         for node in self.pair.names:
             self.assertEqual(self.sql(node, question + copy), expected)
 
@@ -85,9 +86,9 @@ class Tables(Case):
         self.assertNotIn("no keys", self.systole("n1", "restore", "--table", ODD, "--as", copy))
         sums = ", ".join(f"SHA2({name}, 256)" for name in COLUMNS if name != "c8")
         self.assert_same(f"SELECT {sums}, HEX(c8), c1 + 0e0, c2 + 0e0, c9 + 0, s FROM ", ODD, copy)
-        definition = self.pair.at("n1", "sh", "-c", '"$@" | tr -cd " -~"', "-", *MARIADB, "-e", f"SHOW CREATE TABLE {copy}")
-        self.assertIn("UNIQUE KEY", definition.stdout)
-        self.assertNotRegex(definition.stdout, "FOREIGN|nextval|restoring")
+        shown = self.pair.at("n1", "sh", "-c", '"$@" | tr -cd " -~"', "-", *MARIADB, "-e", f"SHOW CREATE TABLE {copy}")
+        self.assertIn("UNIQUE KEY", shown.stdout)
+        self.assertNotRegex(shown.stdout, "FOREIGN|nextval|restoring")
         self.assertEqual(self.sql("n1", "SELECT COUNT(*) FROM shop.parent"), "1")
 
     def test_values_count_more_than_the_definition(self):
