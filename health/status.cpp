@@ -506,17 +506,6 @@ void judge_mode(const Situation& now, Findings& findings) {
                    cib::split_brain_accepted)});
 }
 
-/// `systole mysql restore` stops all servers by the constraint RESOURCE-restore-NODE.
-void judge_restores(const Situation& now, Findings& findings) {
-  for (const cib::Location& each : now.configuration.locations)
-    for (const wire::ipc::NodeInfo& node : now.cluster.nodes)
-      if (each.id.ends_with("-restore-" + node.name))
-        findings.add({Kind::configuration_problem, node.name, "",
-                      fmt::format("a restore on {} keeps the servers stopped. If it was interrupted, run the same "
-                                  "command there again",
-                                  node.name)});
-}
-
 /// For a node that knows what the others do.
 void judge_cluster(const Situation& situation, StatusView& view) {
   Findings& findings = view.findings;
@@ -544,7 +533,6 @@ void judge_cluster(const Situation& situation, StatusView& view) {
       view.backups.push_back(*backups);
   judge_certificates(situation, findings);
   judge_mode(situation, findings);
-  judge_restores(situation, findings);
   for (const auto& [node, value] : situation.web)
     if (!parse_int<std::int64_t>(value))
       findings.add({Kind::web_failed, node, "", fmt::format("the web page cannot start on {}: {}", node, value)});

@@ -468,8 +468,12 @@ Takes an additional backup of this node's database while clients write, and test
 
 ## systole mysql restore [RESOURCE]
 
-Brings the database on all nodes back to an earlier moment, and makes this node the primary. Each node keeps the database that is replaced.
-A damaged or incomplete backup is refused before any server is stopped. If the command is interrupted, run it again.
+Brings the database on all nodes back to an earlier moment, and makes the node with the backups the primary. Each node keeps the database
+that is replaced. A damaged backup is refused before clients are affected. The cluster finishes the restore even if the command is killed
+or a machine restarts. Ctrl-C withdraws it, unless the database is being replaced already.
+
+*--node* _NODE_
+	Use the backups of this node. Default: the first node that has the moment, beginning with this one.
 
 *--from* _DIR_
 	The directory of the backups. To begin with a particular backup, name its folder. Default: _backup.to_.

@@ -117,9 +117,6 @@ int inspect_backups(const BackupOptions& options, const std::string& resource) {
   }
   const std::string purpose = options.beside ? "beside" : "table";
   auto possible = options.beside ? Result<void>() : check_table_copy(server.settings, options.table, options.copy);
-  if (!possible && possible.error().code == Errc::refused)
-    if (const auto record = mysql::OwnCopy(agents::paths_from(process_environment()), resource).read())
-      possible = Error{Errc::refused, possible.error().what + ": run the command on " + record->primary};
   const auto alone = possible ? lock_command(purpose, "'restore --" + purpose + "'") : possible.error();
   const auto plan = alone ? show_plan(*backups, options, resource, false) : alone.error();
   if (!plan) return refuse("restore", {plan.error().what});

@@ -213,6 +213,8 @@ void describe_backups(CLI::App& verb, MysqlOptions& options) {
   auto* const restore = verb.add_subcommand("restore", "bring the database on all nodes back to an earlier moment");
   restore->add_option("--from", own.folder,
                       "the directory of the backups, or one backup in it (default: the setting backup.to)");
+  restore->add_option("--node", options.node,
+                      "the node whose backups are used (default: the first that has the moment)");
   restore->add_flag("--list", own.list, "show what can be restored, with the DDL and the largest transactions");
   restore->add_option("--skip", own.skipped, "leave out the transaction with this GTID; can be repeated")
       ->allow_extra_args(false);
@@ -440,7 +442,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     view->cut_off = *cut_off;
     return view;
   };
-  if (name == "restore" && (options.backup.list || options.backup.beside || !options.backup.table.empty()))
+  if (name == "restore" && (options.backup.list || options.backup.beside))
     return inspect_backups(options.backup, *resource);
   if (name == "backup") return mysql_backup(options.backup, *resource);
   if (name == "restore") return mysql_restore(options, *resource, read_view, log);

@@ -54,7 +54,7 @@ struct BackupOptions {
 struct MysqlOptions {
   std::string resource;  // "" is the only one
   std::string to;        // switch: the new primary; "" is the replica in sync
-  std::string node;      // reseed, force: "" is this node
+  std::string node;      // reseed, force, restore: "" is this node
   bool yes = false;
   bool json = false;      // check
   bool fix = false;       // check

@@ -1,18 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/mysql/datadir.hpp"
 
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <stdio.h>
-
 #include <algorithm>
 #include <array>
 #include <filesystem>
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/options.hpp"
-#include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
@@ -32,32 +26,6 @@ std::vector<std::string> databases_in(const std::vector<std::string>& folders) {
         !name.starts_with('.'))
       found.push_back(name);
   return found;
-}
-
-/// Returns the names in the folder that begin with `prefix`. A missing folder has none.
-Result<std::vector<std::string>> names_with(const std::string& folder, const std::string& prefix) {
-  auto names = list_folder(folder);
-  if (names) std::erase_if(*names, [&](const std::string& name) { return !name.starts_with(prefix); });
-  return names;
-}
-
-/// Renames all files whose names begin with `from`, so that they begin with `to`. The folder may belong to the server's
-/// user, so that its path must not be resolved again.
-Result<void> rename_all(const std::string& folder, const std::string& from, const std::string& to) {
-  const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!opened) return errno_error(fmt::format("cannot read '{}'", folder));
-  const auto names = names_with(folder, from);
-  if (!names) return names.error();
-  for (const std::string& name : *names)
-    if (::renameat(opened.get(), name.c_str(), opened.get(), (to + name.substr(from.size())).c_str()) != 0)
-      return errno_error(fmt::format("cannot rename '{}/{}'", folder, name));
-  return flush_folder(folder);
-}
-
-/// The folder of a log, and what the names of its files begin with.
-std::pair<std::string, std::string> files_of(const std::string& log) {
-  const fs::path base = fs::path(log).replace_extension();
-  return {base.parent_path(), base.filename().string() + "."};
 }
 
 }  // namespace
@@ -85,29 +53,6 @@ DataDir check_datadir(const mysql::Settings& settings) {
   if (const auto copied = mysql::copied_at(settings); copied && *copied && mysql::MustFollow(settings).is_set())
     found.state = DataDir::State::copied;
   return found;
-}
-
-Result<std::vector<std::string>> old_logs(const std::vector<std::string>& options) {
-  std::vector<std::string> logs;
-  for (const std::string_view option : {"log-bin", "relay-log"}) {
-    const auto log = mysql::option_value(options, option);
-    if (!log || !log->starts_with('/')) continue;
-    const auto [folder, prefix] = files_of(*log);
-    const auto names = names_with(folder, prefix);
-    if (!names) return names.error();
-    if (!names->empty()) logs.push_back(*log);
-  }
-  return logs;
-}
-
-Result<void> move_logs_aside(const std::string& log, const std::string& time) {
-  const auto files = files_of(log);
-  return rename_all(files.first, files.second, fmt::format("before-systole-{}.{}", time, files.second));
-}
-
-Result<void> move_logs_back(const std::string& log, const std::string& time) {
-  const auto files = files_of(log);
-  return rename_all(files.first, fmt::format("before-systole-{}.{}", time, files.second), files.second);
 }
 
 std::vector<std::string> old_databases(const std::string& datadir) {

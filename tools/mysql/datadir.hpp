@@ -28,12 +28,6 @@ DataDir::State state_of(const std::vector<std::string>& folders, const std::vect
 
 DataDir check_datadir(const mysql::Settings& settings);
 
-/// Returns the logs that these options name by a path ("/var/log/mysql/mysql-bin.log") and that have files already.
-Result<std::vector<std::string>> old_logs(const std::vector<std::string>& options);
-/// Renames the files of a log to "before-systole-TIME.NAME" in the same folder, or back.
-Result<void> move_logs_aside(const std::string& log, const std::string& time);
-Result<void> move_logs_back(const std::string& log, const std::string& time);
-
 /// Returns databases that were replaced. Only the administrator deletes them.
 std::vector<std::string> old_databases(const std::string& datadir);
 

@@ -147,18 +147,13 @@ Result<void> provide_account(const MysqlClient& client, const OwnServer& server,
                              const std::string& host) {
   // The agent creates a certificate, unless the administrator has configured TLS.
   const mysql::WantedAccount account{login.user, host, {login.password}, true, !mysql::configures_tls(server.options)};
-  const auto statements = mysql::password_statements(
-      account, server.dialect, [&](const std::string& query) -> Result<std::vector<std::string>> {
+  const auto script =
+      mysql::account_script(account, server.dialect, [&](const std::string& query) -> Result<std::vector<std::string>> {
         const auto rows = client.ask(query, tool_timeout);
         if (!rows) return rows.error();
         return rows->empty() ? std::vector<std::string>{} : rows->front();
       });
-  if (!statements) return statements.error();
-  return client.run(
-      fmt::format("{};\nALTER USER {} {};\n{};\nDROP TABLE IF EXISTS {}", join(*statements, ";\n"), account.name(),
-                  server.dialect[mysql::Phrase::lasting_password],
-                  join(mysql::replication_rights(account.name(), server.dialect), ";\n"), mysql::password_table),
-      6 * tool_timeout);
+  return script ? client.run(*script, 6 * tool_timeout) : script.error();
 }
 
 Result<LockFile> lock_command(std::string_view name, std::string_view description) {
@@ -169,7 +164,7 @@ Result<LockFile> lock_command(std::string_view name, std::string_view descriptio
 }
 
 Result<LockFile> lock_setup() {
-  return lock_command("setup", "'systole mysql create', 'join', 'leave', 'upgrade' or 'restore'");
+  return lock_command("setup", "'systole mysql create', 'join', 'leave' or 'upgrade'");
 }
 
 Result<mysql::Lock> lock_instance(const std::string& resource) {

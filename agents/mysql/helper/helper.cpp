@@ -13,6 +13,7 @@
 #include "agents/mysql/helper/drain_service.hpp"
 #include "agents/mysql/helper/observer.hpp"
 #include "agents/mysql/helper/repair_job.hpp"
+#include "agents/mysql/helper/restore_job.hpp"
 #include "agents/mysql/helper/session_watch.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
@@ -21,6 +22,7 @@
 #include "agents/mysql/jobs/warm_up.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
+#include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/os/files.hpp"
 
@@ -191,6 +193,10 @@ class Helper {
   void advance_requests(SeenServer& seen) {
     requests_.step(seen, sync_.reports());
     passwords_.step(seen, sync_.reports());
+    if (restore_.is_due() && supervise_restore(instance_, seen.tasks.request)) requests_.reread();
+    if (closed_for_.empty() || !seen.answers || seen.writable) return;
+    seen.tasks.answers = closed_for_;
+    if (const auto name = CopyPlaces(settings_).free_name()) seen.tasks.old_folder = words_for_report(*name);
   }
 
   void keep_record_true(const SeenServer& seen) {
@@ -199,7 +205,9 @@ class Helper {
     if (!found.undone.empty()) log_.report_undone(found.undone);
     if (found.cluster) observer_.note(*found.cluster);
     if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
-    if (const auto gives_way = observer_.gives_way()) supervisor_.publish_score(seen.why_incomplete, *gives_way);
+    closed_for_ = closing_restore(sync_.reports(), sync_.leads(), instance_.manager.wall_seconds());
+    if (const auto gives_way = closed_for_.empty() ? observer_.gives_way() : true)
+      supervisor_.publish_score(seen.why_incomplete, *gives_way);
     log_.store(sync_);
   }
 
@@ -262,6 +270,7 @@ class Helper {
   bool is_new_state_ = false;
   std::uint64_t times_written_to_ = 0;
   ComparisonRole role_;
+  std::string closed_for_;  // see closing_restore()
   // What a primary knows about its former partner does not apply to a copy of itself.
   const std::uint64_t copied_in_epoch_ = instance_.cluster.last_known().copies.epoch;
 
@@ -285,7 +294,7 @@ class Helper {
   WarmUp warm_up_{call_, settings_};
   Observer observer_{instance_, settings_, process_, supervisor_, log_};
 
-  Interval copies_{250ms}, comparison_{5s}, removal_{5s}, silence_{1min};
+  Interval copies_{250ms}, comparison_{5s}, removal_{5s}, silence_{1min}, restore_{1s};
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
@@ -79,6 +80,10 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
           why_versions_forbid_copy(call, settings_, self, donor, settings_.peer(primary->host, primary->port));
       !why.empty())
     return Error{Errc::refused, std::move(why)};
+  // A clone needs no helper on the donor, which may still run the database that a restore replaces.
+  if (settings_.traits().clones)
+    if (const auto serves = ask_primary(settings_, *primary, Deadline::in(settings_.sql_timeout)); !serves)
+      return serves.error();
   CopySource source = source_in_cluster(call, settings_, donor, *primary, *address, progress);
   source.begins = begins;
   return reseed_.emplace(settings_, source, instance_.cluster.archives(), call.log()).fetch(Deadline::in(step_timeout));

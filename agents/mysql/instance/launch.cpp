@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <signal.h>
 
+#include <ctime>
 #include <filesystem>
 
 #include "agents/mysql/binlog/relay_log.hpp"
@@ -127,6 +128,16 @@ Result<void> check_new_copy(const Variables& variables, const Settings& settings
   return forget_copied(settings);
 }
 
+/// A primary that has never run is a restored backup. Logs outside of its datadir belong to the replaced database.
+Result<void> set_dropped_logs_aside(const Settings& settings, const Program& program) {
+  const auto copied = copied_at(settings);
+  const auto logs = !copied ? copied.error() : *copied ? old_logs(program.options) : std::vector<std::string>();
+  if (!logs) return logs.error();
+  for (const std::string& log : *logs)
+    if (auto moved = move_logs_aside(log, std::to_string(std::time(nullptr))); !moved) return moved;
+  return {};
+}
+
 /// Has the server run `script`, and then its own init_file as far as a replica may.
 Result<void> provide_start_script(const Settings& settings, const std::vector<std::string>& configured,
                                   std::string script, ServerOptions& options) {
@@ -227,6 +238,10 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
   const auto old = CopyPlaces(settings_).adopt(lock);
   if (!old) return failure(old.error().what);
   if (!old->empty()) call_.log().notice("the copy replaces the database, which is now in '{}'", *old);
+  if (const auto moved =
+          record.primary == cluster_.self() ? set_dropped_logs_aside(settings_, program_) : Result<void>();
+      !moved)
+    return failure(moved.error().what);
   if (const auto gone = remove_unfinished_redo_log(settings_, program_.options); !gone)
     call_.log().warning("{}", gone.error().what);
   if (Reply prepared = prepare_machine(lock, settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())

@@ -17,7 +17,8 @@ Result<FiledRequest> FiledRequest::file(std::unique_ptr<CommandPort> port, const
     if (*other && report.kind == Report::Kind::down && !is_under_way(**other, facts.record, request.since_s)) continue;
     if (const auto turn = check_turn(request, *other); !turn) return turn.error();
   }
-  std::string owner = request.kind == AdminRequest::Kind::force ? request.node : facts.record.primary;
+  using enum AdminRequest::Kind;
+  std::string owner = request.kind == force || request.kind == restore ? request.node : facts.record.primary;
   if (const auto written = port->write(owner, RequestSlot::inbox, request); !written) return written.error();
   return FiledRequest(std::move(port), std::move(owner), std::move(request));
 }
@@ -33,8 +34,8 @@ const AdminRequest& FiledRequest::poll() {
   const auto stored = port_->read(owner_, RequestSlot::current);
   is_up_to_date_ = stored.has_value();
   if (!stored) return request_;
-  const bool is_late = age > acceptance_timeout || (inbox && !*inbox);
   const bool is_current = *stored && (*stored)->by == request_.by;
+  const bool is_late = age > acceptance_timeout || (inbox && !*inbox && !is_current);
   const auto turn = is_current ? Result<void>() : check_turn(request_, *stored);
   if (is_current)
     request_ = **stored;

@@ -40,6 +40,12 @@ std::int64_t timeout_s(const AdminRequest& request) {
       return 780;
     case Stage::upgrading:
       return spec_of(Job::upgrade).timeout / 1s;
+    case Stage::rebuilding:
+      return spec_of(Job::restore).timeout / 1s;
+    case Stage::closing:
+      return 300;
+    case Stage::replacing:
+      return 900;
     case Stage::following:
       return has(request.restarted, request.node) ? 3600 : 60;  // it may have been in standby for hours
     case Stage::checking:
@@ -48,6 +54,7 @@ std::int64_t timeout_s(const AdminRequest& request) {
     case Stage::renewing:
     case Stage::leaving:
     case Stage::yielding:
+    case Stage::withdrawing:
       return 60;
     case Stage::done:
     case Stage::failed:
@@ -113,6 +120,10 @@ class RequestSteps {
         return await_password();
       case Stage::leaving:
         return runs(request_.node) ? wait(request_.node + " has not left") : enter(Stage::done);
+      case Stage::rebuilding:
+      case Stage::closing:
+      case Stage::replacing:
+      case Stage::withdrawing:
       case Stage::done:
       case Stage::failed:
         break;
@@ -155,6 +166,8 @@ class RequestSteps {
         return begin_leaving();
       case AdminRequest::Kind::force:
         return force();
+      case AdminRequest::Kind::restore:
+        break;
     }
     return request_;
   }
@@ -498,7 +511,7 @@ AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>
   if (current && (current->by == filed.by || !check_turn(filed, current))) return *current;
   // A repair must not wait for a member that is offline. A new key also needs a new password.
   using enum AdminRequest::Kind;
-  const bool is_repair = filed.kind == password || filed.kind == reseed || filed.kind == force;
+  const bool is_repair = filed.kind == password || filed.kind == reseed || filed.kind == force || filed.kind == restore;
   if (is_changing_settings && !is_repair) {
     filed.stage = Stage::failed;
     filed.why = "a change of the settings or the key is under way: see `systole status`";
@@ -526,7 +539,7 @@ Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts) {
 }
 
 void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
-  // A replica gets only `force`, and what was filed while the roles changed.
+  // A replica gets only `force`, `restore`, and what was filed while the roles changed.
   const Duration every = is_open()       ? open_request_read_every
                          : seen.writable ? request_read_every
                                          : replica_request_read_every;
@@ -641,6 +654,7 @@ void RequestPolicy::advance() {
       instance_.warn_unless(store(std::nullopt, deadline), "the finished request");
     return;
   }
+  if (request_->kind == AdminRequest::Kind::restore) return;
 
   const auto record = instance_.manager.record(deadline);
   // A promotion compares the confirmation with the newer one of both copies.

@@ -74,6 +74,8 @@ class RequestPolicy {
   /// Call this before each step of the Supervisor, with the last reports. It sets the sample's Tasks::request and its
   /// answer.
   void step(SeenServer& seen, const std::map<std::string, Report>& reports);
+  /// Has the current request read again, because a job may have stored one.
+  void reread() { is_known_ = false; }
 
  private:
   Result<void> read(Time deadline);

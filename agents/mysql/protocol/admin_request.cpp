@@ -16,11 +16,11 @@ namespace systole::mysql {
 namespace {
 
 // In the order of the enumerations.
-constexpr std::array<std::string_view, 9> request_kinds{"switch", "restart", "reseed", "password", "upgrade",
-                                                        "leave",  "standby", "move",   "force"};
-constexpr std::array<std::string_view, 13> request_stages{
-    "filed",    "waiting",   "restarting", "checking", "switching", "following", "copying",
-    "renewing", "upgrading", "leaving",    "yielding", "done",      "failed"};
+constexpr std::array<std::string_view, 10> request_kinds{"switch", "restart", "reseed", "password", "upgrade",
+                                                         "leave",  "standby", "move",   "force",    "restore"};
+constexpr std::array<std::string_view, 17> request_stages{
+    "filed",   "waiting",  "restarting", "checking", "switching", "following",   "copying", "renewing", "upgrading",
+    "leaving", "yielding", "rebuilding", "closing",  "replacing", "withdrawing", "done",    "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
 

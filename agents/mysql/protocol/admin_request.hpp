@@ -38,19 +38,24 @@ struct AdminRequest {
     standby,     // a switchover that the command makes, by putting the primary's node into standby
     move,        // the same, by a constraint
     force,       // `node` may continue alone. This one is filed there, because there may be no primary
+    restore,     // from the backups of `node`. It is filed there, and that node's job takes all steps (ADR 81)
   };
   enum class Stage {
-    filed,       // no helper has seen it yet
-    waiting,     // until the cluster can bear the next step
-    restarting,  // `node`, until it is in sync again
-    checking,    // whether a switchover would disturb clients for longer than usual
-    switching,   // to `node`
-    following,   // until `node` replicates, and a replica is in sync
-    copying,     // until `node` has accepted that it gets a new copy
-    renewing,    // until only the new password is used and valid
-    upgrading,   // the tables on `node`
-    leaving,     // until the server on `node` has stopped
-    yielding,    // until the command has changed the configuration, and `node` is promoted
+    filed,        // no helper has seen it yet
+    waiting,      // until the cluster can bear the next step
+    restarting,   // `node`, until it is in sync again
+    checking,     // whether a switchover would disturb clients for longer than usual
+    switching,    // to `node`
+    following,    // until `node` replicates, and a replica is in sync
+    copying,      // until `node` has accepted that it gets a new copy
+    renewing,     // until only the new password is used and valid
+    upgrading,    // the tables on `node`
+    leaving,      // until the server on `node` has stopped
+    yielding,     // until the command has changed the configuration, and `node` is promoted
+    rebuilding,   // the database of a restore, beside the present one
+    closing,      // until no server is writable
+    replacing,    // the record names the restored database; until it serves
+    withdrawing,  // the command asks the job to end the restore
     done,
     failed,
   };
@@ -61,7 +66,8 @@ struct AdminRequest {
   std::int64_t since_s = 0;  // when the stage began, in seconds since 1970
   bool skips_checks = false;
   std::string node = {};  // see Stage; before that, the wanted primary or the replica to replace, or "" for any
-  /// The pid of the server to restart, the identity of the database to replace, a PasswordRound, or what is forced.
+  /// The pid of the server to restart, the identity of the database to replace, a PasswordRound, what is forced, or
+  /// a RestoreOrder.
   std::string subject = {};
   std::vector<std::string> restarted = {};  // the nodes that need no restart any more
   std::string why = {};                     // it has failed

@@ -40,6 +40,7 @@ enum class Job {
   upgrade,      // rebuilds the tables of an older release series
   archiver,     // appends the primary's transactions to this node's backups
   backup,       // takes a backup, and tests it
+  restore,      // carries out a request of that kind
 };
 
 class InstanceStates {
@@ -64,7 +65,7 @@ struct JobSpec {
 /// In the order of Job. The helper comes first, because it would start the others again after they were ended.
 inline constexpr std::array job_table = [] {
   using enum InstanceState;
-  return std::array<JobSpec, 12>{{
+  return std::array<JobSpec, 13>{{
       {Job::helper, "helper", {stopped, unresponsive, primary, replica, detached}},
       {Job::start, "start", {starting, reloading, stopped, unresponsive, primary, replica, detached}, {}, true},
       {Job::start_watch, "start-watch", {stopping, stopped}},
@@ -77,6 +78,10 @@ inline constexpr std::array job_table = [] {
       {Job::upgrade, "upgrade", {reloading, unresponsive, primary, replica, detached}, 24h},
       {Job::archiver, "archiver", {changing_role, stopped, unresponsive, primary, replica, detached}},
       {Job::backup, "backup", {unresponsive, primary, replica, detached}, 72h},
+      {Job::restore,
+       "restore",
+       {starting, changing_role, reloading, stopping, stopped, unresponsive, primary, replica, detached},
+       72h},
   }};
 }();
 

@@ -80,6 +80,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("pid", report.pid);
   field("answers", report.tasks.answers);
   field("refusal", report.tasks.refusal);
+  field("old-folder", report.tasks.old_folder);
   field("old-password", report.tasks.keeps_old_password);
   field("restart", report.tasks.awaits_restart);
   field("at", report.age.stamp_s);
@@ -111,29 +112,6 @@ std::string as_word(std::string text) {
 std::string from_word(std::string_view word) {
   std::string text(word);
   std::ranges::replace(text, blank, ' ');
-  return text;
-}
-
-/// A server's message can quote any bytes of a row, and must not keep the cluster from taking the report.
-std::string percent_encoded(std::string_view text) {
-  std::string word;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = byte >= ' ' && byte < blank && std::string_view("%\"<>&\\").find(c) == std::string_view::npos;
-    word += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
-  }
-  return word;
-}
-
-std::string percent_decoded(std::string_view word) {
-  std::string text;
-  while (!word.empty()) {
-    unsigned char byte = 0;
-    const bool is_code =
-        word.size() >= 3 && word[0] == '%' && std::from_chars(&word[1], &word[1] + 2, byte, 16).ptr == &word[1] + 2;
-    text += is_code ? static_cast<char>(byte) : word[0];
-    word.remove_prefix(is_code ? 3 : 1);
-  }
   return text;
 }
 
@@ -208,6 +186,29 @@ std::optional<Fault> parse_fault(std::string_view text) {
   return Fault{
       .kind = kind == fault_kinds.end() ? Fault::Kind::other : static_cast<Fault::Kind>(kind - fault_kinds.begin()),
       .text = words_for_fault(text.substr(end))};
+}
+
+/// A server's message can quote any bytes of a row, and must not keep the cluster from taking the report.
+std::string percent_encoded(std::string_view text, std::string_view also) {
+  std::string word;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = byte >= ' ' && byte < blank && std::string_view("%\"<>&\\").find(c) == std::string_view::npos;
+    word += is_plain && also.find(c) == std::string_view::npos ? std::string(1, c) : fmt::format("%{:02X}", byte);
+  }
+  return word;
+}
+
+std::string percent_decoded(std::string_view word) {
+  std::string text;
+  while (!word.empty()) {
+    unsigned char byte = 0;
+    const bool is_code =
+        word.size() >= 3 && word[0] == '%' && std::from_chars(&word[1], &word[1] + 2, byte, 16).ptr == &word[1] + 2;
+    text += is_code ? static_cast<char>(byte) : word[0];
+    word.remove_prefix(is_code ? 3 : 1);
+  }
+  return text;
 }
 
 std::string report_attribute(std::string_view resource) {

@@ -77,6 +77,7 @@ struct Tasks {
   PasswordRound password = {};               // that this node uses; primary: that it offers
   bool keeps_old_password = false;           // the account accepts, or a receiver uses, the one before
   bool awaits_restart = false;               // the server was started with other parameters than the present ones
+  std::string old_folder = {};               // for a restore: where this database will be kept when it is replaced
   bool operator==(const Tasks&) const = default;
 };
 
@@ -138,6 +139,9 @@ std::string to_string(const Report& report);
 std::optional<Report> parse_report(std::string_view text);
 /// Returns as much of a text as a report can contain.
 std::string words_for_report(std::string_view text);
+/// Writes %XX for each byte that an attribute cannot contain, and for those in `also`.
+std::string percent_encoded(std::string_view text, std::string_view also = {});
+std::string percent_decoded(std::string_view word);
 /// Returns the report of a node on which no server runs.
 Report down_report(const Record& own, const std::string& identity);
 /// Returns whether the node's start continues in the background, so that it has not published its history yet.

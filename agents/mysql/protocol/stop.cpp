@@ -75,9 +75,10 @@ void end_replaced_server(const Instance& instance, Time deadline) {
     runs = instance.server.is_running();
 }
 
-/// See Manager::set_banned(). A primary's ban lasts until its replica has taken over.
+/// See Manager::set_banned(). A primary's ban lasts until its replica has taken over, if one can.
 void end_ban(const Instance& instance, Time deadline) {
-  if (const auto own = instance.state.read(); own && own->exists() && own->primary != instance.self())
+  if (const auto own = instance.state.read();
+      own && own->exists() && (own->primary != instance.self() || own->in_sync.empty()))
     instance.warn_unless(instance.manager.set_banned(instance.self(), false, instance.within(tool_timeout, deadline)),
                          "the database may be started here only later");
 }

@@ -183,4 +183,12 @@ std::vector<std::string> replication_rights(std::string_view account, const Dial
       fmt::format("GRANT SELECT, UPDATE (written) ON systole.canary TO {}", account)};
 }
 
+Result<std::string> account_script(const WantedAccount& account, const Dialect& dialect, const RowReader& read_row) {
+  const auto statements = password_statements(account, dialect, read_row);
+  if (!statements) return statements.error();
+  return fmt::format("{};\nALTER USER {} {};\n{};\nDROP TABLE IF EXISTS {}", join(*statements, ";\n"), account.name(),
+                     dialect[Phrase::lasting_password], join(replication_rights(account.name(), dialect), ";\n"),
+                     password_table);
+}
+
 }  // namespace systole::mysql

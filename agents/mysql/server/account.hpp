@@ -40,6 +40,9 @@ Result<std::vector<std::string>> password_statements(const WantedAccount& accoun
 /// Returns the statements that give the account, written as 'user'@'host', the privileges that it needs.
 std::vector<std::string> replication_rights(std::string_view account, const Dialect& dialect);
 
+/// Returns a repeatable script that creates the account or resets it, with its privileges.
+Result<std::string> account_script(const WantedAccount& account, const Dialect& dialect, const RowReader& read_row);
+
 /// The table with the AccountState. Code that sets the account's password in another way must drop it.
 inline constexpr std::string_view password_table = "systole.password";
 

@@ -7,6 +7,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/helper/repair_job.hpp"
+#include "agents/mysql/helper/restore_job.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -61,6 +62,7 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
     agents::Call check(agent.about(), call.environment(), "validate-all", boot_time());  // it has no log
     const bool is_valid = agents::run_call(agent, check) == OcfCode::ok;
     const Settings settings = settings_of(check);
+    if (LocalInstance local(call, settings); settings.promotable) admit_restore(local);
     const auto missing = find_missing_disk(settings.datadir, agent.program_.options);
     Preconditions now{.are_met = missing && missing->path.empty() && can_write(disk, settings) && is_valid,
                       .options = agent.program_.options};

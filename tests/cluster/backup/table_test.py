@@ -105,8 +105,8 @@ class Tables(Case):
         self.assertIn("is empty", self.pair.systole("n1", "restore", "--table", "", "--as", "shop.copy")[1])
         self.assertEqual(self.sql("n1", "SHOW TABLES FROM shop"), before)
 
-    def test_replica_names_the_primary(self):
-        self.assertIn("on n1", self.systole("n2", "restore", "--table", "shop.many", "--as", "shop.copy", code=1))
+    def test_replica_asks_the_primary(self):
+        self.assertIn("exists", self.systole("n2", "restore", "--table", "shop.many", "--as", "shop.many", code=1))
 
     def test_interrupted_copy_leaves_nothing(self):
         words = ("restore", "--table", "shop.many", "--as", "shop.many2")

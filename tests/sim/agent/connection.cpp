@@ -134,6 +134,11 @@ Result<void> Connection::read_log(const std::string&, std::uint64_t, const std::
   return Error{Errc::invalid, "backups are not simulated"};
 }
 
+Result<void> Connection::stream(const std::string&, Deadline,
+                                const std::function<bool(const std::vector<std::optional<std::string_view>>&)>&) {
+  return Error{Errc::invalid, "backups are not simulated"};
+}
+
 bool Connection::is_broken() const {
   return mysql_->is_broken();
 }

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/variables.hpp"
@@ -215,16 +216,18 @@ TEST(MysqlDropIn, sorts_after_the_distributions_files_and_keeps_its_name) {
 
 TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
   const std::string folder = scratch_path("old-logs");
-  const auto has_old_logs = [](const std::string& log) { return !old_logs({"--log-bin=" + log}).value().empty(); };
+  const auto has_old_logs = [](const std::string& log) {
+    return !mysql::old_logs({"--log-bin=" + log}).value().empty();
+  };
   std::filesystem::create_directories(folder);
   EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
   std::ofstream(folder + "/mysql-bin.index") << "x";
   EXPECT_TRUE(has_old_logs(folder + "/mysql-bin.log"));
   EXPECT_TRUE(has_old_logs(folder + "/mysql-bin"));
   EXPECT_FALSE(has_old_logs(folder + "/mysql"));
-  ASSERT_TRUE(move_logs_aside(folder + "/mysql-bin.log", "now"));
+  ASSERT_TRUE(mysql::move_logs_aside(folder + "/mysql-bin.log", "now"));
   EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
-  ASSERT_TRUE(move_logs_back(folder + "/mysql-bin.log", "now"));
+  ASSERT_TRUE(mysql::move_logs_back(folder + "/mysql-bin.log", "now"));
   EXPECT_TRUE(has_old_logs(folder + "/mysql-bin.log"));
   std::filesystem::remove_all(folder);
 }

@@ -1,0 +1,227 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Restores a dropped table with `systole mysql restore`, while processes are killed and machines lose power.
+
+usage: restore_test.py BUILD_FOLDER [unittest's arguments]"""
+import fcntl
+import os
+import re
+import shlex
+import signal
+import subprocess
+import time
+import unittest
+
+from backup_test import DIR, PATIENCE, Case
+from harness.programs import SOURCES
+from harness.scenarios import NEW, SPENT, Scenarios, given
+from harness.waiting import wait_until
+
+RECORD = "/var/lib/systole/records/db"
+PID = "$(cut -d' ' -f1 /run/resource-agents/systole-mysql-db.{}.pid)"
+
+
+class RestoreCase(Case):
+    def guide(self, title):
+        """Returns the node and the words of each command in that section of the guide."""
+        section = (SOURCES / "docs/backups.md").read_text().split(f"## {title}\n")[1].split("\n#")[0]
+        return [(node, *shlex.split(line.replace("2027-01-31 14:05:00", self.until)))
+                for node, line in re.findall(r"^ +(n\d)# (.*)", section, re.MULTILINE)]
+
+    def stage(self, node="n2"):
+        try:
+            return self.pair.rig.disk(node, RECORD + ".restore").read_text().split()[1]
+        except FileNotFoundError:
+            return None
+
+    def events(self):
+        return " ".join(self.pair.at("n2", "systole", "events", check=False).stdout.split())
+
+    def await_stage(self, stage):
+        wait_until(lambda: self.stage() == stage, PATIENCE, f"the stage {stage}", 0.02, self.events)
+
+    def begin(self, *words):
+        command = self.pair.background("restore", "n2", "systole", "mysql", "restore", *words, "--yes")
+        self.await_stage("rebuilding")
+        return command
+
+    def kill(self, *jobs):
+        self.pair.at("n2", "sh", "-c", "kill -9 " + " ".join(map(PID.format, jobs)))
+
+    def archive_locked(self):
+        """Keeps the job from its next stage until the file is closed."""
+        lock = open(self.pair.rig.disk("n2", f"{DIR}/db-n2/lock"))
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return lock
+
+    def power_cycle(self, *nodes):
+        for step in (self.pair.rig.poweroff, self.pair.rig.poweron):
+            for node in nodes:
+                step(node)
+
+    def drop_table(self):
+        """A commit at the very end of a second may count for the next one."""
+        super().drop_table()
+        type(self).earlier = {(writer, seq) for writer, seq in self.earlier if (writer, seq + 20) in self.earlier}
+
+    def await_restored(self, primary):
+        wait_until(lambda: not self.stage(primary), PATIENCE, "the end of the restore", 0.1, self.events)
+        self.assertEqual(self.await_pair(), primary, self.events())
+        for node in self.pair.names:
+            self.assert_moment(self.rows(node))
+        self.assertFalse(list(self.pair.rig.disk(primary, "var/lib").glob("**/*.systole-restore")))
+
+    def remove_replaced(self):
+        for node in self.pair.names:
+            self.pair.at(node, "sh", "-c", "rm -rf /var/lib/mysql.systole-old*")
+
+
+class Short(RestoreCase):
+    def test_dropped_table_is_back_after_a_switchover(self):
+        """Only n2 has backups, and the command is typed on n1."""
+        self.start_writers()
+        self.systole("n2", "backup", "--to", DIR)
+        self.systole("n1", "switch", "--yes")
+        self.drop_table()
+        said = self.systole("n1", "restore", "--from", DIR, "--until", self.until, "--yes")
+        self.await_restored("n2")
+        self.assertIn("left out    GTID", said)
+        self.assertIn("kept on n2 in /var/lib/mysql.systole-old", said)
+
+
+class Story(Scenarios, RestoreCase):
+    witness = "n3"
+
+    @given(NEW, leaves="dropped")
+    def test_without_yes_it_only_shows_the_plan(self):
+        self.pair.at("n1", "systole", "config", "set", f"backup.to={DIR}", "--yes")
+        self.start_writers()
+        for node in self.pair.names:
+            wait_until(lambda: list(self.pair.rig.disk(node, DIR).glob("*/timeline-*/backup-*")), PATIENCE, "a backup")
+        self.drop_table()
+        node, _, _, *words = self.guide("Go back to a moment")[0]
+        self.assertIn(f"{DIR}/db-n2/", self.systole(node, *words, code=107))
+        self.assertIn(f"{DIR}/db-n1/", self.systole(node, *words, "--node", "n1", code=107))
+        for until in ("2001-01-01 00:00:00", "yesterday"):
+            self.systole(node, "restore", "--until", until, "--yes", code=1)
+        self.assertNotIn("the restore", self.events())
+
+    @given("dropped")
+    def test_ctrl_c_withdraws_it(self):
+        os.killpg(self.begin("--until", self.until).pid, signal.SIGINT)
+        self.await_stage(None)
+        self.assertIn("has failed: it was withdrawn", self.events())
+        self.assertEqual(self.await_pair(), "n1")
+        self.assertEqual(self.sql("n1", "SHOW TABLES FROM demo LIKE 'ledger'"), "")
+        self.assertFalse(self.pair.rig.disk("n2", "var/lib/mysql.systole-restore").exists())
+
+    @given("dropped")
+    def test_a_node_that_stays_off_holds_nothing_up(self):
+        self.begin("--until", self.until)
+        self.await_stage("closing")
+        with self.archive_locked():
+            wait_until(lambda: self.pair.role("n1") != "primary", PATIENCE, "the demotion")
+            self.pair.rig.poweroff("n2")
+        wait_until(lambda: self.pair.primary() == "n1", PATIENCE, "the old database", 0.3, self.pair.summary)
+        os.utime(self.pair.rig.disk("n2", RECORD + ".restore"), (0, time.time() - 7200))
+        self.pair.rig.poweron("n2")
+        self.await_stage(None)
+        self.assertIn("more than an hour", self.events())
+        self.assertEqual(self.await_pair(), "n1")
+
+    @given("dropped", leaves="restored")
+    def test_it_says_where_the_dropped_writes_are(self):
+        self.sql("n1", "CREATE DATABASE dropped")
+        node, _, _, *words = self.guide("Go back to a moment")[1]
+        said = self.systole(node, *words)
+        self.sql("n2", "CREATE DATABASE soon_after")
+        soon = int(time.time()) + 2
+        self.await_restored("n2")
+        node, folder = re.search(r"kept on (\S+) in (\S+)\.$", said).groups()
+        self.assertTrue(self.pair.rig.disk(node, folder + "/dropped").exists())
+        self.assertRegex(self.events(), f"restore by root@n2 until {self.until} is complete: .* on n1 in {folder}")
+        wait_until(lambda: time.time() > soon, 5, "the moment")
+        until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(soon))
+        self.systole("n1", "restore", "--until", until, "--table", "demo.ledger", "--as", "soon_after.ledger")
+        self.assertEqual(int(self.sql("n2", "SELECT COUNT(*) FROM soon_after.ledger")), len(self.rows("n2")))
+        self.assertNotIn(", and from", self.systole("n2", "restore", "--list"), "the archive has a gap")
+
+    @given("restored")
+    def test_it_survives_a_kill_at_each_step(self):
+        """Without --until, it must still apply no more than its plan has shown."""
+        self.remove_replaced()
+        os.killpg(self.begin().pid, signal.SIGKILL)
+        self.sql("n2", "CREATE DATABASE unplanned")
+        self.systole("n2", "restore", "--list")  # archives that
+        self.kill("restore")
+        self.await_stage("closing")
+        with self.archive_locked():
+            self.sql("n2", "CREATE DATABASE last_write")
+            self.kill("restore", "helper")
+        self.await_stage("replacing")
+        self.kill("restore")
+        self.await_restored("n2")
+        self.assertNotIn("unplanned", self.sql("n2", "SHOW DATABASES"))
+        self.assertIn("last_write", self.systole("n2", "restore", "--list"))
+
+    @given("restored")
+    def test_it_survives_a_power_loss_at_each_step(self):
+        self.remove_replaced()
+        self.sql("n2", "DROP TABLE demo.ledger")
+        self.begin("--until", self.until)
+        self.power_cycle("n2")
+        self.await_stage("closing")
+        self.power_cycle("n1", "n2", "n3")
+        # The cluster has the new record, and nothing on this node's disk says so yet.
+        job = wait_until(lambda: self.pair.at("n2", "sh", "-c", "echo " + PID.format("restore")).stdout.strip(),
+                         PATIENCE, "the job", 0.05)
+        traced = self.pair.at("n2", "strace", "-p", job, "-P", f"{RECORD}.{job}.new", "-e", "inject=openat:signal=KILL",
+                              check=False)
+        self.power_cycle("n2", "n1", "n3")
+        self.assertIn("SIGKILL", traced.stderr)
+        wait_until(self.pair.rig.disk("n2", "var/lib/mysql.systole-copy").exists, PATIENCE, "the decision", 0.02)
+        self.power_cycle("n2")
+        self.await_restored("n2")
+
+    @given("restored")
+    def test_it_works_when_no_server_starts(self):
+        self.remove_replaced()
+        for node in self.pair.names:
+            self.pair.rig.poweroff(node)
+        self.pair.rig.disk("n1", "var/lib/mysql/ibdata1").write_bytes(os.urandom(100000))
+        subprocess.run(["rm", "-r", self.pair.rig.disk("n2", "var/lib/mysql")], check=True)
+        for node in self.pair.names:
+            self.pair.rig.poweron(node)
+        wait_until(lambda: self.pair.systole("n2", "restore")[0] == 107, PATIENCE, "the cluster", 1)
+        said = self.systole("n1", "restore", "--node", "n2", "--until", self.until, "--yes")
+        self.pair.at("n1", *re.search(r"run '(systole mysql reseed.*)'", said)[1].split())
+        self.await_restored("n2")
+
+    @given("restored", leaves=SPENT)
+    def test_new_machines_get_the_database(self):
+        saved = subprocess.run(["tar", "-cC", self.pair.rig.disk("n2", "var"), "--owner=0", "--exclude=commits-*",
+                                "--transform=s/db-n2/db-old1/", "backups/db/db-n2"], capture_output=True).stdout
+        self.pair.stop()
+        self.new_pair("CREATE DATABASE demo;\n", mounted=True)
+        subprocess.run(["tar", "-xpC", self.pair.rig.disk("n2", "var")], input=saved, check=True)
+        self.pair.at("n2", "sh", "-c", "install -d -o mysql /var/binlog && cp -p /var/lib/mysql/*bin*.0* /var/binlog "
+                     "&& ls /var/binlog/* >/var/binlog/old.index "
+                     "&& echo log-bin=/var/binlog/old >>/etc/mysql/mariadb.conf.d/50-server.cnf")
+        for command in self.guide("Restore on new machines"):
+            self.pair.at(*command)
+        self.await_restored("n2")
+        self.assertTrue(list(self.pair.rig.disk("n2", "var/binlog").glob("before-systole-*.old.index")))
+        self.systole("n2", "switch", "--yes")
+        self.assertEqual(self.await_pair(), "n1")
+
+
+class ShortOnMysql(Short):
+    product = "mysql"
+
+
+class StoryOnMysql(Story):
+    product = "mysql"
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, warnings="ignore")
