@@ -26,9 +26,6 @@
 #include "common/os/interrupt.hpp"
 
 namespace systole::mysql {
-
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RestorePlan, backup, skipped, transactions, log_bytes, state, last, left_out, notes)
-
 namespace {
 
 constexpr const char* backup_user = "systole-backup";

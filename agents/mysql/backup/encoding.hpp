@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agents/mysql/backup/store.hpp"
+#include "agents/mysql/backup/plan.hpp"
 #include "agents/mysql/store/backup_json.hpp"
 
 namespace systole::mysql {
@@ -19,5 +19,6 @@ inline void from_json(const nlohmann::json& json, History& history) {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Backup, path, series, time_s, state, first_log, bytes, digest, emptied, tested_s,
                                    restore_s, failure)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Timeline, path, rewinds, span, state, last_log, cause, untimed, host, file, offset)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RestorePlan, backup, skipped, transactions, log_bytes, state, last, left_out, notes)
 
 }  // namespace systole::mysql

@@ -171,7 +171,7 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
                       each->time_s > timeline.span.to_s + 3600;  // the clock was set back
       if (each->tested_s != 0) failure = each->failure;
       if (!each->emptied.empty() && failure.empty())
-        failure = fmt::format("the backup lacks the rows of {}, because MySQL copies only InnoDB tables",
+        failure = fmt::format("the backup lacks the rows of {}; use ENGINE=InnoDB",
                               join(each->emptied, ", "));
       if (each->tested_s == 0 || !each->failure.empty()) continue;
       report.proven_s = each->tested_s;
