@@ -201,7 +201,7 @@ TEST_F(OnMysql, a_database_with_unlogged_transactions_is_kept_beside_its_copy) {
   in_one_session("n2", dump);
   ASSERT_EQ(rig().call("n2", "stop").code, 0);
   ASSERT_EQ(rig().call("n2", "start").code, 0);
-  ASSERT_TRUE(monitored_until("n2", [&] { return was_copied("n2"); }));
+  ASSERT_TRUE(monitored_until("n2", [&] { return rig().log("n2").find("the copy is ready") != std::string::npos; }));
   EXPECT_TRUE(has_facts(rig().log("n2"), {"keeping the old database", "aaaaaaaa"}));
 }
 
