@@ -148,8 +148,9 @@ Result<CopyPosition> Joiner::locate(const Coordinates& place, Deadline deadline)
     const auto donor =
         position ? ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout)) : position.error();
     if (donor) return CopyPosition{*position, state_up_to(*position, donor->state.list)};
-    // If the password has changed during the copy, only the next job has the new one.
-    const bool is_final = donor.error().code == Errc::invalid || donor.error().code == Errc::permission;
+    // If the password has changed during the copy, only the next job has the new one. A deleted log stays deleted.
+    const Errc code = donor.error().code;
+    const bool is_final = code == Errc::invalid || code == Errc::permission || code == Errc::not_found;
     if (is_final || !pause_for(1s, deadline.at())) return donor.error();
   }
 }
