@@ -27,6 +27,7 @@ Result<mysql::Timeline> archive_newest(const mysql::Backups& backups, const std:
 }
 
 void try_to_archive(const mysql::Backups& backups, const std::string& resource) {
+  say(fmt::format("Bringing '{}' up to date.\n", backups.folder()));
   if (const auto archived = archive_newest(backups, resource); !archived)
     say(fmt::format("Note: nothing was added to the archive: {}.\n", archived.error().what));
 }
@@ -100,8 +101,7 @@ int mysql_backup(const BackupOptions& options, const std::string& resource) {
   const auto backups = open_backups(server_of(resource), options, resource, mysql::Backups::Use::write);
   if (!backups) return refuse("backup", {backups.error().what});
   const auto done = backups->back_up(false, [&] { return archive_newest(*backups, resource); });
-  if (!done && done.error().code == Errc::exists)
-    return refuse("backup", {"this node is making a backup or a copy already"});
+  if (!done && done.error().code == Errc::exists) return refuse("backup", {"this node is taking a backup already"});
   return exit_code_for("backup", done);
 }
 

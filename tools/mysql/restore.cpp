@@ -11,6 +11,7 @@
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/manager.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/backup.hpp"
 #include "tools/mysql/request.hpp"
@@ -48,11 +49,23 @@ Result<mysql::RestoreOrder> ask_job(const MysqlView& view, const mysql::Manager&
   return Error{Errc::timeout, node + " has not reported the result, and continues by itself: see 'systole events'"};
 }
 
+/// Returns a node whose archive reaches over a minute further than that of this node, or "".
+std::string node_ahead(const MysqlView& view) {
+  const auto end_s = [](const mysql::Report* of) {
+    return of == nullptr || of->checks.backups.spans.empty() ? 0 : of->checks.backups.spans.back().to_s;
+  };
+  for (const auto& [node, report] : view.reports)
+    if (end_s(&report) > end_s(view.report_of(view.self)) + 60) return node;
+  return {};
+}
+
 /// Shows the plan of the first node whose backups have the moment, fixes it in the order, and returns that node.
 Result<std::string> find_plan(const MysqlView& view, const mysql::Manager& manager, const MysqlOptions& options,
                               mysql::RestoreOrder& order) {
   std::vector<std::string> faults;
-  if (view.report_of(view.self) != nullptr && (options.node.empty() || options.node == view.self)) {
+  const bool wants_newest = options.node.empty() && order.until.empty() && order.from.empty();
+  const std::string wanted = wants_newest ? node_ahead(view) : options.node;
+  if (view.report_of(view.self) != nullptr && (wanted.empty() || wanted == view.self)) {
     const auto backups =
         open_backups(server_of(view.resource), options.backup, view.resource, mysql::Backups::Use::read);
     const auto plan = backups ? show_plan(*backups, options.backup, view.resource, !options.yes) : backups.error();
@@ -63,7 +76,7 @@ Result<std::string> find_plan(const MysqlView& view, const mysql::Manager& manag
     faults.push_back(fmt::format("{}: {}", view.self, plan.error().what));
   }
   for (const auto& [node, report] : view.reports) {
-    if (node == view.self || (!options.node.empty() && node != options.node) || InterruptMark::is_set()) continue;
+    if (node == view.self || (!wanted.empty() && node != wanted) || InterruptMark::is_set()) continue;
     say(fmt::format("{}Asking {} for its backups.\n", faults.empty() ? "" : faults.back() + ".\n", node));
     if (const auto planned = ask_job(view, manager, node, order, false); !planned) {
       faults.push_back(fmt::format("{}: {}", node, planned.error().what));

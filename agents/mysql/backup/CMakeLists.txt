@@ -1,3 +1,3 @@
 systole_library(mysql_backup KIND outer
   SOURCES archiver.cpp backups.cpp plan.cpp side_server.cpp store.cpp table_copy.cpp
-  USES mysql_copy_files mysql_replication openssl)
+  USES mysql_jobs openssl)

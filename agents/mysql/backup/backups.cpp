@@ -11,12 +11,15 @@
 #include <unistd.h>
 
 #include <ctime>
+#include <filesystem>
 
 #include "agents/mysql/backup/encoding.hpp"
 #include "agents/mysql/jobs/copy.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/jobs/joiner.hpp"
 #include "agents/mysql/protocol/errors.hpp"
+#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -115,6 +118,17 @@ Result<Backup> send_data(const Backup& backup) {
   return damaged_file(path, "does not match its checksum; --from can name an older backup");
 }
 
+/// The copy has the file of a table with a DATA DIRECTORY, but also a link to the original, which a server would open.
+Result<void> remove_links(const Settings& settings, const std::string& folder) {
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  std::error_code failed;
+  for (std::filesystem::recursive_directory_iterator it(folder, failed), end; !failed && it != end;
+       it.increment(failed))
+    if (it->path().extension() == ".isl" && !std::filesystem::remove(it->path(), failed)) break;
+  return failed ? errno_error("cannot remove the links in " + folder, failed.value()) : Result<void>();
+}
+
 /// Returns the product and its release series, or why this server cannot be backed up.
 Result<std::string> check_installation(const Settings& settings) {
   const Environment env = process_environment();
@@ -133,13 +147,14 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
                               Progress progress) {
   Settings keeper = settings;
   keeper.user = keeper.group = backup_user;
-  const auto owner = Owner(keeper).user(), server = Owner(settings).user();
-  if (!owner || !server) return (owner ? server : owner).error();
+  const auto owner = Owner(keeper).user();
+  if (!owner) return owner.error();
   const auto series = check_installation(settings);
   if (!series) return series.error();
   Backups made;
   made.settings_ = settings;
   made.resource_ = resource;
+  made.node_ = node;
   made.series_ = *series;
   made.owner_ = *owner;
   made.progress_ = std::move(progress);
@@ -152,14 +167,10 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
   made.folder_ = use == Use::write || is_folder(top + "/" + name) ? top + "/" + name : top;
   made.is_own_ = last_part(made.folder_) == name;
   if (const auto mounted = check_mounted(top); !mounted) return mounted.error();
-  const auto trusted = agents::open_trusted_folder(folder_of(made.folder_), *server);
-  if (!trusted && trusted.error().code == Errc::permission)
-    return Error{Errc::permission, fmt::format("the user '{}' could change the backups in '{}': only root may be able "
-                                               "to write to that directory, and to those above it",
-                                               settings.user, top)};
+  if (const auto safe = check_backup_setting(settings, "to", folder_of(made.folder_)); !safe) return safe.error();
   if (struct stat about{}; use == Use::read) {
     if (::stat(made.folder_.c_str(), &about) != 0) return errno_error(fmt::format("cannot open '{}'", made.folder_));
-    if (about.st_uid == owner->user) return trusted ? Result<Backups>(made) : trusted.error();
+    if (about.st_uid == owner->user) return made;
     return Error{
         Errc::permission,
         fmt::format(
@@ -167,11 +178,6 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
             made.folder_, backup_user, name)};
   }
   if (const auto provided = Owner(keeper).provide_folder(made.folder_, 0700); !provided) return provided.error();
-  for (const ProcessUser& user : {*owner, *server})
-    if (const auto rights = agents::Rights::of(user); ::eaccess(top.c_str(), X_OK) != 0)
-      return Error{Errc::permission, fmt::format("only root can reach '{}': run 'chmod o+x' on it and on the "
-                                                 "directories above it",
-                                                 top)};
   return made;
 }
 
@@ -280,23 +286,29 @@ Result<Backup> Backups::copy_database(const Timeline& timeline, const std::strin
     if (contains(*applied, position_of(timeline.state))) break;
     if (!pause_for(100ms, end)) return Error{Errc::timeout, "this node's server does not catch up with the primary"};
   }
-  // A server on the copy would open the files of such a table, which the running server is using.
-  const auto table = server->ask(std::string(server->dialect()[Phrase::outside_table]), deadline);
-  if (!table) return Error(table.error());
-  if (!table->rows.empty()) return Error{Errc::refused, table->value() + " is outside of the datadir"};
   const auto bytes = size_of_database(settings_);
   if (const auto room = bytes ? room_in(folder_of(folder_), 2 * *bytes) : bytes; !room) return room.error();
 
+  // With CLONE LOCAL, the live server itself would write to a disk that may hang.
   const auto clone = [&](const std::string& folder) -> Result<void> {
-    constexpr unsigned other_clone = 3634;
-    const auto done = server->ask("CLONE LOCAL DATA DIRECTORY = " + server->quoted(folder), deadline);
-    if (done) return {};
-    return Error{done.error().number == other_clone ? Errc::exists : done.error().code, done.error().what};
+    const Environment env = process_environment();
+    auto offers = settings_.peers.offers(agents::Attributes(env), boot_time() + question_timeout);
+    const auto outside =
+        offers ? server->ask(std::string(server->dialect()[Phrase::outside_tables]), deadline) : offers.error();
+    if (!outside) return Error(outside.error());
+    if (!outside->rows.empty()) return Error{Errc::refused, "move " + outside->value() + " into the datadir"};
+    CopySource source;
+    source.donor = node_;
+    source.primary = {(*offers)[node_].host, settings_.peer_port()};
+    source.notify = [](const std::string&) {};
+    source.may_lack_rows = true;
+    return clone_into(folder, settings_, source, deadline);
   };
   const auto copy = [&](const std::string& folder) {
     const std::string scratch = "/run/systole-mysql-backup-" + resource_;
     const auto gone = remove_tree(scratch);
-    return gone ? copy_locally(settings_, folder, scratch, deadline.at()) : gone;
+    const auto copied = gone ? copy_locally(settings_, folder, scratch, deadline.at()) : gone;
+    return copied ? remove_links(settings_, folder) : copied;
   };
   const auto locate = [&](const Coordinates& place) -> Result<CopyPosition> {
     server = LocalServer::connect(settings_, deadline.within(question_timeout));  // hours may have passed
@@ -323,7 +335,7 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
   Settings copy = settings_;
   copy.datadir = database_in(workspace);
   auto side = SideServer::start(settings_, copy.datadir, "backup-" + resource_);
-  if (auto done = side ? side->session.run(Phrase::forget_replication, deadline) : side.error(); !done) return done;
+  if (auto done = side ? side->detach() : side.error(); !done) return done;
   const auto state = settings_.traits().clones ? side->session.applied(deadline) : backup->state;
   const auto emptied = side->session.ask(std::string(side->session.dialect()[Phrase::uncloned_tables]), deadline);
   if (!state || !emptied) return state ? Error(emptied.error()) : state.error();
@@ -382,13 +394,16 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
   auto found = expected && &previous != &newest ? restore(previous) : expected;
   if (!found) return found.error();
   std::vector<std::string> names;
+  std::string unreadable;
   for (const auto& [name, sum] : *found) expected->try_emplace(name);
   for (const auto& [name, sum] : *expected) {
     const auto is_it = [&its = name](const std::string& table) { return its == "the rows of " + table; };
     if (std::ranges::any_of(newest.emptied, is_it) || std::ranges::any_of(previous.emptied, is_it)) continue;
+    if (sum == SideServer::unreadable && (*found)[name] != sum) newest.restore_s = 0;
+    if (sum == SideServer::unreadable) unreadable = without_controls(name);
     if ((*found)[name] != sum && names.size() < 5) names.push_back(without_controls(name));
   }
-  if (names.empty()) return {};
+  if (names.empty()) return unreadable.empty() ? Result<void>() : Error{Errc::corrupt, unreadable + " cannot be read"};
   return Error{Errc::corrupt, fmt::format("the backup of {} and its archive differ from the next backup in {}",
                                           time_in_words(previous.time_s), join(names, ", "))};
 }

@@ -55,7 +55,7 @@ class Backups {
   std::int64_t due_s() const;
 
   Settings settings_;
-  std::string resource_, folder_, first_, series_;
+  std::string resource_, node_, folder_, first_, series_;
   bool is_own_ = false;  // else the archive is not continued
   ProcessUser owner_;
   Progress progress_;

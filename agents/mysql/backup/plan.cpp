@@ -17,16 +17,32 @@ namespace {
 /// Returns whether to continue.
 using Visitor = std::function<bool(const LoggedTransaction&)>;
 
-/// The statement ends at its first string, which may be a password.
+/// Returns the beginning without comments, up to the first string, which may be a password.
+std::string statement_in_words(std::string_view rest) {
+  std::string text;
+  const auto skip = [&](std::string_view end) {
+    rest.remove_prefix(std::min(rest.find(end, 1), rest.size() - end.size()) + end.size() - 1);
+  };
+  for (bool is_name = false; !rest.empty() && text.size() < 110; rest.remove_prefix(1)) {
+    char next = rest.front();
+    is_name ^= next == '`';
+    if (!is_name && (next == '\'' || next == '"')) break;
+    const bool is_block = rest.starts_with("/*") && !rest.starts_with("/*!") && !rest.starts_with("/*M!");
+    if (!is_name && (is_block || next == '#' || rest.starts_with("--"))) {
+      skip(is_block ? "*/" : "\n");
+      next = ' ';
+    }
+    if (static_cast<unsigned char>(next) <= ' ') next = ' ';
+    if (next != ' ' || !text.ends_with(' ')) text += next;
+  }
+  return std::string(utf8_prefix(trim(text), 100));
+}
+
 std::string transaction_in_words(const LoggedTransaction& transaction) {
-  std::string_view text = trim(transaction.statement);
-  while (text.starts_with("/* ") && text.find("*/") != std::string_view::npos)
-    text = trim(text.substr(text.find("*/") + 2));
-  text = utf8_prefix(text.substr(0, std::min(text.find_first_of("'\""), text.find(" /* generated"))), 100);
-  return without_controls(
-      fmt::format("GTID {} of {}: {}", to_string(transaction.gtid), time_in_words(transaction.time_s),
-                  text.empty() ? "changes rows" + (transaction.table.empty() ? "" : " of " + transaction.table)
-                               : std::string(trim(text))));
+  const std::string text = statement_in_words(transaction.statement), &table = transaction.table;
+  return without_controls(fmt::format("GTID {} of {}: {}{}", to_string(transaction.gtid),
+                                      time_in_words(transaction.time_s), text.empty() ? "a change of rows" : text,
+                                      table.empty() ? "" : " (in " + table + ")"));
 }
 
 /// Visits the transactions that follow the backup.
@@ -96,8 +112,11 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
   return plan;
 }
 
-/// Returns the newest backup from before the target, and prefers those that are complete.
+/// Returns the newest backup from before the target, and prefers those that are sound and complete.
 const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, const std::string& first) {
+  const auto rank = [](const Backup& of) {
+    return std::pair(of.tested_s == 0 || of.restore_s != 0, of.emptied.empty());
+  };
   const Backup* best = nullptr;
   for (const Backup& each : timeline.backups) {
     if (const std::string& end = target.older_than;
@@ -107,7 +126,7 @@ const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, 
     if (target.time_s != 0 && target.time_s <= std::max(each.time_s, timeline.span.from_s)) continue;
     if (has(target.gtid) || std::ranges::any_of(target.skipped, has) || (!first.empty() && each.path != first))
       continue;
-    if (best == nullptr || each.emptied.empty() || !best->emptied.empty()) best = &each;
+    if (best == nullptr || rank(each) >= rank(*best)) best = &each;
   }
   return best;
 }
@@ -165,10 +184,13 @@ Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget&
   if (!all) return all.error();
   for (auto timeline = all->rbegin(); timeline != all->rend(); ++timeline) {
     const Backup* const backup = backup_for(*timeline, target, first);
+    const bool wants_end = target.time_s == 0 && target.gtid.empty() && target.up_to.empty();
+    if (backup == nullptr && wants_end && first.empty()) break;  // an earlier history may have been dropped on purpose
     if (backup == nullptr) continue;
     auto plan = plan_from(*timeline, *backup, target);
     if (!plan) return plan;
     if (plan->left_out.empty() && (!target.gtid.empty() || target.time_s > timeline->span.to_s)) continue;
+    if (wants_end) plan->notes.push_back("this archive ends at " + time_in_words(timeline->span.to_s));
     if (!timeline->damage.empty()) plan->notes.push_back(timeline->damage);
     if (plan->skipped.size() == target.skipped.size()) return plan;
   }
@@ -233,7 +255,7 @@ Result<std::string> list_archive(const std::string& folder) {
     std::int64_t seen_s = timeline.span.from_s;
     for (const Backup& backup : timeline.backups) {  // a later one is needed only behind a damaged log
       const auto read = visit_logs(timeline, backup, [&, from_s = seen_s](const auto& each) {
-        if (each.time_s < from_s) return true;
+        if (each.time_s < from_s || each.table == "systole.canary") return true;
         seen_s = each.time_s + 1;
         if (each.is_definition) definitions += "  " + transaction_in_words(each) + "\n";
         if (!each.is_definition && (largest.size() < largest_shown || each.bytes.size() > largest.begin()->first))

@@ -21,10 +21,11 @@ constexpr Duration side_start_timeout = 1h, side_work_timeout = 24h;
 Result<SideServer> SideServer::start(const Settings& settings, const std::string& datadir, const std::string& purpose,
                                      const std::vector<std::string>& more_options) {
   // Without symbolic links and innodb_directories, no statement can put a table outside of this datadir.
+  // A restore drops systole.password without logging that.
   std::vector<std::string> options = words(fmt::format(
       "--skip-log-bin --relay-log=systole-restore --relay-log-index={} --replicate-same-server-id --server-id=1 "
       "--skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
-      "--skip-memlock --skip-large-pages "
+      "--skip-memlock --skip-large-pages --replicate-ignore-table=systole.password "
       "--innodb-buffer-pool-size=256M --innodb-buffer-pool-load-at-startup=OFF --max-allowed-packet=1G "
       "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
       relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));
@@ -51,6 +52,23 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
   return Error{Errc::corrupt, fmt::format("the agent cannot log in to the backup: {}. [systole-control] in its "
                                           "credentials file must name an account of that time",
                                           why.what)};
+}
+
+/// MariaDB crashes when it rebuilds a table in place whose file has left its DATA DIRECTORY.
+Result<void> SideServer::detach() {
+  const Deadline deadline = Deadline::in(side_work_timeout);
+  const auto outside = session.ask(std::string(session.dialect()[Phrase::outside_tables]), deadline);
+  if (!outside) return Error(outside.error());
+  for (std::size_t i = 0; i < outside->rows.size(); ++i) {
+    const ComparedTable table{outside->text(i, "s"), outside->text(i, "t")};
+    // One table must not prevent the backup. The test restore shows whether it is usable.
+    static_cast<void>(session.run(
+        fmt::format("SET STATEMENT sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', lock_wait_timeout = 5, "
+                    "check_constraint_checks = 0, foreign_key_checks = 0 FOR ALTER TABLE {} FORCE, ALGORITHM = COPY",
+                    table.quoted()),
+        deadline));
+  }
+  return session.run(Phrase::forget_replication, deadline);
 }
 
 Result<SideServer::Applied> SideServer::apply_log(const History& from, const History& to,
@@ -110,10 +128,9 @@ Result<std::map<std::string, std::string>> SideServer::checksums(const Settings&
       shape.columns.push_back({columns->text(k, "n"), columns->text(k, "d"), "", columns->text(k, "x") == "1"});
     if (!shape.columns.empty() && std::ranges::all_of(shape.columns, &Column::computed)) continue;
     const auto sum = columns ? ask(sum_question(shape, {}, {}, session.dialect()[Phrase::hash])) : columns;
-    if (!sum)
-      return Error{session.connection().is_broken() ? Errc::io : Errc::corrupt,
-                   fmt::format("the table {} cannot be read: {}", shape.name.words(), sum.error().what)};
-    sums["the rows of " + shape.name.words()] = sum->text(0, "n") + " " + sum->text(0, "x");
+    if (!sum && session.connection().is_broken()) return Error(sum.error());
+    sums["the rows of " + shape.name.words()] =
+        sum ? sum->text(0, "n") + " " + sum->text(0, "x") : std::string(unreadable);
   }
   return sums;
 }

@@ -21,6 +21,9 @@ struct SideServer {
                                   const std::vector<std::string>& more_options = {});
   Result<void> stop() { return process.stop(30min); }
 
+  /// Makes a fresh copy independent of the server that it came from.
+  Result<void> detach();
+
   struct Applied {
     History position;
     std::string refusal;  // why the applier has stopped there; "": it has reached its goal
@@ -30,8 +33,8 @@ struct SideServer {
   Result<Applied> apply_log(const History& from, const History& to, const std::function<Result<void>()>& meanwhile);
 
   /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
-  /// Errc::corrupt: a table cannot be read.
   Result<std::map<std::string, std::string>> checksums(const Settings& settings);
+  static constexpr std::string_view unreadable = "?";  // in place of a checksum
 };
 
 }  // namespace systole::mysql

@@ -63,10 +63,8 @@ Result<LocalServer> connect_for_copy(const Settings& settings, const std::string
   auto done = server ? run_on_primary(*server, exact_session) : server.error();
   if (done) done = server->run("USE " + sql_identifier(table_named(copy).schema), deadline);
   if (!done) return done.error();
-  const auto alone = server->ask("SELECT GET_LOCK('systole.restoring', 30)", deadline);
-  const auto found = alone ? describe_table(*server, "1 FROM information_schema.TABLES", table_named(copy)) : alone;
+  const auto found = describe_table(*server, "1 FROM information_schema.TABLES", table_named(copy));
   if (!found) return Error(found.error());
-  if (alone->value() != "1") return Error{Errc::timeout, "another session has the lock 'systole.restoring'"};
   if (!found->rows.empty()) return Error{Errc::exists, fmt::format("{} exists already: choose another name", copy)};
   return server;
 }

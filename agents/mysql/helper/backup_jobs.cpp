@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/backup_jobs.hpp"
 
-#include <fmt/format.h>
+#include <ctime>
 
 #include "agents/mysql/backup/backups.hpp"
 #include "agents/mysql/jobs/worker.hpp"
@@ -21,6 +21,7 @@ class BackupJob {
       : call_(call), settings_(settings), self_(std::move(self)) {}
 
   int keep_archiving() {
+    is_archiver_ = true;
     std::optional<Worker> watcher;
     for (std::uint64_t epoch = 0;;) {
       const auto record = own_.read();
@@ -73,14 +74,29 @@ class BackupJob {
     return record ? backups_->archive(*record, attributes_) : record.error();
   }
 
+  /// The backups themselves cannot show that somebody has removed the oldest ones.
+  void check_for_loss(BackupState& state) const {
+    constexpr std::int64_t day_s = 24 * 3600;
+    const std::int64_t oldest_s = state.report.spans.empty() ? 0 : state.report.spans.front().from_s;
+    // Only one job judges, because the other one's survey may be older or newer.
+    const std::int64_t before_s = is_archiver_ ? std::exchange(state.oldest_s, oldest_s) : 0;
+    if (before_s != 0 &&
+        (oldest_s == 0 || oldest_s > std::max(before_s, std::time(nullptr) + 1 - settings_.backup.keep_days * day_s)))
+      state.warns_until_s = boot_seconds() + day_s;
+    if (boot_seconds() < state.warns_until_s && state.report.damage.empty())
+      state.report.damage = "the oldest ones have disappeared before their time; this warning ends after a day";
+  }
+
   void publish(const std::function<void(BackupState&)>& change) {
     auto report = backups_ ? backups_->survey() : BackupReport{};
+    const bool is_surveyed = backups_ && report;
     if (!report) report = BackupReport{.damage = report.error().what};
     change_state(call_, [&](State& state) {
       report->folder = settings_.backup.folder;
       report->archive_fault = state.backups.report.archive_fault;
       if (report->is_due) report->backup_fault = state.backups.report.backup_fault;
       state.backups.report = *report;
+      if (is_surveyed) check_for_loss(state.backups);
       change(state.backups);
     });
   }
@@ -88,6 +104,7 @@ class BackupJob {
   agents::Call& call_;
   const Settings& settings_;
   const std::string self_;
+  bool is_archiver_ = false;
   const agents::Attributes attributes_{call_.environment()};
   const OwnCopy own_{call_.paths(), call_.meta().resource()};
   Result<Backups> backups_ = open();
@@ -98,7 +115,7 @@ class BackupJob {
 void BackupJobs::step(const SeenServer& seen) {
   const std::string& folder = instance_.settings.backup.folder;
   if (!seen.writable || !seen.locked) unlocked_ = boot_time();
-  if (folder.empty() || !check_.is_due()) return;
+  if (!check_.is_due()) return;
   const auto start = [&](Job job, int (BackupJob::*work)()) {
     if (instance_.jobs.may_be_alive(job)) return;
     const auto run = [work, self = instance_.cluster.self()](agents::Call& own, Settings& settings) {
@@ -113,6 +130,7 @@ void BackupJobs::step(const SeenServer& seen) {
     state = {.report = {.folder = folder}};
     change_state(instance_.call, [&](State& all) { all.backups = state; });
   }
+  if (folder.empty()) return;
   report_ = state.report;
   const std::int64_t now_s = boot_seconds();
   if (now_s - std::max(state.archived_s, since_s_) <= behind_max_s && !state.is_fault_certain)

@@ -16,7 +16,7 @@ class BackupJobs {
 
  private:
   LocalInstance& instance_;
-  Interval check_{1s};
+  Interval check_{instance_.settings.backup.folder.empty() ? 24h : 1s};
   const std::int64_t since_s_ = boot_seconds();
   Time unlocked_ = boot_time();  // when no client waited for a lock of all tables
   BackupReport report_{.folder = instance_.settings.backup.folder};

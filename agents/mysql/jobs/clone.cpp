@@ -16,6 +16,8 @@ namespace {
 constexpr Duration recipient_timeout = 10min, progress_every = 1s, donor_silence_max = 30s;
 constexpr unsigned first_clone_mismatch = 3864, last_clone_mismatch = 3872;  // version, system, plugins, settings
 
+constexpr unsigned donor_error = 3862;
+
 struct DonorServer {
   sql::Connection connection;
   std::uint64_t bytes = 0;
@@ -45,7 +47,7 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
   if (facts->text(0, "rights") != "2")
     return Error{Errc::refused, fmt::format("for a copy, user '{}' needs SELECT and BACKUP_ADMIN ON *.* on {}",
                                             settings.replication.user, from.donor)};
-  if (const std::string others = facts->text(0, "others"); !others.empty())
+  if (const std::string others = facts->text(0, "others"); !others.empty() && !from.may_lack_rows)
     return Error{
         Errc::refused,
         fmt::format(
@@ -100,14 +102,6 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
   for (const auto& [name, file] : {std::pair{"ca", &tls.ca}, std::pair{"cert", &tls.cert}, std::pair{"key", &tls.key}})
     if (!file->empty()) wanted.push_back(fmt::format("GLOBAL clone_ssl_{}={}", name, server->quoted(*file)));
   if (const auto set = server->query("SET " + join(wanted, ", "), deadline); !set) return set.error();
-  for (;;) {  // a server makes one clone at a time
-    const auto others = donor.connection.query(
-        "SELECT 1 FROM performance_schema.events_statements_current WHERE EVENT_NAME = 'statement/clone/local' AND "
-        "END_EVENT_ID IS NULL",
-        deadline.within(donor_silence_max));
-    if (!others || others->rows.empty() || !pause_for(progress_every, deadline.at())) break;
-    from.notify(fmt::format("waiting until {} has taken its backup", from.donor));
-  }
   std::optional<Error> donor_lost;
   const auto report = [&] {
     // The recipient would wait for minutes, although a donor that has restarted cannot resume.
@@ -122,12 +116,22 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
     from.notify(
         fmt::format("copying from {}: {} of about {}", from.donor, size(done->value()), size(done->text(0, "total"))));
   };
-  const auto cloned =
-      server->query(fmt::format("CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {} DATA DIRECTORY = {}{}",
-                                server->quoted(settings.replication.user), server->quoted(from.primary.host),
-                                from.primary.port, server->quoted(settings.replication.password),
-                                server->quoted(folder), tls.encrypts() ? " REQUIRE SSL" : ""),
-                    deadline, progress_every, report);
+  const auto attempt = [&] {
+    return server->query(fmt::format("CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {} DATA DIRECTORY = {}{}",
+                                     server->quoted(settings.replication.user), server->quoted(from.primary.host),
+                                     from.primary.port, server->quoted(settings.replication.password),
+                                     server->quoted(folder), tls.encrypts() ? " REQUIRE SSL" : ""),
+                         deadline, progress_every, report);
+  };
+  auto cloned = attempt();
+  // A donor makes one clone at a time, and its answer has no number of its own for that.
+  for (bool was_busy = true; !cloned && cloned.error().number == donor_error && !donor_lost; cloned = attempt()) {
+    const auto others =
+        donor.connection.query("SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'clone' AND TIME > 0",
+                               deadline.within(donor_silence_max));
+    if (!std::exchange(was_busy, others && !others->rows.empty()) || !pause_for(2s, deadline.at())) break;
+    from.notify(fmt::format("waiting until {} has ended another copy or a backup", from.donor));
+  }
   if (donor_lost) return *donor_lost;
   if (cloned) return {};
   const bool is_lasting = cloned.error().number >= first_clone_mismatch && cloned.error().number <= last_clone_mismatch;

@@ -19,6 +19,7 @@
 #include "agents/mysql/server/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/child.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
 
@@ -133,6 +134,11 @@ Result<void> flush_file_system(const std::string& folder) {
 Result<void> remove_tree(const std::string& path) {
   std::error_code failed;
   fs::remove_all(path, failed);
+  // The server's user can nest folders more deeply than that function can follow.
+  if (failed == std::errc::too_many_files_open || failed == std::errc::filename_too_long)
+    if (const auto ran = run_program(Command{.argv = {"rm", "-rf", "--", path}}, boot_time() + 1h);
+        ran && ran->code == 0)
+      return {};
   return failed ? errno_error(fmt::format("removing '{}'", path), failed.value()) : Result<void>();
 }
 

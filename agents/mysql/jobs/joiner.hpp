@@ -28,6 +28,7 @@ struct CopySource {
   std::function<void()> begins = [] {};            // is called when the donor sends, and there is room for the copy
   std::function<Result<void>(const std::string&)> publish;    // publishes the request; "" withdraws it
   std::function<Result<std::vector<std::string>>()> answers;  // returns the answers that donors have published
+  bool may_lack_rows = false;                                 // of the tables that MySQL does not clone
 };
 
 /// Returns a source whose nodes communicate through the cluster. `call` must outlive it.

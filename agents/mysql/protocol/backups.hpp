@@ -36,7 +36,7 @@ struct BackupReport {
   std::int64_t restore_s = 0;        // how many seconds that took
   std::uint64_t room_bytes = 0;      // that backups may still use
   bool is_due = false;               // a backup or its test restore is due or under way
-  std::string gap = {};              // why the archive last had to begin anew
+  std::string gap = {};              // why the last timeline but one has ended
   // Each of these is a finding, as a clause.
   std::string archive_fault = {};  // why the archive is more than a minute behind
   std::string backup_fault = {};   // why the last backup could not be taken or tested

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -54,7 +55,11 @@ Result<void> check_backup_setting(const Settings& settings, const std::string& k
     return invalid_setting(key, value, "it is inside the datadir");
   const auto user = Owner(settings).user();
   if (!user || ::geteuid() != 0) return {};  // each node's archiver checks it again
-  const auto trusted = agents::open_trusted_folder(value, *user);
+  ProcessUser anybody = *user;
+  for (std::string path = real_path(value); path.size() > 1; path = folder_of(path))
+    if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && about.st_gid != 0)
+      anybody.groups.push_back(about.st_gid);
+  const auto trusted = agents::open_trusted_folder(value, anybody);
   const auto rights = agents::Rights::of(*user);
   if (!rights) return rights.error();
   if (trusted ? ::faccessat(AT_FDCWD, value.c_str(), W_OK, AT_EACCESS) == 0 : trusted.error().code == Errc::permission)

@@ -233,10 +233,11 @@ constexpr std::array dialects{
     Line{Phrase::refuse_if, y, any, "SET /* systole */ @systole = IF("},
     Line{Phrase::refuse_end, a, any, " THEN SIGNAL SQLSTATE '45000'; END IF;"},
     Line{Phrase::refuse_end, y, any, ", (SELECT 1 UNION SELECT 2), NULL);"},  // a subquery must have one row
-    Line{Phrase::outside_table, a, any,
-         "SELECT NAME FROM information_schema.INNODB_SYS_TABLESPACES WHERE FILENAME LIKE '/%' AND "
-         "LOCATE(@@global.datadir, FILENAME) <> 1 LIMIT 1"},
-    Line{Phrase::outside_table, y, any,
+    Line{Phrase::outside_tables, a, any,
+         "SELECT DISTINCT CONVERT(BINARY SUBSTRING_INDEX(NAME, '/', 1) USING filename) AS s, CONVERT(BINARY "
+         "SUBSTRING_INDEX(SUBSTRING_INDEX(NAME, '/', -1), '#', 1) USING filename) AS t FROM "
+         "information_schema.INNODB_SYS_TABLES WHERE FLAG & 64"},
+    Line{Phrase::outside_tables, y, any,
          "SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' AND FILE_TYPE = 'TABLESPACE' "
          "AND TABLESPACE_NAME <> 'innodb_system' LIMIT 1"},
     Line{Phrase::uncloned_tables, a, any,

@@ -122,7 +122,7 @@ enum class Phrase {
   set_log_expiry,     // to {days} or {seconds}
   refuse_if,          // with a condition and refuse_end, a part of init_connect that refuses a login
   refuse_end,
-  outside_table,       // selects a table that a physical copy would share with the server
+  outside_tables,      // selects those with a DATA DIRECTORY: MySQL their file, MariaDB their names `s` and `t`
   uncloned_tables,     // selects those that it has without their rows
   log_position,        // selects `state` and `purged` of the binary log, and the primary `record`
   committed_end,       // selects the log's file and offset after the last complete commit; no rows: `state` ends there

@@ -119,13 +119,13 @@ class Case(unittest.TestCase):
         self.pair.start_writers(writers=2, rate=40)
         self.await_writes()
 
-    def drop_table(self):
+    def drop_table(self, margin=0):
         """Chooses a moment, lets the clients write for a while longer, and drops their table. Notes which writes were
-        acknowledged before that moment, and which began after it."""
+        acknowledged `margin` seconds before that moment, and which began after it."""
         self.await_writes()
-        second = int(time.time()) + 2
+        second = int(time.time()) + 2 + margin
         moment = time.monotonic() + second - time.time()
-        wait_until(lambda: time.monotonic() > moment, 5, "the moment")
+        wait_until(lambda: time.monotonic() > moment, PATIENCE, "the moment")
         self.await_writes()
         primary = self.await_pair()
         self.sql(primary, "DROP TABLE demo.ledger")
@@ -136,7 +136,7 @@ class Case(unittest.TestCase):
         acknowledged = {(int(w[1]), int(w[2])): int(w[3]) / 1e9 for w in lines if w[0] == "A"}
         cls = type(self)
         cls.until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(second))
-        cls.earlier = {key for key, at in acknowledged.items() if at < moment}
+        cls.earlier = {key for key, at in acknowledged.items() if at < moment - margin}
         cls.later = {(writer, seq + 1) for (writer, seq), at in acknowledged.items() if at > moment}
         cls.written = set(acknowledged)
         self.assertTrue(self.earlier and self.later & self.written)
@@ -213,7 +213,9 @@ class Short(Inspected):
                             ("flock", f"{DIR}/db-n2/lock", "true"),
                             ("flock", "/run/systole-mysql-backup-db.lock", "true")):
                 self.assertIn("Permission denied", self.as_user(user, *command).stderr, command)
-        self.systole("n2", "backup", "--to", "/var/lib/mysql/backups", code=1)
+        self.pair.at("n2", "install", "-d", "-m775", "-g100", "/var/shared")
+        for unsafe in ("/var/lib/mysql/backups", "/var/shared", "/var/shared/db"):
+            self.systole("n2", "backup", "--to", unsafe, code=1)
 
 
 class Defects(Inspected):
@@ -257,6 +259,15 @@ class Defects(Inspected):
         for moment in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
             self.systole("n2", "restore", "--from", DIR, "--until", moment, "--beside", code=1)
 
+    def test_neither_a_deep_folder_nor_a_discarded_table_blocks(self):
+        self.back_up()
+        self.pair.at("n2", "mkdir", "-p", f"{DIR}/db-n2.work" + "/d" * 3000)
+        self.sql("n1", "CREATE TABLE demo.gone (id INT PRIMARY KEY); ALTER TABLE demo.gone DISCARD TABLESPACE")
+        self.addCleanup(self.sql, "n1", "DROP TABLE demo.gone")
+        done = self.pair.at("n2", "prlimit", "-n1024", "systole", "mysql", "backup", "--to", DIR, check=False)
+        self.assertIn("demo.gone cannot be read", done.stderr)
+        self.assertNotIn('"restore_s": 0', (self.backups()[1] / "manifest").read_text())
+
     def test_only_complete_backups_count(self):
         self.pair.at("n2", "strace", "-f", "-b", "execve", "-o", "/dev/null", "-P", f"{DIR}/db-n2/incoming", "-e",
                      "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
@@ -264,16 +275,25 @@ class Defects(Inspected):
         self.back_up()
         self.assertEqual(len(self.backups()), 1)
 
-    def test_a_table_that_the_copy_lacks_is_named(self):
+    def test_unusual_tables_block_no_backup(self):
         self.back_up()
-        self.addCleanup(self.sql, "n1", "DROP TABLE demo.odd")
         for node in self.pair.names:
             self.pair.at(node, "install", "-d", "-o", "mysql", "/var/outside")
-        odd = "ENGINE=MyISAM" if self.pair.is_mysql else "DATA DIRECTORY='/var/outside'"
-        self.sql("n1", f"CREATE TABLE demo.odd (id INT PRIMARY KEY) {odd}; INSERT INTO demo.odd VALUES (7)")
-        self.assertIn("odd", self.back_up(code=0 if self.pair.is_mysql else 1))
+        outside = "DATA DIRECTORY='/var/outside'"
+        kinds = ["ENGINE=MyISAM"] if self.pair.is_mysql else [outside, f"ENGINE=MyISAM {outside}",
+                                                              f"PARTITION BY HASH (id) (PARTITION p {outside})"]
+        tables = {f"demo.odd{number}": kind for number, kind in enumerate(kinds)}
+        for table, kind in tables.items():
+            self.sql("n1", f"CREATE TABLE {table} (id INT PRIMARY KEY) {kind}; INSERT INTO {table} VALUES (7)")
+            self.addCleanup(self.sql, "n1", f"DROP TABLE {table}")
+        self.assertEqual("lacks the rows of demo.odd" in self.back_up(), self.pair.is_mysql)
+        for table in tables:
+            self.sql("n1", f"UPDATE {table} SET id = 8; ALTER TABLE {table} FORCE; INSERT INTO {table} VALUES (9)")
         with self.beside(DIR) as socket:
-            self.assertIn("7", self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.odd").stdout)
+            for table in tables:
+                for server in (socket, ()):
+                    wait_until(lambda: self.pair.at("n2", *MARIADB, *server, "-BNe", f"SELECT SUM(id) FROM {table}")
+                               .stdout == "17\n", PATIENCE, f"the rows of {table}")
 
 
 class Jobs(Inspected):
@@ -297,6 +317,8 @@ class Jobs(Inspected):
     def switch_off(self):
         self.pair.at("n1", "systole", "config", "set", "backup.to=none", "--yes")
         wait_until(lambda: not any(self.job(node, "archiver") for node in self.pair.names), PATIENCE, "their end")
+        for node in self.pair.names:
+            self.await_report(node, lambda report: not report["folder"], "the new helper")
 
     def job(self, node, name):
         return self.pair.at(node, "cut", "-d ", "-f1", f"{STATE}.{name}.pid", check=False).stdout.strip()
@@ -385,6 +407,12 @@ class Jobs(Inspected):
         self.await_finding("backup_gap")
         self.await_report("n2", lambda report: len(report["spans"]) == 2 and not report["is_due"], "a new backup")
         self.assertEqual(self.backups()[:1], before)
+
+    def test_backups_that_disappear_are_reported(self):
+        self.assert_no_gap(time.time() + 1)
+        self.pair.at("n2", "mv", f"{DIR}/db-n2", f"{DIR}/gone")
+        self.await_report("n2", lambda report: "disappeared" in report["damage"] and report["proven_s"], "a warning")
+        self.await_finding("backup_damaged")
 
     def test_a_killed_or_frozen_archiver_is_replaced(self):
         since = time.time() + 1

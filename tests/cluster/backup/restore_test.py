@@ -60,9 +60,8 @@ class RestoreCase(Case):
                 step(node)
 
     def drop_table(self):
-        """A commit at the very end of a second may count for the next one."""
-        super().drop_table()
-        type(self).earlier = {(writer, seq) for writer, seq in self.earlier if (writer, seq + 20) in self.earlier}
+        """On a busy machine, MariaDB's commits may count for up to five seconds later."""
+        super().drop_table(margin=0 if self.pair.is_mysql else 6)
 
     def await_restored(self, primary):
         wait_until(lambda: not self.stage(primary), PATIENCE, "the end of the restore", 0.1, self.events)

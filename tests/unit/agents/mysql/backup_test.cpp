@@ -146,14 +146,16 @@ TEST_F(MysqlArchive, an_incident_ends_only_one_timeline) {
   archive(server({log}, "0-1-3"));
   EXPECT_EQ(archive(server({log.transaction(1, 4)}, "0-1-4")).last_log, 1U);
   EXPECT_EQ(all().size(), 2U);
-  EXPECT_EQ(plan().value().state, at("0-1-2"));
+  EXPECT_EQ(all()[0].state, at("0-1-2"));
+  EXPECT_FALSE(plan()) << "the present history has no backup";
 }
 
 TEST_F(MysqlArchive, a_damaged_file_in_the_middle_is_a_gap) {
   back_up(1, 50);
   archive(server({log_of(1, 4).cut(2), log_of(5, 6)}, "0-1-6"));
   EXPECT_EQ(all().size(), 2U);
-  EXPECT_EQ(plan().value().state, at("0-1-3"));
+  EXPECT_EQ(all()[0].state, at("0-1-3"));
+  EXPECT_FALSE(plan()) << "the present history has no backup";
 }
 
 TEST_F(MysqlArchive, another_server_fills_a_gap_in_the_primarys_log) {
@@ -174,7 +176,8 @@ TEST_F(MysqlArchive, a_gap_or_another_history_begins_a_timeline) {
   record_.rewinds = 1;
   archive(server({log_of(4, 4)}, "0-1-4,0-7-6"));
   EXPECT_EQ(all().size(), 4U);
-  EXPECT_EQ(plan().value().state, at("0-1-2"));
+  EXPECT_EQ(all()[0].state, at("0-1-2"));
+  EXPECT_FALSE(plan()) << "the present history has no backup";
 }
 
 TEST_F(MysqlArchive, a_restore_stops_before_its_target) {
@@ -252,7 +255,7 @@ TEST_F(MysqlArchive, the_list_shows_definitions_without_passwords) {
   back_up(1, 100);
   archive(server({log_of(1, 1)
                       .gtid(1, 2, true)
-                      .statement("CREATE USER a IDENTIFIED BY 'secret'")
+                      .statement("/*app='x'*/ CREATE -- \"\n USER  a IDENTIFIED BY 'secret'")
                       .gtid(1, 3)
                       .table("shop", "orders")
                       .rows()
