@@ -64,16 +64,16 @@ def start_backups(pair):
 
 
 class Tables(Case):
-    is_prepared = False
+    prepared = None  # the pair
 
     def setUp(self):
-        if self.is_prepared:
+        if self.prepared is self.pair:
             return
         self.await_pair()
         self.pair.at("n1", *MARIADB, "--comments", data=TABLES)
         start_backups(self.pair)
         self.pair.start_writers(writers=2, rate=40)
-        type(self).is_prepared = True
+        type(self).prepared = self.pair
 
     def assert_same(self, question, table, copy):
         expected = self.sql("n1", question + table)
