@@ -81,6 +81,13 @@ std::optional<BackupView> judge_backups(const std::string& resource, const mysql
     add(Kind::backup_overdue, "",
         fmt::format("no backup has been taken and tested since {}. Run 'systole mysql backup' to see why",
                     moment_words(good_s)));
+  else
+    for (const auto& [node, report] : facts.reports)
+      if (const mysql::BackupReport& own = report.checks.backups;
+          own.backup_s != 0 && own.backup_s < now_s - backup_age_max_s && own.backup_fault.empty())
+        add(Kind::backup_overdue, node,
+            fmt::format("{} has taken no backup since {}. Run 'systole mysql backup' there to see why", node,
+                        moment_words(own.backup_s)));
   return view;
 }
 

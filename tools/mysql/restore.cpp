@@ -49,13 +49,15 @@ Result<mysql::RestoreOrder> ask_job(const MysqlView& view, const mysql::Manager&
   return Error{Errc::timeout, node + " has not reported the result, and continues by itself: see 'systole events'"};
 }
 
-/// Returns a node whose archive reaches over a minute further than that of this node, or "".
+/// Returns a node whose archive reaches further than this node can bring its own, or "".
 std::string node_ahead(const MysqlView& view) {
   const auto end_s = [](const mysql::Report* of) {
     return of == nullptr || of->checks.backups.spans.empty() ? 0 : of->checks.backups.spans.back().to_s;
   };
+  const mysql::Report* const own = view.report_of(view.self);
+  const bool is_stuck = own != nullptr && !own->checks.backups.archive_fault.empty();
   for (const auto& [node, report] : view.reports)
-    if (end_s(&report) > end_s(view.report_of(view.self)) + 60) return node;
+    if (end_s(&report) > end_s(own) + (is_stuck ? 0 : 60)) return node;
   return {};
 }
 

@@ -153,6 +153,11 @@ class Appender {
   std::int64_t after_s_ = timeline_.span.to_s;
 };
 
+/// Takes what a replica has, if its history is the same.
+void append_from(const Result<ServerLog>& log, Timeline& timeline) {
+  if (log && !diverged(position_of(timeline.state), log->state)) static_cast<void>(Appender(*log, timeline).run());
+}
+
 /// errc::archive_ended: no server can continue the timeline.
 Result<void> extend(Timeline& timeline, const ServerLog& log, const Record& record,
                     const std::vector<LogSource>& others) {
@@ -166,10 +171,8 @@ Result<void> extend(Timeline& timeline, const ServerLog& log, const Record& reco
   if (!appended && appended.error().code == errc::archive_ended) appended = Appender(log, timeline).run();
   for (const LogSource& ask : others) {
     if (appended || appended.error().code != errc::archive_ended) break;
-    // That one is behind the primary, unless it has transactions of its own.
-    const auto other = ask();
-    if (!other || other->epoch != log.epoch || diverged(position_of(timeline.state), other->state)) continue;
-    static_cast<void>(Appender(*other, timeline).run());
+    // A former primary may have transactions that are about to be rolled back.
+    if (const auto other = ask(); other && other->epoch == log.epoch) append_from(other, timeline);
     appended = Appender(log, timeline).run();
   }
   if (!appended) return appended;
@@ -221,14 +224,19 @@ Result<ServerLog> ask_server_log(const std::string& host, const Connector& conne
 Result<Timeline> continue_archive(const std::string& folder, const Record& record, const LogSource& primary,
                                   const std::vector<LogSource>& others) {
   const auto lock = lock_backups(folder);
-  const auto log = lock ? primary() : lock.error();
+  auto all = lock ? read_timelines(folder) : lock.error();
+  if (!all) return all.error();
+  // Until their new copy arrives, the replicas have the end of the history that was dropped.
+  if (!all->empty() && all->back().span.to_s != 0 && all->back().rewinds < record.rewinds)
+    for (const LogSource& ask : others) append_from(ask(), all->back());
+  const auto log = primary();
   if (!log) return log.error();
   const bool is_promoted = log->epoch == record.epoch;  // else the record may describe another database
   if (const std::string restored = folder + "/restored/" + record.primary_id;
-      is_promoted && !record.primary_id.empty() && is_folder(restored))
-    if (const auto published = publish_folder(restored, folder, "timeline"); !published) return published.error();
-  auto all = read_timelines(folder);
-  if (!all) return all.error();
+      is_promoted && !record.primary_id.empty() && is_folder(restored)) {
+    const auto published = publish_folder(restored, folder, "timeline");
+    if (all = published ? read_timelines(folder) : published.error(); !all) return all.error();
+  }
   Timeline next{.path = folder + "/next", .rewinds = record.rewinds, .span = {log->asked.from_s, log->asked.from_s}};
   if (!all->empty()) {
     Timeline& last = all->back();

@@ -14,10 +14,10 @@
 #include <filesystem>
 
 #include "agents/mysql/backup/encoding.hpp"
+#include "agents/mysql/jobs/clone.hpp"
 #include "agents/mysql/jobs/copy.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/jobs/joiner.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"

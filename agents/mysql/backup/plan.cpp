@@ -175,8 +175,8 @@ std::string plan_in_words(const RestorePlan& plan) {
   if (!plan.last.empty()) text += fmt::format("  the last    {}\n", plan.last);
   text += fmt::format("  left out    {}\n", plan.left_out.empty() ? "all that is not in the archive"
                                                                   : plan.left_out + ", and all later ones");
-  for (const std::string& note : plan.notes) text += fmt::format("  note        {}\n", note);
-  return text;
+  for (const std::string& note : plan.notes) text += fmt::format("  note        {}\n", without_controls(note));
+  return without_controls(text, "\n");
 }
 
 Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget& target, const std::string& first) {

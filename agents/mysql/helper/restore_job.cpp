@@ -10,6 +10,7 @@
 #include "agents/mysql/backup/table_copy.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/records.hpp"
@@ -200,7 +201,7 @@ class RestoreJob {
       if (done) done = check_in_service();
       if (const auto shown = enter(done ? Stage::closing : Stage::waiting); done) done = shown;
       if (next = done ? restored_record(seen, request_, order_) : done.error(); !next) return next.error();
-      archive();
+      archive_briefly();
       std::string folder =
           seen.reports.contains(before.primary) ? seen.reports.at(before.primary).tasks.old_folder : "";
       if (const auto own = places_.free_name(); own && before.primary == self_) folder = *own;
@@ -257,13 +258,24 @@ class RestoreJob {
                          [this](const auto& step) { instance_.note(step); });
   }
 
-  void archive() const {
+  void archive(bool has_log = true) const {
     for (const std::string& folder : {order_.from, std::string()}) {
       const auto backups = open(folder);
       const auto record = backups ? manager_.record(soon()) : backups.error();
-      if (const auto added = record ? backups->archive(*record, attributes_) : record.error(); backups && !added)
+      if (const auto added = record ? backups->archive(*record, attributes_) : record.error();
+          has_log && backups && !added)
         instance_.inform("nothing was added to the archive: " + added.error().what);
     }
+  }
+
+  /// Clients are waiting, and the disk of the backups may hang.
+  void archive_briefly() const {
+    Worker worker(30s);
+    worker.run([this] {
+      archive(false);
+      return "done";
+    });
+    while (!worker.answer()) pause_for(20ms, never);
   }
 
   /// Stores the request, and publishes it again, because the cluster forgets it when this node leaves.

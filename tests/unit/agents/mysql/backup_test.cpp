@@ -251,6 +251,13 @@ TEST_F(MysqlArchive, continues_from_a_restored_database_without_a_gap) {
   EXPECT_EQ(plan({.time_s = 108}).value().state, at("0-1-7")) << "the dropped writes stay in the archive";
 }
 
+TEST_F(MysqlArchive, a_replica_completes_the_history_that_a_restore_drops) {
+  back_up(5, 100);
+  record_.rewinds = 1;
+  archive(server({log_of(1, 3)}, "0-1-3"), {server({log_of(1, 9)}, "0-1-9")});
+  EXPECT_EQ(all()[0].state, at("0-1-9"));
+}
+
 TEST_F(MysqlArchive, the_list_shows_definitions_without_passwords) {
   back_up(1, 100);
   archive(server({log_of(1, 1)
