@@ -222,7 +222,7 @@ Result<ServerLog> ask_server_log(const std::string& host, const Connector& conne
 }
 
 Result<Timeline> continue_archive(const std::string& folder, const Record& record, const LogSource& primary,
-                                  const std::vector<LogSource>& others) {
+                                  const std::vector<LogSource>& others, bool may_begin) {
   const auto lock = lock_backups(folder);
   auto all = lock ? read_timelines(folder) : lock.error();
   if (!all) return all.error();
@@ -249,6 +249,7 @@ Result<Timeline> continue_archive(const std::string& folder, const Record& recor
     if (extended.error().code != errc::archive_ended) return extended.error();
     next.cause = extended.error().what;
   }
+  if (!may_begin) return Error{errc::archive_ended, all->empty() ? "it is empty" : next.cause};
   if (!is_promoted) return Error{Errc::not_connected, "the table systole.record does not have the present epoch"};
   const auto state = log->committed();
   if (const auto made = state ? renew_folder(next.path) : state.error(); !made) return made.error();

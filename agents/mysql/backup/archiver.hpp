@@ -29,9 +29,9 @@ Result<ServerLog> ask_server_log(const std::string& host, const Connector& conne
 
 using LogSource = std::function<Result<ServerLog>()>;
 /// Appends what the primary has committed, and asks the other servers for what is no longer in its log. If none has
-/// that, or the database has another history now, a new timeline begins. Returns the present one.
+/// that, or the database has another history now, a new timeline begins if it may. Returns the present one.
 Result<Timeline> continue_archive(const std::string& folder, const Record& record, const LogSource& primary,
-                                  const std::vector<LogSource>& others);
+                                  const std::vector<LogSource>& others, bool may_begin = true);
 
 /// Notes the server's position shortly before each full second, until that fails. MariaDB logs only when a statement
 /// began, by a clock that any client can set. From these notes, each archived GTID event gets the time of its commit.

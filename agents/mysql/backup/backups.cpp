@@ -154,6 +154,7 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
   Backups made;
   made.settings_ = settings;
   made.resource_ = resource;
+  made.use_ = use;
   made.node_ = node;
   made.series_ = *series;
   made.owner_ = *owner;
@@ -221,7 +222,7 @@ Result<Timeline> Backups::archive(const Record& record, const agents::Attributes
     (each.first == record.primary ? primary : others.emplace_back()) = [&each] {
       return ask_server_log(each.first, each.second);
     };
-  return as_user(owner_, [&] { return continue_archive(folder_, record, primary, others); });
+  return as_user(owner_, [&] { return continue_archive(folder_, record, primary, others, use_ == Use::write); });
 }
 
 /// Returns when the time of day for backups has last come.

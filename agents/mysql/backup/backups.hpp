@@ -57,6 +57,7 @@ class Backups {
   Settings settings_;
   std::string resource_, node_, folder_, first_, series_;
   bool is_own_ = false;  // else the archive is not continued
+  Use use_ = Use::read;
   ProcessUser owner_;
   Progress progress_;
 };

@@ -35,6 +35,8 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
     own.socket = socket;
     own.replication = own.control;  // that account has too few rights to stand in
     auto connected = LocalServer::connect(own, Deadline::in(1min));
+    if (!connected && connected.error().code == Errc::invalid)  // such as a locked account
+      return Error{Errc::permission, connected.error().what};
     if (!connected) return connected.error();
     return session.emplace(std::move(*connected)).run("SET NAMES utf8mb4", Deadline::in(1min));
   };

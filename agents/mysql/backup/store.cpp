@@ -171,15 +171,14 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
                       each->time_s > timeline.span.to_s + 3600;  // the clock was set back
       if (each->tested_s != 0) failure = each->failure;
       if (!each->emptied.empty() && failure.empty())
-        failure = fmt::format("the backup lacks the rows of {}; use ENGINE=InnoDB",
-                              join(each->emptied, ", "));
+        failure = fmt::format("the backup lacks the rows of {}; use ENGINE=InnoDB", join(each->emptied, ", "));
       if (each->tested_s == 0 || !each->failure.empty()) continue;
       report.proven_s = each->tested_s;
       report.restore_s = each->restore_s;
     }
   }
   report.spans = united(report.spans);
-  if (!failure.empty()) report.damage = failure;
+  if (!failure.empty()) report.damage += (report.damage.empty() ? "" : "; ") + failure;
   return report;
 }
 

@@ -73,9 +73,6 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
     all.emplace_back("its backup has failed: " + backups.backup_fault, "its backup no longer fails");
   if (!backups.damage.empty())
     all.emplace_back("its backups have a defect: " + backups.damage, "its backups no longer have a defect");
-  if (!backups.gap.empty() && backups.spans.size() > 1 &&
-      backups.spans.back().to_s - backups.spans.back().from_s < 24 * 3600)
-    all.emplace_back("its backups have a gap: " + backups.gap, "the warning about the gap in its backups has ended");
   return all;
 }
 

@@ -76,6 +76,15 @@ class RestoreCase(Case):
 
 
 class Short(RestoreCase):
+    def test_a_database_that_shuts_the_agent_out_is_refused(self):
+        self.systole("n2", "backup", "--to", DIR)
+        self.sql("n1", "ALTER USER root@localhost ACCOUNT LOCK; CREATE DATABASE locked; "
+                       "ALTER USER root@localhost ACCOUNT UNLOCK")
+        until = self.gtid_before("CREATE DATABASE locked")
+        said = self.systole("n2", "restore", "--from", DIR, "--until", until, "--yes", code=1)
+        self.assertIn("agent's account", said)
+        self.assertEqual(self.await_pair(), "n1")
+
     def test_dropped_table_is_back_after_a_switchover(self):
         """Only n2 has backups, and the command is typed on n1."""
         self.start_writers()
@@ -93,6 +102,7 @@ class Story(Scenarios, RestoreCase):
 
     @given(NEW, leaves="dropped")
     def test_without_yes_it_only_shows_the_plan(self):
+        self.systole("n1", "password", "--yes")  # each restore resets what this stores
         self.pair.at("n1", "systole", "config", "set", f"backup.to={DIR}", "--yes")
         self.start_writers()
         for node in self.pair.names:

@@ -102,7 +102,7 @@ TEST_F(BackupVerdict, a_gap_warns_before_the_next_backup_ends_it) {
 
 TEST_F(BackupVerdict, an_old_backup_or_proof_warns) {
   n1.backup_s = n1.proven_s = noon - 37 * hour;
-  EXPECT_EQ(kinds(), "");
+  EXPECT_EQ(kinds(), "backup_overdue(n1)");
   n2.backup_s = n1.backup_s;
   EXPECT_EQ(kinds(), "backup_overdue()");
   n2.backup_s = noon;
