@@ -105,6 +105,16 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
   return Applied{to, ""};
 }
 
+Result<void> SideServer::check_login(Settings settings) const {
+  settings.socket = process.socket();
+  auto server = LocalServer::connect(settings, Deadline::in(1min));
+  const auto allowed = server ? server->run(Phrase::set_writable, Deadline::in(1min)) : server.error();
+  if (allowed) return {};
+  return Error{Errc::refused, fmt::format("the agent's account does not work at that moment ({}): choose another one, "
+                                          "or skip the change of that account",
+                                          allowed.error().what)};
+}
+
 Result<std::map<std::string, std::string>> SideServer::checksums(const Settings& settings) {
   const auto ask = [&](const std::string& question) { return session.ask(question, Deadline::in(side_work_timeout)); };
   std::map<std::string, std::string> sums;

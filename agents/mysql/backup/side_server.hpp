@@ -32,6 +32,9 @@ struct SideServer {
   /// Has the server's applier lead from one position to the other. An error of `meanwhile` ends the wait.
   Result<Applied> apply_log(const History& from, const History& to, const std::function<Result<void>()>& meanwhile);
 
+  /// Fails if the log has changed the agent's own account so that the database could not be promoted.
+  Result<void> check_login(Settings settings) const;
+
   /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
   Result<std::map<std::string, std::string>> checksums(const Settings& settings);
   static constexpr std::string_view unreadable = "?";  // in place of a checksum

@@ -74,7 +74,7 @@ class BackupJob {
     return record ? backups_->archive(*record, attributes_) : record.error();
   }
 
-  /// The backups themselves cannot show that somebody has removed the oldest ones.
+  /// The backups themselves cannot show that the oldest ones were removed.
   void check_for_loss(BackupState& state) const {
     constexpr std::int64_t day_s = 24 * 3600;
     const std::int64_t oldest_s = state.report.spans.empty() ? 0 : state.report.spans.front().from_s;

@@ -141,7 +141,7 @@ class RestoreJob {
     const auto record = row ? parse_record(row->value()) : std::nullopt;
     if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has no valid primary record"};
     done = renew_account(side->session, !configures_tls(*options));
-    if (done) done = check_login(side->process.socket());
+    if (done) done = side->check_login(settings_);
     if (done) done = side->stop();
     if (done) done = keep_persisted(settings_, rebuilt_, [&](const std::string& text) { instance_.warn(text); });
     if (done) done = arrange_copy(settings_, *options, rebuilt_);
@@ -154,18 +154,6 @@ class RestoreJob {
     order_.identity = *identity;
     order_.epoch = std::to_string(record->epoch);
     return enter(Stage::rebuilding);
-  }
-
-  /// The archive may have changed the agent's own account, without which the database could not be promoted.
-  Result<void> check_login(const std::string& socket) const {
-    Settings side = settings_;
-    side.socket = socket;
-    auto server = LocalServer::connect(side, Deadline::in(1min));
-    const auto allowed = server ? server->run(Phrase::set_writable, Deadline::in(1min)) : server.error();
-    if (allowed) return {};
-    return Error{Errc::refused, fmt::format("the agent's account does not work at that moment ({}): choose another "
-                                            "one, or skip the change of that account",
-                                            allowed.error().what)};
   }
 
   /// The replicas must be able to log in from today's network, and with today's password.

@@ -224,7 +224,7 @@ class Defects(Inspected):
         self.back_up()
         self.on_both("INSERT INTO demo.quiet VALUES (1, 1)")
         self.assertIn("the rows of demo.quiet", self.back_up(code=1))
-        self.on_both("CREATE USER quiet@somewhere IDENTIFIED BY 'x'")
+        self.on_both("CREATE USER quiet@somewhere ACCOUNT LOCK")
         self.assertIn("quiet@somewhere", self.back_up(code=1))
         self.back_up()
 
