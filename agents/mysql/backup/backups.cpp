@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <ctime>
-#include <filesystem>
 
 #include "agents/mysql/backup/encoding.hpp"
 #include "agents/mysql/jobs/clone.hpp"
@@ -116,17 +115,6 @@ Result<Backup> send_data(const Backup& backup) {
   if (!read) return read.error();
   if (digest.finish() == backup.digest) return backup;
   return damaged_file(path, "does not match its checksum; --from can name an older backup");
-}
-
-/// The copy has the file of a table with a DATA DIRECTORY, but also a link to the original, which a server would open.
-Result<void> remove_links(const Settings& settings, const std::string& folder) {
-  const auto rights = Owner(settings).rights();
-  if (!rights) return rights.error();
-  std::error_code failed;
-  for (std::filesystem::recursive_directory_iterator it(folder, failed), end; !failed && it != end;
-       it.increment(failed))
-    if (it->path().extension() == ".isl" && !std::filesystem::remove(it->path(), failed)) break;
-  return failed ? errno_error("cannot remove the links in " + folder, failed.value()) : Result<void>();
 }
 
 /// Returns the product and its release series, or why this server cannot be backed up.
@@ -308,8 +296,7 @@ Result<Backup> Backups::copy_database(const Timeline& timeline, const std::strin
   const auto copy = [&](const std::string& folder) {
     const std::string scratch = "/run/systole-mysql-backup-" + resource_;
     const auto gone = remove_tree(scratch);
-    const auto copied = gone ? copy_locally(settings_, folder, scratch, deadline.at()) : gone;
-    return copied ? remove_links(settings_, folder) : copied;
+    return gone ? copy_locally(settings_, folder, scratch, deadline.at()) : gone;
   };
   const auto locate = [&](const Coordinates& place) -> Result<CopyPosition> {
     server = LocalServer::connect(settings_, deadline.within(question_timeout));  // hours may have passed
@@ -336,7 +323,7 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
   Settings copy = settings_;
   copy.datadir = database_in(workspace);
   auto side = SideServer::start(settings_, copy.datadir, "backup-" + resource_);
-  if (auto done = side ? side->detach() : side.error(); !done) return done;
+  if (auto done = side ? side->session.run(Phrase::forget_replication, deadline) : side.error(); !done) return done;
   const auto state = settings_.traits().clones ? side->session.applied(deadline) : backup->state;
   const auto emptied = side->session.ask(std::string(side->session.dialect()[Phrase::uncloned_tables]), deadline);
   if (!state || !emptied) return state ? Error(emptied.error()) : state.error();

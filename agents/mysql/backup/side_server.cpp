@@ -21,11 +21,11 @@ constexpr Duration side_start_timeout = 1h, side_work_timeout = 24h;
 Result<SideServer> SideServer::start(const Settings& settings, const std::string& datadir, const std::string& purpose,
                                      const std::vector<std::string>& more_options) {
   // Without symbolic links and innodb_directories, no statement can put a table outside of this datadir.
-  // A restore drops systole.password without logging that.
+  // It must have no replication filter: with any of them, MariaDB skips ALTER SEQUENCE.
   std::vector<std::string> options = words(fmt::format(
       "--skip-log-bin --relay-log=systole-restore --relay-log-index={} --replicate-same-server-id --server-id=1 "
       "--skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
-      "--skip-memlock --skip-large-pages --replicate-ignore-table=systole.password "
+      "--skip-memlock --skip-large-pages "
       "--innodb-buffer-pool-size=256M --innodb-buffer-pool-load-at-startup=OFF --max-allowed-packet=1G "
       "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
       relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));
@@ -54,23 +54,6 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
   return Error{Errc::corrupt, fmt::format("the agent cannot log in to the backup: {}. [systole-control] in its "
                                           "credentials file must name an account of that time",
                                           why.what)};
-}
-
-/// MariaDB crashes when it rebuilds a table in place whose file has left its DATA DIRECTORY.
-Result<void> SideServer::detach() {
-  const Deadline deadline = Deadline::in(side_work_timeout);
-  const auto outside = session.ask(std::string(session.dialect()[Phrase::outside_tables]), deadline);
-  if (!outside) return Error(outside.error());
-  for (std::size_t i = 0; i < outside->rows.size(); ++i) {
-    const ComparedTable table{outside->text(i, "s"), outside->text(i, "t")};
-    // One table must not prevent the backup. The test restore shows whether it is usable.
-    static_cast<void>(session.run(
-        fmt::format("SET STATEMENT sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', lock_wait_timeout = 5, "
-                    "check_constraint_checks = 0, foreign_key_checks = 0 FOR ALTER TABLE {} FORCE, ALGORITHM = COPY",
-                    table.quoted()),
-        deadline));
-  }
-  return session.run(Phrase::forget_replication, deadline);
 }
 
 Result<SideServer::Applied> SideServer::apply_log(const History& from, const History& to,

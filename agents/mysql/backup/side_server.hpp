@@ -21,9 +21,6 @@ struct SideServer {
                                   const std::vector<std::string>& more_options = {});
   Result<void> stop() { return process.stop(30min); }
 
-  /// Makes a fresh copy independent of the server that it came from.
-  Result<void> detach();
-
   struct Applied {
     History position;
     std::string refusal;  // why the applier has stopped there; "": it has reached its goal

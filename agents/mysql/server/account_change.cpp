@@ -56,6 +56,10 @@ Result<void> change_account(LocalServer& server, const Settings& settings, const
     }
     statements.insert(statements.end(), altering->begin(), altering->end());
   }
+  // A restore drops the table without logging that. Its archive must still apply to the backup, which has the table.
+  const auto row = server.ask(fmt::format("SELECT round, keeps_old FROM {} WHERE id = 1", password_table), deadline);
+  if (!row && row.error().is_missing_table())
+    statements.push_back(fmt::format("DROP TABLE IF EXISTS {}", password_table));
   statements.push_back(
       fmt::format("CREATE TABLE IF NOT EXISTS {} (id INT PRIMARY KEY, round TEXT, keeps_old BOOL) ENGINE=InnoDB "
                   "COMMENT='Which password the replication account has'",

@@ -287,6 +287,12 @@ class Defects(Inspected):
             self.sql("n1", f"CREATE TABLE {table} (id INT PRIMARY KEY) {kind}; INSERT INTO {table} VALUES (7)")
             self.addCleanup(self.sql, "n1", f"DROP TABLE {table}")
         self.assertEqual("lacks the rows of demo.odd" in self.back_up(), self.pair.is_mysql)
+        if not self.pair.is_mysql:  # a new replica gets the same kind of copy
+            replaced = self.pair.server("n2")
+            self.systole("n2", "reseed", "--yes")
+            wait_until(lambda: self.pair.server("n2") not in (None, replaced), PATIENCE, "the new copy")
+            self.await_pair()
+        server_pid = self.pair.server("n2")
         for table in tables:
             self.sql("n1", f"UPDATE {table} SET id = 8; ALTER TABLE {table} FORCE; INSERT INTO {table} VALUES (9)")
         with self.beside(DIR) as socket:
@@ -294,6 +300,7 @@ class Defects(Inspected):
                 for server in (socket, ()):
                     wait_until(lambda: self.pair.at("n2", *MARIADB, *server, "-BNe", f"SELECT SUM(id) FROM {table}")
                                .stdout == "17\n", PATIENCE, f"the rows of {table}")
+        self.assertEqual(self.pair.server("n2"), server_pid)
 
 
 class Jobs(Inspected):

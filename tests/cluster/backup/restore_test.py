@@ -154,6 +154,10 @@ class Story(Scenarios, RestoreCase):
         self.systole("n1", "restore", "--until", until, "--table", "demo.ledger", "--as", "soon_after.ledger")
         self.assertEqual(int(self.sql("n2", "SELECT COUNT(*) FROM soon_after.ledger")), len(self.rows("n2")))
         self.assertNotIn(", and from", self.systole("n2", "restore", "--list"), "the archive has a gap")
+        wait_until(lambda: self.sql("n2", "SHOW TABLES FROM systole LIKE 'password'"), PATIENCE, "the password's round")
+        first = min(max(self.pair.rig.disk("n2", DIR).glob("db-n2/timeline-*")).glob("backup-*"))
+        self.systole("n2", "restore", "--from", f"{DIR}/db-n2/{first.parent.name}/{first.name}", "--table",
+                     "demo.ledger", "--as", "soon_after.again")
 
     @given("restored")
     def test_it_survives_a_kill_at_each_step(self):
@@ -215,6 +219,7 @@ class Story(Scenarios, RestoreCase):
         subprocess.run(["tar", "-xpC", self.pair.rig.disk("n2", "var")], input=saved, check=True)
         self.pair.at("n2", "sh", "-c", "install -d -o mysql /var/binlog && cp -p /var/lib/mysql/*bin*.0* /var/binlog "
                      "&& ls /var/binlog/* >/var/binlog/old.index "
+                     "&& sed -i /^log.bin.=/d /etc/mysql/*/*.cnf "
                      "&& echo log-bin=/var/binlog/old >>/etc/mysql/mariadb.conf.d/50-server.cnf")
         for command in self.guide("Restore on new machines"):
             self.pair.at(*command)

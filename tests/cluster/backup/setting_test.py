@@ -132,7 +132,7 @@ class Setting(Scenarios):
     def test_another_nodes_unsafe_directory_is_a_finding(self):
         self.pair.at("n2", "install", "-d", "-o", "mysql", OTHER)
         self.set(f"backup.to={OTHER}")
-        self.until("n2 does not archive new transactions: the user 'mysql' could")
+        self.until("n2 does not archive new transactions: .*only root may")
         self.until("does not archive new transactions", "events")
         self.assertIn("n2 does not archive", self.systole("mysql", "status"))
         self.systole("config", "undo", "--yes")
