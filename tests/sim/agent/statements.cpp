@@ -192,7 +192,7 @@ std::optional<sql::Reply> Session::write(Text statement) {
                                       statement.ends_with("true)")};
       world_.accounts_[id] = {state, world_.account_on(n_).passwords};
     });
-  if (statement.starts_with("CREATE") || statement.starts_with("GRANT") || statement.starts_with("DROP PROCEDURE"))
+  if (statement.starts_with("CREATE") || statement.starts_with("GRANT") || statement.starts_with("DROP "))
     return commit(definition);
   return mentions(statement, "systole.canary") ? std::optional(commit(rows)) : std::nullopt;
 }
