@@ -89,7 +89,9 @@ class Confined(ShopCase, Scenarios):
             self.at(name, f"{INSTALL} --no-install-recommends strace attr /packages/*.deb")
             accesses.begin(machine)
             self.at(name, "systemctl restart mariadb && systemctl stop mariadb")
-            self.stock |= accesses.take(machine)[1]
+            starts, used = accesses.take(machine)
+            self.stock |= used
+            type(self).unit_capabilities = next(start.capabilities for start in starts if not start.arguments)
             self.at(name, f"{PRETEND_SELINUX} && setfattr -n security.selinux -v {LABEL} /var/lib/mysql")
             machine.write("/usr/sbin/restorecon", RESTORECON, "755")
 
@@ -172,7 +174,8 @@ class Confined(ShopCase, Scenarios):
         for start in self.starts:
             self.assertFalse(start.no_new_privileges, start)
             if not re.search("--print-defaults|--version|--help", start.arguments):
-                self.assertEqual((start.user != 0, start.capabilities), (True, 0), start)
+                granted = self.unit_capabilities if "--extra-port" in start.arguments else 0
+                self.assertEqual((start.user != 0, start.capabilities), (True, granted), start)
 
     def of_server(self):
         # A server that cannot use its inherited input gets /dev/null instead; this one is empty.
