@@ -91,6 +91,9 @@ class RequestSteps {
   AdminRequest next() {
     if (!request_.is_open()) return request_;
     if (has_yielded(request_, record_)) return enter(Stage::done, record_.primary);
+    // No person has confirmed the helper's own request for one state, and after a failure it would rest for an hour.
+    if (request_.by.starts_with(helper_user) && record_.primary == facts_.self && request_.stage != Stage::switching)
+      request_.epoch = record_.epoch;
     if (const std::string why = why_void(); !why.empty()) return fail(why);
     // The commands no longer wait for it, so another request may be under way. But this node's own restart is the last
     // step, and may take long.

@@ -75,6 +75,21 @@ TEST_F(AdminRequests, for_a_standby_exclude_others_until_the_promotion) {
   EXPECT_EQ(step(after, "replica 4.1", "primary 4.1"), Stage::done);
 }
 
+TEST_F(AdminRequests, of_the_helper_survive_an_unrelated_promotion) {
+  const auto after_promotion = [&](const char* by, Stage stage) {
+    request = {.kind = AdminRequest::Kind::restart, .by = by, .epoch = 3, .since_s = 1000};
+    facts.objection = "";
+    if (stage == Stage::switching) request.restarted = {"n2"};
+    advance_to(stage);
+    return step("e=4 q=1 p=n1 s=n2", "primary 4.1 pid=3", "replica 4.1 streams pid=2");
+  };
+  for (const Stage stage : {Stage::filed, Stage::waiting, Stage::restarting}) {
+    EXPECT_NE(after_promotion("systole@n1:7", stage), Stage::failed);
+    EXPECT_EQ(after_promotion("root@n1:7", stage), Stage::failed);
+  }
+  EXPECT_EQ(after_promotion("systole@n1:7", Stage::switching), Stage::failed) << "it would switch again and again";
+}
+
 TEST_F(AdminRequests, for_a_move_expire_without_their_command) {
   request.kind = AdminRequest::Kind::move;
   facts.objection = "";
