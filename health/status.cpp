@@ -115,13 +115,17 @@ void fill_instances(std::vector<ResourceView>& resources, const scheduler::View&
 /// A database first applies all writes that it has received, which takes long after a long ALTER TABLE.
 Finding not_promoted(const Situation& situation, const std::string& id) {
   const std::string node = wire::node_under_way(situation.cluster.under_way, "promote", id);
-  if (const auto database = situation.databases.find(id); node.empty() && database != situation.databases.end())
+  if (const auto database = situation.databases.find(id); node.empty() && database != situation.databases.end()) {
+    if (const std::string restoring = mysql::restoring_node(database->second); !restoring.empty())
+      return {Kind::not_promoted, restoring, id,
+              fmt::format("{} is closed while {} restores it from a backup; no action is needed", id, restoring)};
     for (const std::string& holder : mysql::holders(database->second))
       if (const auto report = database->second.reports.find(holder);
           report != database->second.reports.end() && !report->second.progress.empty())
         return {Kind::not_promoted, holder, id,
                 fmt::format("{} is not promoted yet, because {} {}; no action is needed", id, holder,
                             report->second.progress)};
+  }
   return {Kind::not_promoted, node, id,
           node.empty() ? fmt::format("{} is promoted nowhere", id)
                        : fmt::format("{} is being promoted on {}, so no action is needed for it", id, node)};

@@ -2,6 +2,7 @@
 #include "tools/mysql/backup.hpp"
 
 #include <fmt/format.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -58,10 +59,12 @@ Result<void> serve_beside(const OwnServer& server, const mysql::Backups& backups
   return {};
 }
 
-Result<void> fetch_table(const OwnServer& server, const BackupOptions& options, Result<mysql::SideServer> side) {
-  const auto copied = side ? copy_table(*side, server.settings, options.table, options.copy) : side.error();
-  if (copied) say(*copied + ".\n");
-  return copied ? Result<void>() : copied.error();
+/// The helper sends SIGTERM. Only an exit releases the server's lock if the disk of the backups hangs.
+void end_backup(int) {
+  constexpr std::string_view text =
+      "systole mysql backup: terminated. If the cluster did that, 'systole events' says why\n";
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
+  ::_exit(exit_code::error);
 }
 
 int exit_code_for(std::string_view verb, const Result<void>& done) {
@@ -100,6 +103,7 @@ Result<mysql::RestorePlan> show_plan(const mysql::Backups& backups, const Backup
 int mysql_backup(const BackupOptions& options, const std::string& resource) {
   const auto backups = open_backups(server_of(resource), options, resource, mysql::Backups::Use::write);
   if (!backups) return refuse("backup", {backups.error().what});
+  ::signal(SIGTERM, end_backup);
   const auto done = backups->back_up(false, [&] { return archive_newest(*backups, resource); });
   if (!done && done.error().code == Errc::exists) return refuse("backup", {"this node is taking a backup already"});
   return exit_code_for("backup", done);
@@ -115,15 +119,19 @@ int inspect_backups(const BackupOptions& options, const std::string& resource) {
     if (text) say(without_controls(*text, "\n"));
     return exit_code_for("restore", text ? Result<void>() : text.error());
   }
-  const std::string purpose = options.beside ? "beside" : "table";
   auto possible = options.beside ? Result<void>() : check_table_copy(server.settings, options.table, options.copy);
-  const auto alone = possible ? lock_command(purpose, "'restore --" + purpose + "'") : possible.error();
-  const auto plan = alone ? show_plan(*backups, options, resource, false) : alone.error();
+  const auto plan = possible ? show_plan(*backups, options, resource, false) : possible.error();
   if (!plan) return refuse("restore", {plan.error().what});
   const InterruptMark mark;
-  const std::string workspace = backups->folder() + "." + purpose;
-  const auto served = options.beside ? serve_beside(server, *backups, *plan, workspace)
-                                     : fetch_table(server, options, backups->rebuild(*plan, workspace, purpose));
+  if (!options.beside) {
+    const auto copied = backups->fetch_table(*plan, options.table, options.copy);
+    if (copied) say(*copied + ".\n");
+    return exit_code_for("restore", copied ? Result<void>() : copied.error());
+  }
+  const auto alone = lock_command("beside", "'restore --beside'");
+  if (!alone) return refuse("restore", {alone.error().what});
+  const std::string workspace = backups->folder() + ".beside";
+  const auto served = serve_beside(server, *backups, *plan, workspace);
   const auto gone = mysql::remove_tree(workspace);
   return exit_code_for("restore", served ? gone : served);
 }

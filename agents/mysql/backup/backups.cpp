@@ -3,21 +3,19 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <ctime>
 
-#include "agents/mysql/backup/encoding.hpp"
+#include "agents/mysql/backup/as_user.hpp"
+#include "agents/mysql/backup/table_copy.hpp"
 #include "agents/mysql/jobs/clone.hpp"
 #include "agents/mysql/jobs/copy.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -25,58 +23,18 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/lock_file.hpp"
 #include "common/base/text.hpp"
-#include "common/os/interrupt.hpp"
 
 namespace systole::mysql {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SideServer::Applied, position, refusal, lacks_table)
+
 namespace {
 
 constexpr const char* backup_user = "systole-backup";
-constexpr Duration question_timeout = 15s, catch_up_timeout = 1h, backup_timeout = 24h;
-constexpr int passed_fd = STDIN_FILENO;
+constexpr Duration question_timeout = 15s, catch_up_timeout = 1h;
 
-/// Runs `work` in a process of this user, which gets no other descriptor than `file`, as passed_fd. Returns CBOR.
-Result<std::string> run_as(const ProcessUser& user, const std::function<nlohmann::json()>& work, const Fd& file) {
-  const Fd answer(::memfd_create("answer", MFD_CLOEXEC)), null(::open("/dev/null", O_RDWR | O_CLOEXEC));
-  const pid_t parent = ::getpid(), child = answer && null ? ::fork() : -1;
-  if (child < 0) return errno_error("cannot start a process");
-  if (child == 0) {
-    ::dup2((file ? file : null).get(), passed_fd);
-    ::dup2(answer.get(), STDOUT_FILENO);
-    ::dup2(null.get(), STDERR_FILENO);
-    ::close_range(STDERR_FILENO + 1, ~0U, 0);
-    ::signal(SIGPIPE, SIG_IGN);
-    if (::setsid() < 0 || !become_user(user) || ::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || ::getppid() != parent)
-      ::_exit(1);
-    const auto bytes = nlohmann::json::to_cbor(work());
-    ::_exit(write_all(STDOUT_FILENO, "", chars_of(std::as_bytes(std::span(bytes)))) ? 0 : 1);
-  }
-  int status = SIGKILL;
-  const Deadline end = Deadline::in(backup_timeout);
-  for (const auto process = identify(child); ::waitpid(child, &status, WNOHANG) == 0; pause_for(20ms, never)) {
-    if (InterruptMark::is_set() || end.over() || (process && is_suspended(*process))) ::kill(child, SIGKILL);
-    if (InterruptMark::is_set()) break;  // a job waits for one that hangs in the kernel, so that no others pile up
-  }
-  if (InterruptMark::is_set()) return Error{errc::interrupted, "interrupted"};
-  if (status == 0) return read_file(fmt::format("/proc/self/fd/{}", answer.get()), 256 << 20);
-  return Error{Errc::io, fmt::format("a process of '{}' has exited with {}", backup_user, exit_code_of_status(status))};
-}
-
-template <class Work, class Value = typename std::invoke_result_t<Work>::value_type>
-Result<Value> as_user(const ProcessUser& user, const Work& work, const Fd& file = {}) try {
-  const auto encoded = [&]() noexcept -> nlohmann::json {
-    const auto result = work();
-    if (!result) return {{"code", result.error().code}, {"what", result.error().what}};
-    if constexpr (!std::is_void_v<Value>) return {{"value", *result}};
-    return nlohmann::json::object();
-  };
-  const Result<std::string> bytes = run_as(user, encoded, file);
-  if (!bytes) return bytes.error();
-  const nlohmann::json answer = nlohmann::json::from_cbor(*bytes);
-  if (answer.contains("code")) return Error{answer.at("code"), without_controls(answer.at("what").get<std::string>())};
-  if constexpr (!std::is_void_v<Value>) return answer.at("value").get<Value>();
-  return {};
-} catch (const std::exception&) {
-  return Error{Errc::protocol, fmt::format("a process of '{}' has given an invalid answer", backup_user)};
+std::string run_path(const std::string& resource) {
+  return "/run/systole-mysql-backup-" + resource;
 }
 
 /// Passes all that can be read from the descriptor to `take`, until that returns false.
@@ -88,10 +46,10 @@ Result<void> read_blocks(int from, const std::function<bool(std::string_view)>& 
   }
 }
 
-Result<Backup> store_data(Backup backup) {
+Result<Backup> store_data(Backup backup, int from) {
   if (const auto made = renew_folder(backup.path); !made) return made.error();
   FileWriter writer(backup.path + "/data.tar");
-  const auto read = read_blocks(passed_fd, [&](std::string_view block) {
+  const auto read = read_blocks(from, [&](std::string_view block) {
     backup.bytes += block.size();
     return writer.add(block);
   });
@@ -102,14 +60,14 @@ Result<Backup> store_data(Backup backup) {
 }
 
 /// It reads to the end even if the receiver has failed, because damage may be the cause. The receiver reports the rest.
-Result<Backup> send_data(const Backup& backup) {
+Result<Backup> send_data(const Backup& backup, int to) {
   const std::string path = backup.path + "/data.tar";
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return errno_error(fmt::format("cannot open '{}'", path));
   Digest digest;
   const auto read = read_blocks(file.get(), [&](std::string_view block) {
     digest.add(block);
-    static_cast<void>(write_all(passed_fd, path, block));
+    static_cast<void>(write_all(to, path, block));
     return true;
   });
   if (!read) return read.error();
@@ -131,12 +89,16 @@ Result<std::string> check_installation(const Settings& settings) {
 
 }  // namespace
 
+std::optional<ProcessId> find_running_backup(const std::string& resource) {
+  return find_background(run_path(resource) + ".pid");
+}
+
 Result<Backups> Backups::open(const Settings& settings, const std::string& resource, const std::string& node, Use use,
                               Progress progress) {
   Settings keeper = settings;
   keeper.user = keeper.group = backup_user;
-  const auto owner = Owner(keeper).user();
-  if (!owner) return owner.error();
+  const auto owner = Owner(keeper).user(), server_user = Owner(settings).user();
+  if (!owner || !server_user) return (owner ? server_user : owner).error();
   const auto series = check_installation(settings);
   if (!series) return series.error();
   Backups made;
@@ -146,6 +108,7 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
   made.node_ = node;
   made.series_ = *series;
   made.owner_ = *owner;
+  made.server_user_ = *server_user;
   made.progress_ = std::move(progress);
 
   std::string top = settings.backup.folder;
@@ -243,8 +206,9 @@ Result<BackupReport> Backups::survey() const {
 }
 
 Result<void> Backups::back_up(bool only_if_due, const std::function<Result<Timeline>()>& catch_up) const {
-  const auto alone = LockFile::take(fmt::format("/run/systole-mysql-backup-{}.lock", resource_));
-  if (!alone) return alone.error();
+  const auto alone = LockFile::take(run_path(resource_) + ".lock");
+  const std::string self = to_text(identify(::getpid()).value_or(ProcessId()));
+  if (auto named = alone ? write_file(run_path(resource_) + ".pid", self, false) : alone.error(); !named) return named;
   // If memory runs out, the kernel must choose the side server, and not the real one.
   static_cast<void>(write_all(Fd(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC)).get(), "", "1000"));
   const std::string workspace = folder_ + ".work";
@@ -294,7 +258,7 @@ Result<Backup> Backups::copy_database(const Timeline& timeline, const std::strin
     return clone_into(folder, settings_, source, deadline);
   };
   const auto copy = [&](const std::string& folder) {
-    const std::string scratch = "/run/systole-mysql-backup-" + resource_;
+    const std::string scratch = run_path(resource_);
     const auto gone = remove_tree(scratch);
     return gone ? copy_locally(settings_, folder, scratch, deadline.at()) : gone;
   };
@@ -375,7 +339,8 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
     const auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
     auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_) : planned.error();
     newest.restore_s = (boot_time() - begin) / 1s + 1;
-    return side ? side->checksums(settings_) : side.error();
+    const auto sum_up = [&] { return side->checksums(settings_); };
+    return side ? as_user(server_user_, sum_up, {side->session.connection().descriptor()}) : side.error();
   };
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
@@ -398,20 +363,20 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
 
 /// The server's user gets only a pipe, and never a file of the backup.
 Result<void> Backups::run_tar(const std::string& datadir, Backup& backup, bool packs) const {
-  const auto user = Owner(settings_).user();
-  auto pipe = user ? make_pipe() : user.error();
+  auto pipe = make_pipe();
   if (!pipe) return pipe.error();
   ::fcntl(pipe->read.get(), F_SETPIPE_SZ, 1 << 20);
   Fd &its = packs ? pipe->write : pipe->read, &ours = packs ? pipe->read : pipe->write;
   const Fd messages(::memfd_create("messages", MFD_CLOEXEC));
-  Command command{
-      .argv = {"tar", packs ? "-cf-" : "-xf-", "-b1024", "-C", datadir}, .environment = {"LC_ALL=C"}, .as = *user};
+  Command command{.argv = {"tar", packs ? "-cf-" : "-xf-", "-b1024", "-C", datadir},
+                  .environment = {"LC_ALL=C"},
+                  .as = server_user_};
   if (packs) command.argv.insert(command.argv.end(), {"--exclude=./auto.cnf", "--exclude=./systole-restore.*", "."});
   Child tar;
   if (auto begun = tar.begin(command, {its.get(), its.get(), messages.get()}); !begun) return begun;
   its.reset();
   const auto passed = as_user(
-      owner_, [&] { return packs ? store_data(backup) : send_data(backup); }, ours);
+      owner_, [&] { return packs ? store_data(backup, ours.get()) : send_data(backup, ours.get()); }, {ours.get()});
   if (!passed) return passed.error();
   ours.reset();
   backup = *passed;
@@ -430,14 +395,13 @@ Result<RestorePlan> Backups::plan(const RestoreTarget& target, bool reads_data) 
   if (planned->backup.series != series_)
     return Error{Errc::refused, fmt::format("'{}' is a backup of {}, but this node has {}: install the same series",
                                             planned->backup.path, planned->backup.series, series_)};
-  const auto sound = reads_data ? as_user(owner_, [&] { return send_data(planned->backup); }) : planned->backup;
+  const auto sound = reads_data ? as_user(owner_, [&] { return send_data(planned->backup, -1); }) : planned->backup;
   return sound ? planned : sound.error();
 }
 
 Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& workspace,
                                     const std::string& purpose) const {
   const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
-    if (InterruptMark::is_set()) return Error{errc::interrupted, "interrupted"};
     if (!workspace.starts_with(folder_)) return check_room(needed, workspace);  // a real restore may use the reserve
     const auto room = room_in(workspace, needed);
     return room ? Result<void>() : room.error();
@@ -458,18 +422,21 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
     file.reset(::open(log.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   }
   const auto write_log = [&] {
-    FileWriter writer(log, Fd(passed_fd));
+    FileWriter writer(log, std::move(file));
     return write_planned_log(plan, writer);
   };
-  if (done) done = file ? as_user(owner_, write_log, file) : errno_error(fmt::format("cannot create '{}'", log));
+  if (done)
+    done = file ? as_user(owner_, write_log, {file.get()}) : errno_error(fmt::format("cannot create '{}'", log));
   file.reset();
   const char* const lenient =
       settings_.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
   const auto options = words(backup.emptied.empty() ? "" : lenient);
   auto side = done ? SideServer::start(settings_, datadir, purpose, options) : done.error();
   if (!side) return side;
-  const auto applied =
-      side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });
+  const auto apply = [&] {
+    return side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });
+  };
+  const auto applied = as_user(server_user_, apply, {side->session.connection().descriptor()});
   if (!applied) return applied.error();
   if (applied->refusal.empty()) return side;
   // No backup has the temporary tables of open sessions. The archive before it may create them.
@@ -484,6 +451,18 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
     }
   const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, applied->refusal); });
   return Error{Errc::corrupt, without_controls(named ? *named : applied->refusal)};
+}
+
+Result<std::string> Backups::fetch_table(const RestorePlan& plan, const std::string& table,
+                                         const std::string& copy) const {
+  const auto alone = LockFile::take("/run/systole-mysql-table.lock");
+  if (!alone) return alone.error();
+  const auto copied = [&] {
+    auto side = rebuild(plan, folder_ + ".table", "table");
+    return side ? copy_table(*side, settings_, table, copy) : side.error();
+  }();
+  if (const auto gone = remove_tree(folder_ + ".table"); !gone) progress_(gone.error().what);
+  return copied;
 }
 
 Result<void> Backups::branch(const RestorePlan& plan, const std::string& identity) const {

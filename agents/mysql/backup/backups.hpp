@@ -10,6 +10,9 @@
 
 namespace systole::mysql {
 
+/// Returns the job or the command that has called Backups::back_up(), if it still runs.
+std::optional<ProcessId> find_running_backup(const std::string& resource);
+
 class Backups {
  public:
   using Progress = std::function<void(const std::string& step)>;
@@ -42,6 +45,8 @@ class Backups {
   /// Creates the workspace, whose database has the backup and the planned transactions, and returns its server.
   /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. Ctrl-C ends it (InterruptMark).
   Result<SideServer> rebuild(const RestorePlan& plan, const std::string& workspace, const std::string& purpose) const;
+  /// Rebuilds the database, and calls copy_table(). Errc::exists: another process is doing this.
+  Result<std::string> fetch_table(const RestorePlan& plan, const std::string& table, const std::string& copy) const;
   /// See branch_timeline(). Without it, the moments from a restore to the next backup cannot be restored.
   Result<void> branch(const RestorePlan& plan, const std::string& identity) const;
 
@@ -58,7 +63,7 @@ class Backups {
   std::string resource_, node_, folder_, first_, series_;
   bool is_own_ = false;  // else the archive is not continued
   Use use_ = Use::read;
-  ProcessUser owner_;
+  ProcessUser owner_, server_user_;
   Progress progress_;
 };
 

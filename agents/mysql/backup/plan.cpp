@@ -81,12 +81,14 @@ Result<void> visit_planned(const RestorePlan& plan, const Visitor& visit) {
 Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, const RestoreTarget& target) {
   RestorePlan plan{.backup = backup, .state = backup.state};
   LoggedTransaction last;
+  History next;
   std::string statement;  // its log is unmapped later
   const auto read = visit_logs(timeline, backup, [&](const LoggedTransaction& each) {
     if (!target.up_to.empty() && !contains(target.up_to, each.gtid))
       return !contains(position_of(plan.state), target.up_to);
     if (each.gtid == target.gtid || (target.time_s != 0 && each.time_s >= target.time_s)) {
       plan.left_out = transaction_in_words(each);
+      next = each.gtid;
     } else if (std::ranges::count(target.skipped, each.gtid) > 0) {
       plan.skipped.push_back(each.gtid);
       plan.notes.push_back("skipped: " + transaction_in_words(each));
@@ -107,16 +109,17 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
     plan.notes.push_back((&backup + 1)->failure);
   if (!backup.emptied.empty()) plan.notes.push_back("the backup lacks the rows of " + join(backup.emptied, ", "));
   for (const TimeSpan& each : timeline.untimed)
-    if (each.from_s < target.time_s && target.time_s <= each.to_s)
-      plan.notes.emplace_back("this node did not see the commits of that time, and goes by when statements began");
+    if (each.from_s < target.time_s && target.time_s <= each.to_s && last.time_s >= each.from_s)
+      return Error{Errc::refused,
+                   fmt::format("this node has not seen when the transactions of that time were committed. The last one "
+                               "that began before it is {}. Use another node, or restore up to that one {}",
+                               plan.last, next.empty() ? "without --until" : "with --until " + to_string(next))};
   return plan;
 }
 
 /// Returns the newest backup from before the target, and prefers those that are sound and complete.
 const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, const std::string& first) {
-  const auto rank = [](const Backup& of) {
-    return std::pair(of.tested_s == 0 || of.restore_s != 0, of.emptied.empty());
-  };
+  const auto rank = [](const Backup& of) { return std::pair(!of.is_unusable(), of.emptied.empty()); };
   const Backup* best = nullptr;
   for (const Backup& each : timeline.backups) {
     if (const std::string& end = target.older_than;

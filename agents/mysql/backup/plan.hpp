@@ -33,6 +33,7 @@ std::string plan_in_words(const RestorePlan& plan);
 
 /// Checks the logs that are needed. If `first` is not empty, it is the path of the backup to begin with.
 /// Errc::not_found: no backup leads to the target. Errc::corrupt: a log is missing or damaged.
+/// Errc::refused: the archive cannot tell which transactions were committed before that time.
 Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget& target, const std::string& first = {});
 /// Writes the plan's transactions as one log.
 Result<void> write_planned_log(const RestorePlan& plan, FileWriter& writer);

@@ -161,8 +161,9 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
       const bool is_whole = lacks > timeline.last_log;
       const auto next = std::next(each);
       const std::int64_t next_s = next != timeline.backups.end() && lacks >= next->first_log ? next->time_s : 0;
-      report.spans.push_back(
-          {std::max(each->time_s, timeline.span.from_s) + 1, is_whole ? timeline.span.to_s : next_s});
+      if (!each->is_unusable())
+        report.spans.push_back(
+            {std::max(each->time_s, timeline.span.from_s) + 1, is_whole ? timeline.span.to_s : next_s});
       if (!is_whole)
         report.damage =
             fmt::format("'{}' lacks the log number {}; remove that backup to end this warning", each->path, lacks);

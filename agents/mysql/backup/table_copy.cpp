@@ -7,11 +7,10 @@
 
 #include <span>
 
+#include "agents/mysql/backup/as_user.hpp"
 #include "agents/mysql/policy/comparison.hpp"
-#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/literal.hpp"
 #include "common/base/text.hpp"
-#include "common/os/interrupt.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -50,7 +49,6 @@ sql::Reply describe_table(LocalServer& server, std::string_view what, const Comp
 Result<void> run_on_primary(LocalServer& server, const std::string& statement) {
   const auto now = server.variables(Deadline::in(table_write_timeout));
   if (now && now->read_only) return Error{Errc::refused, "this node's server is not the primary"};
-  if (InterruptMark::is_set() && statement != drop_unfinished) return Error{errc::interrupted, "interrupted"};
   return now ? server.run(statement, Deadline::in(table_write_timeout)) : now.error();
 }
 
@@ -166,14 +164,21 @@ Result<std::string> copy_table(SideServer& side, const Settings& settings, const
   if (!has({"InnoDB", "MyISAM", "Aria", "ARCHIVE", "CSV"}, kind->value()))
     return Error{Errc::invalid,
                  fmt::format("{} is of the type {}, whose rows are not in a backup", table, kind->value())};
-  auto rows = fill_copy(side.session, table_named(table), *primary, false);
+  const auto user = Owner(settings).user();
+  const auto fill = [&](bool is_plain) {
+    const auto work = [&] { return fill_copy(side.session, table_named(table), *primary, is_plain); };
+    return user ? as_user(*user, work, {side.session.connection().descriptor(), primary->connection().descriptor()})
+                : user.error();
+  };
+  auto rows = fill(false);
   const std::string note = rows ? "" : ", but no keys or defaults. With the old definition, " + rows.error().what;
-  if (!rows && rows.error().code == Errc::invalid) rows = fill_copy(side.session, table_named(table), *primary, true);
+  if (!rows && rows.error().code == Errc::invalid) rows = fill(true);
   done =
       rows ? run_on_primary(*primary, "RENAME TABLE systole.restoring TO " + table_named(copy).quoted()) : rows.error();
   if (done) return without_controls(fmt::format("{} has the {} of {}{}", copy, plural(*rows, "row"), table, note));
+  primary = LocalServer::connect(settings, Deadline::in(1min));
   const char* const rest =
-      run_on_primary(*primary, drop_unfinished) ? "" : ". The next attempt drops systole.restoring";
+      primary && run_on_primary(*primary, drop_unfinished) ? "" : ". The next attempt drops systole.restoring";
   return Error{done.error().code, without_controls(done.error().what) + rest};
 }
 

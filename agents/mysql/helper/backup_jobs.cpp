@@ -1,18 +1,41 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/backup_jobs.hpp"
 
+#include <fmt/format.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <cstdlib>
 #include <ctime>
 
+#include "agents/kit/manager.hpp"
 #include "agents/mysql/backup/backups.hpp"
 #include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "common/base/text.hpp"
+#include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
 
 constexpr Duration archive_every = 30s, archive_retry = 5s, backup_lock_max = 10s;
 constexpr std::int64_t behind_max_s = 60, backup_retry_min_s = 30, backup_retry_max_s = 3600;
+
+/// Its lines are the setting, the earliest moment that could be restored, and when such a moment was last lost.
+std::string oldest_moment_file(const agents::Call& call) {
+  return fmt::format("{}/records/{}.backups", call.paths().kept, call.meta().resource());
+}
+
+/// The server's user can send signals to tar, mariadb-backup and the side server.
+bool has_frozen_child(pid_t parent) {
+  const auto all = list_folder("/proc");
+  return all && std::ranges::any_of(*all, [&](const std::string& name) {
+           const auto process = read_process_stat(parse_int<pid_t>(name).value_or(0));
+           return process && process->parent == parent && process->state == 'T';
+         });
+}
 
 /// What both jobs do.
 class BackupJob {
@@ -74,29 +97,40 @@ class BackupJob {
     return record ? backups_->archive(*record, attributes_) : record.error();
   }
 
-  /// The backups themselves cannot show that the oldest ones were removed.
-  void check_for_loss(BackupState& state) const {
+  /// The backups themselves cannot show that the oldest ones were removed. Returns the finding, or "".
+  std::string check_for_loss(const BackupReport& report) const {
     constexpr std::int64_t day_s = 24 * 3600;
-    const std::int64_t oldest_s = state.report.spans.empty() ? 0 : state.report.spans.front().from_s;
+    const std::string path = oldest_moment_file(call_), &folder = settings_.backup.folder;
+    const auto text = read_file(path);
+    if (!text && text.error().code != Errc::not_found) return text.error().what;
+    std::vector<std::string> known = split(text ? *text : "", '\n');
+    if (known.size() != 3 || known[0] != folder) known.assign(3, "");
+    const std::int64_t now_s = std::time(nullptr), before_s = parse_int<std::int64_t>(known[1]).value_or(0);
+    const std::int64_t oldest_s = report.spans.empty() ? 0 : report.spans.front().from_s;
+    std::int64_t lost_s = parse_int<std::int64_t>(known[2]).value_or(0);
     // Only one job judges, because the other one's survey may be older or newer.
-    const std::int64_t before_s = is_archiver_ ? std::exchange(state.oldest_s, oldest_s) : 0;
-    if (before_s != 0 &&
-        (oldest_s == 0 || oldest_s > std::max(before_s, std::time(nullptr) + 1 - settings_.backup.keep_days * day_s)))
-      state.warns_until_s = boot_seconds() + day_s;
-    if (boot_seconds() < state.warns_until_s && state.report.damage.empty())
-      state.report.damage = "the oldest ones have disappeared before their time; this warning ends after a day";
+    if (is_archiver_ && oldest_s != before_s) {
+      if (before_s != 0 &&
+          (oldest_s == 0 || oldest_s > std::max(before_s, now_s + 1 - settings_.backup.keep_days * day_s)))
+        lost_s = now_s;
+      const auto written = write_file(path, fmt::format("{}\n{}\n{}", folder, oldest_s, lost_s), true, 0600);
+      if (!written) return written.error().what;
+    }
+    return std::abs(now_s - lost_s) < day_s
+               ? "the oldest ones were lost before their time (this warning ends after a day)"
+               : "";
   }
 
   void publish(const std::function<void(BackupState&)>& change) {
     auto report = backups_ ? backups_->survey() : BackupReport{};
-    const bool is_surveyed = backups_ && report;
+    if (const std::string loss = backups_ && report ? check_for_loss(*report) : ""; !loss.empty())
+      report->damage += (report->damage.empty() ? "" : "; ") + loss;
     if (!report) report = BackupReport{.damage = report.error().what};
     change_state(call_, [&](State& state) {
       report->folder = settings_.backup.folder;
       report->archive_fault = state.backups.report.archive_fault;
       if (report->is_due) report->backup_fault = state.backups.report.backup_fault;
       state.backups.report = *report;
-      if (is_surveyed) check_for_loss(state.backups);
       change(state.backups);
     });
   }
@@ -116,6 +150,11 @@ void BackupJobs::step(const SeenServer& seen) {
   const std::string& folder = instance_.settings.backup.folder;
   if (!seen.writable || !seen.locked) unlocked_ = boot_time();
   if (!check_.is_due()) return;
+  if (const auto backup = find_running_backup(instance_.call.meta().resource()); backup && backup != ended_)
+    guard(*backup);
+  else
+    unlocked_ = boot_time();
+  if (!std::exchange(has_state_, !folder.empty())) return;
   const auto start = [&](Job job, int (BackupJob::*work)()) {
     if (instance_.jobs.may_be_alive(job)) return;
     const auto run = [work, self = instance_.cluster.self()](agents::Call& own, Settings& settings) {
@@ -127,31 +166,49 @@ void BackupJobs::step(const SeenServer& seen) {
   };
   BackupState state = state_file(instance_.call).read_or_empty().backups;
   if (state.report.folder != folder) {
-    state = {.report = {.folder = folder}};
+    if (!state.report.folder.empty()) ::unlink(oldest_moment_file(instance_.call).c_str());
+    state = {.report = {.folder = folder}, .archived_s = boot_seconds()};
     change_state(instance_.call, [&](State& all) { all.backups = state; });
   }
   if (folder.empty()) return;
   report_ = state.report;
   const std::int64_t now_s = boot_seconds();
-  if (now_s - std::max(state.archived_s, since_s_) <= behind_max_s && !state.is_fault_certain)
+  if (state.server_pid != seen.pid)
+    change_state(instance_.call, [&](State& all) {
+      all.backups.server_pid = seen.pid;
+      state.archived_s = all.backups.archived_s = now_s;
+    });
+  if (now_s - state.archived_s <= behind_max_s && !state.is_fault_certain)
     report_.archive_fault.clear();
   else if (report_.archive_fault.empty())
     report_.archive_fault = "the archiver is still busy, or its disk does not answer";
 
   start(Job::archiver, &BackupJob::keep_archiving);
-  if (instance_.jobs.may_be_alive(Job::donor)) {  // it needs the same lock, and a replica is more urgent
-    instance_.ports().warn_unless(instance_.jobs.kill(Job::backup), "the backup");
-  } else if (boot_time() - unlocked_ > backup_lock_max && instance_.jobs.may_be_alive(Job::backup)) {
-    instance_.ports().warn_unless(instance_.jobs.kill(Job::backup), "the backup");
-    change_state(instance_.call, [&](State& all) {
-      all.backups.report.backup_fault = "it was ended, because clients were waiting for a lock of all tables";
-      all.backups.retry_s = now_s + backup_retry_max_s;
-    });
-  } else if (const InstanceState is = state_of(seen); state.report.is_due && state.report.archive_fault.empty() &&
-                                                      now_s >= state.retry_s && !seen.locked &&
-                                                      (is == InstanceState::primary || is == InstanceState::replica)) {
+  const InstanceState is = state_of(seen);
+  if (state.report.is_due && state.report.archive_fault.empty() && now_s >= state.retry_s && !seen.locked &&
+      (is == InstanceState::primary || is == InstanceState::replica) && !instance_.jobs.may_be_alive(Job::donor))
     start(Job::backup, &BackupJob::back_up);
-  }
+}
+
+/// Ends a backup that is in the way or cannot finish, whether the job or a command takes it.
+void BackupJobs::guard(const ProcessId& backup) {
+  const bool gives_way = instance_.jobs.may_be_alive(Job::donor);  // which needs the same lock
+  const bool holds_clients = boot_time() - unlocked_ > backup_lock_max;
+  if (!gives_way && !holds_clients && !has_frozen_child(backup.pid)) return;
+  const std::string why = gives_way       ? "another node needs a copy"
+                          : holds_clients ? "clients were waiting for a lock of all tables"
+                                          : "a signal has stopped one of its programs";
+  auto ended = instance_.jobs.kill(Job::backup);
+  if (ended) ended = kill_process(backup, is_suspended(backup) ? SIGKILL : SIGTERM);
+  if (!ended) return instance_.ports().warn_unless(ended, "the backup");
+  ended_ = backup;
+  unlocked_ = boot_time();
+  agents::report_event(instance_.call, "the backup was ended, because " + why, false);
+  if (gives_way) return;
+  change_state(instance_.call, [&](State& all) {
+    all.backups.report.backup_fault = "it was ended, because " + why;
+    all.backups.retry_s = boot_seconds() + (holds_clients ? backup_retry_max_s : backup_retry_min_s);
+  });
 }
 
 }  // namespace systole::mysql

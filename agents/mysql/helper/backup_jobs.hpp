@@ -15,10 +15,13 @@ class BackupJobs {
   const BackupReport& report() const { return report_; }
 
  private:
+  void guard(const ProcessId& backup);
+
   LocalInstance& instance_;
-  Interval check_{instance_.settings.backup.folder.empty() ? 24h : 1s};
-  const std::int64_t since_s_ = boot_seconds();
-  Time unlocked_ = boot_time();  // when no client waited for a lock of all tables
+  Interval check_{1s};
+  bool has_state_ = true;        // of this setting or an earlier one
+  Time unlocked_ = boot_time();  // when no backup ran, or no client waited for a lock of all tables
+  ProcessId ended_;
   BackupReport report_{.folder = instance_.settings.backup.folder};
 };
 

@@ -19,7 +19,6 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"
-#include "common/base/lock_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
@@ -116,16 +115,9 @@ class RestoreJob {
   }
 
   Result<std::string> fetch_table(const Backups& backups) {
-    const auto alone = LockFile::take("/run/systole-mysql-table.lock");  // the command does the same on its own node
-    if (!alone) return alone.error();
     const auto possible = check_table_copy(settings_, order_.table, order_.copy);
     const auto plan = possible ? plan_with(backups) : possible.error();
-    const auto copied = [&] {
-      auto side = plan ? backups.rebuild(*plan, backups.folder() + ".table", "table") : plan.error();
-      return side ? copy_table(*side, settings_, order_.table, order_.copy) : side.error();
-    }();
-    instance_.warn_unless(remove_tree(backups.folder() + ".table"), "the restore's workspace");
-    return copied;
+    return plan ? backups.fetch_table(*plan, order_.table, order_.copy) : plan.error();
   }
 
   Result<void> build(const Backups& backups, const RestorePlan& plan) {

@@ -27,11 +27,10 @@ class LoginRelay {
   /// anyway.
   static Result<LoginRelay> open(const Settings& settings, const std::string& folder,
                                  Sessions sessions = Sessions::any);
-  /// Relays one session, for a program that runs as `user` and inherits descriptor(). The socket has no name in the
+  /// Relays one session, for a program that runs as `user`. The socket has no name in the
   /// file system, so nothing is left behind. Errc::not_connected: no server of that user listens at `server`.
   static Result<LoginRelay> for_one_session(const std::string& server, const ProcessUser& user);
   const std::string& socket() const { return path_; }
-  int descriptor() const { return place_.get(); }
 
  private:
   LoginRelay(std::string path, Fd place, std::jthread accepting)

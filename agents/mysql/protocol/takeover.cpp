@@ -389,6 +389,15 @@ std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
   return all;
 }
 
+std::string restoring_node(const DatabaseFacts& facts) {
+  using enum AdminRequest::Stage;
+  for (const auto& [node, report] : facts.reports)
+    if (const auto& request = report.tasks.request;
+        request && (request->stage == closing || request->stage == replacing))
+      return node;
+  return {};
+}
+
 std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
   const auto reported = facts.reports.find(facts.record.primary);
   if (reported != facts.reports.end() && reported->second.kind == Report::Kind::down) return std::nullopt;
@@ -406,6 +415,7 @@ std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
   if (reported->second.locked)
     return Obstacle{fmt::format("writes on {} wait for a lock of all tables", primary),
                     "a backup may hold it. 'SHOW PROCESSLIST' shows the connections: KILL the one with the lock"};
+  if (!restoring_node(facts).empty()) return std::nullopt;  // it keeps clients out on purpose
   if (is_closed_to_clients(facts, primary))
     return Obstacle{fmt::format("clients can probably not connect to the database on {}", primary),
                     how_to_let_clients_in(primary)};

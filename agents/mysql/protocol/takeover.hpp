@@ -80,4 +80,7 @@ std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts);
 /// Returns why the primary cannot do its work now, although it runs; nullopt if it can.
 std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts);
 
+/// Returns the node for whose restore the servers are closed to writers, or "".
+std::string restoring_node(const DatabaseFacts& facts);
+
 }  // namespace systole::mysql

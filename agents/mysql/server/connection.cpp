@@ -469,9 +469,13 @@ Result<void> Connection::read_log(const std::string& file, std::uint64_t offset,
   return Error{files > 1 || error.number == unreadable ? Errc::not_found : Errc::io, error.what};
 }
 
+int Connection::descriptor() const {
+  return mysql_get_socket(mysql_.get());
+}
+
 /// The library closes the socket after an error, and abandon() shuts it down.
 bool Connection::is_broken() const {
-  pollfd socket{.fd = mysql_get_socket(mysql_.get()), .events = POLLRDHUP, .revents = 0};
+  pollfd socket{.fd = descriptor(), .events = POLLRDHUP, .revents = 0};
   return socket.fd < 0 || ::poll(&socket, 1, 0) > 0;
 }
 

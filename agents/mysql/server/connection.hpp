@@ -138,6 +138,7 @@ class Connection {
   std::string quoted(std::string_view text);
   /// Returns the server's id of this connection, as in SHOW PROCESSLIST.
   unsigned long thread_id() const;
+  int descriptor() const;
   /// Returns the process at the other end of a unix socket.
   Result<pid_t> server_pid() const;
   /// Returns the version from the server's greeting. The server's configuration can change it.

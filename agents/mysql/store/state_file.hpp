@@ -49,12 +49,11 @@ struct RememberedClients {
 
 /// Times are in seconds since boot.
 struct BackupState {
-  BackupReport report = {};        // its archive_fault is that of the last run
-  bool is_fault_certain = false;   // otherwise it may pass, as after a failover
-  std::int64_t archived_s = 0;     // the last successful run
-  std::int64_t retry_s = 0;        // no backup begins before
-  std::int64_t oldest_s = 0;       // the earliest moment that must be restorable, in seconds since 1970
-  std::int64_t warns_until_s = 0;  // that it no longer is
+  BackupReport report = {};       // its archive_fault is that of the last run
+  bool is_fault_certain = false;  // otherwise it may pass, as after a failover
+  std::int64_t archived_s = 0;    // the last successful run
+  std::int64_t retry_s = 0;       // no backup begins before
+  int server_pid = 0;             // no archiver runs between two servers, so a new one counts as a successful run
 };
 
 struct State {

@@ -19,6 +19,7 @@ from harness.cluster import VIP
 from harness.debian import USER_SQL, DebianPair
 from harness.mariadb import MARIADB
 from harness.programs import SOURCES, build_folder
+from harness.sql_session import Session
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -268,6 +269,35 @@ class Defects(Inspected):
         self.assertIn("demo.gone cannot be read", done.stderr)
         self.assertNotIn('"restore_s": 0', (self.backups()[1] / "manifest").read_text())
 
+    def test_a_frozen_or_blocking_backup_is_ended(self):
+        def back_up_with(tar):
+            self.pair.at("n1", "install", "-D", "/dev/stdin", "/var/slow/tar", data=f"#!/bin/sh\n{tar}\n")
+            self.pair.background("backup", "n1", "sh", "-c", f"PATH=/var/slow:$PATH systole mysql backup --to {DIR}")
+
+        def assert_ended(why):
+            self.assertEqual(self.pair.children.pop("backup").wait(PATIENCE), 1)
+            wait_until(lambda: f"backup was ended, because {why}" in " ".join(
+                self.pair.at("n1", "systole", "events").stdout.split()), PATIENCE, "the event", 0.3)
+        back_up_with("kill -STOP $$")
+        assert_ended("a signal")
+        back_up_with("exec sleep 600")
+        self.start_writers()
+        with contextlib.closing(Session(self.pair, "n1", "root", "FLUSH TABLES WITH READ LOCK")):
+            assert_ended("clients were waiting")
+        self.systole("n1", "backup", "--to", DIR)
+
+    def test_root_parses_no_log_and_no_table(self):
+        self.back_up()
+        self.sql("n1", "CREATE TABLE demo.traced (id INT PRIMARY KEY)")
+        self.pair.at("n2", "strace", "-f", "-b", "execve", "-s", "2000", "-o", "/var/log/calls", "-e",
+                     "trace=setuid,setresuid,sendto,openat", "systole", "mysql", "backup", "--to", DIR)
+
+        def callers(pattern):
+            return set(re.findall(rf"(?m)^(\d+) .*(?:{pattern})", self.pair.file("n2", "var/log/calls")))
+        for pattern in (f"{DIR}/db-n2/", "SHOW (?:SLAVE|REPLICA) STATUS", "sendto.*traced"):
+            self.assertTrue(callers(pattern), pattern)
+            self.assertLessEqual(callers(pattern), callers(r"set(?:res)?uid\([1-9]"), pattern)
+
     def test_only_complete_backups_count(self):
         self.pair.at("n2", "strace", "-f", "-b", "execve", "-o", "/dev/null", "-P", f"{DIR}/db-n2/incoming", "-e",
                      "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
@@ -417,8 +447,10 @@ class Jobs(Inspected):
 
     def test_backups_that_disappear_are_reported(self):
         self.assert_no_gap(time.time() + 1)
-        self.pair.at("n2", "mv", f"{DIR}/db-n2", f"{DIR}/gone")
-        self.await_report("n2", lambda report: "disappeared" in report["damage"] and report["proven_s"], "a warning")
+        self.pair.rig.poweroff("n2")
+        shutil.rmtree(self.pair.rig.disk("n2", f"{DIR}/db-n2"))
+        self.pair.rig.poweron("n2")
+        self.await_report("n2", lambda report: "were lost" in report["damage"] and report["proven_s"], "a warning")
         self.await_finding("backup_damaged")
 
     def test_a_killed_or_frozen_archiver_is_replaced(self):

@@ -37,6 +37,9 @@ class RestoreCase(Case):
     def events(self):
         return " ".join(self.pair.at("n2", "systole", "events", check=False).stdout.split())
 
+    def status(self):
+        return " ".join(self.pair.at("n1", "systole", "status", check=False).stdout.split())
+
     def await_stage(self, stage):
         wait_until(lambda: self.stage() == stage, PATIENCE, f"the stage {stage}", 0.02, self.events)
 
@@ -91,7 +94,11 @@ class Short(RestoreCase):
         self.systole("n2", "backup", "--to", DIR)
         self.systole("n1", "switch", "--yes")
         self.drop_table()
-        said = self.systole("n1", "restore", "--from", DIR, "--until", self.until, "--yes")
+        until = self.until
+        if not self.pair.is_mysql:  # no archiver has watched the commits
+            said = self.systole("n1", "restore", "--from", DIR, "--until", until, "--yes", code=1)
+            until = re.search(r"with --until ([-\d]+)", said)[1]
+        said = self.systole("n1", "restore", "--from", DIR, "--until", until, "--yes")
         self.await_restored("n2")
         self.assertIn("left out    GTID", said)
         self.assertIn("kept on n2 in /var/lib/mysql.systole-old", said)
@@ -144,13 +151,12 @@ class Story(Scenarios, RestoreCase):
         node, _, _, *words = self.guide("Go back to a moment")[1]
         said = self.systole(node, *words)
         self.sql("n2", "CREATE DATABASE soon_after")
-        soon = int(time.time()) + 2
+        self.sql("n2", "CREATE DATABASE later")
         self.await_restored("n2")
         node, folder = re.search(r"kept on (\S+) in (\S+)\.$", said).groups()
         self.assertTrue(self.pair.rig.disk(node, folder + "/dropped").exists())
         self.assertRegex(self.events(), f"restore by root@n2 until {self.until} is complete: .* on n1 in {folder}")
-        wait_until(lambda: time.time() > soon, 5, "the moment")
-        until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(soon))
+        until = self.gtid_before("CREATE DATABASE later")
         self.systole("n1", "restore", "--until", until, "--table", "demo.ledger", "--as", "soon_after.ledger")
         self.assertEqual(int(self.sql("n2", "SELECT COUNT(*) FROM soon_after.ledger")), len(self.rows("n2")))
         self.assertNotIn(", and from", self.systole("n2", "restore", "--list"), "the archive has a gap")
@@ -158,6 +164,33 @@ class Story(Scenarios, RestoreCase):
         first = min(max(self.pair.rig.disk("n2", DIR).glob("db-n2/timeline-*")).glob("backup-*"))
         self.systole("n2", "restore", "--from", f"{DIR}/db-n2/{first.parent.name}/{first.name}", "--table",
                      "demo.ledger", "--as", "soon_after.again")
+
+    @given("restored")
+    def test_an_archive_that_hangs_delays_it_only_briefly(self):
+        self.remove_replaced()
+        self.begin("--until", self.until)
+        self.await_stage("closing")
+        with self.archive_locked():
+            def has_decided():
+                shown.append(self.status())
+                return self.stage() != "closing"
+            shown = []
+            wait_until(has_decided, PATIENCE, "the decision", 1, self.events)
+        self.await_restored("n2")
+        self.assertIn("is closed while n2 restores it", " ".join(shown))
+        self.assertFalse([each for each in shown[:-1] if "firewall" in each])
+
+    @given("restored")
+    def test_a_stuck_archive_is_reported_and_passed_over(self):
+        def is_reported():
+            self.kill("helper")
+            time.sleep(15)
+            return "n2 does not archive" in self.status()
+        wait_until(lambda: self.pair.systole("n1", "restore", "--node", "n1")[0] == 107, PATIENCE, "its backup", 2)
+        with self.archive_locked():
+            wait_until(is_reported, PATIENCE, "the warning", 0, self.status)
+            self.assertIn(f"{DIR}/db-n1/", self.systole("n2", "restore", code=107))
+        wait_until(lambda: "does not archive" not in self.status(), PATIENCE, "the archiver", 1)
 
     @given("restored")
     def test_it_survives_a_kill_at_each_step(self):

@@ -112,10 +112,13 @@ class Tables(Case):
         words = ("restore", "--table", "shop.many", "--as", "shop.many2")
         left = "SHOW TABLES FROM systole LIKE 'restoring'; SHOW TABLES FROM shop LIKE 'many2'"
         for name, expected in (("INT", ""), ("KILL", "restoring")):
-            # The signal comes with a statement in the middle of the rows.
-            self.pair.at("n1", "strace", "-o", "/var/log/sent", "-s", "40", "-e", "trace=sendto", "-e",
-                         f"inject=sendto:signal={name}:when=150", "systole", "mysql", *words, check=False)
-            self.assertIn("INSERT systole.restoring", self.pair.file("n1", "var/log/sent"))
+            self.pair.background("copy", "n1", "strace", "-f", "-b", "execve", "-o", f"/var/log/{name}", "-e",
+                                 "trace=sendto", "-e", "inject=sendto:delay_enter=300ms:when=12+", "systole", "mysql",
+                                 *words)
+            wait_until(lambda: "INSERT systole.restoring" in (self.pair.file("n1", f"var/log/{name}") or ""), PATIENCE,
+                       "the first rows")
+            self.pair.at("n1", "sh", "-c", f"kill -{name} $(cat /run/systole-mysql-table.lock)")
+            self.pair.children.pop("copy").wait(PATIENCE)
             self.assertEqual(self.sql("n1", left), expected)
         self.systole("n1", *words)
         self.assertEqual(self.sql("n1", left), "many2")

@@ -139,6 +139,10 @@ Result<void> Connection::stream(const std::string&, Deadline,
   return Error{Errc::invalid, "backups are not simulated"};
 }
 
+int Connection::descriptor() const {
+  return -1;
+}
+
 bool Connection::is_broken() const {
   return mysql_->is_broken();
 }

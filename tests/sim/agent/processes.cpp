@@ -62,6 +62,11 @@ std::optional<ProcessId> parse_process_id(std::string_view text) {
   return ProcessId{parse_int<pid_t>(text).value()};
 }
 
+Result<void> kill_process(const ProcessId& process, int) {
+  kill_job(process.pid);
+  return {};
+}
+
 std::optional<ProcessId> find_background(const std::string& pid_file) {
   const auto text = read_file(pid_file);
   return text ? identify(parse_process_id(*text)->pid) : std::nullopt;

@@ -181,7 +181,10 @@ TEST_F(MysqlArchive, a_gap_or_another_history_begins_a_timeline) {
 }
 
 TEST_F(MysqlArchive, a_restore_stops_before_its_target) {
-  const Backup older = back_up(1, 100), newer = back_up(5, 106);
+  const Backup older = back_up(1, 100);
+  for (unsigned last = 2; last <= 5; ++last) archive_up_to(last, 100 + last);
+  const Backup newer = back_up(5, 106);
+  for (unsigned last = 6; last <= 9; ++last) archive_up_to(last, 100 + last);
   archive_up_to(9, 120);
   for (const auto& [target, backup, position] : {std::tuple{RestoreTarget{.time_s = 104}, &older, "0-1-3"},
                                                  {RestoreTarget{.time_s = 106}, &older, "0-1-5"},
@@ -206,8 +209,23 @@ TEST_F(MysqlArchive, a_transaction_has_the_time_of_its_commit) {
     EXPECT_EQ(plan({.time_s = time_s}).value().state, at(position)) << time_s;
     EXPECT_TRUE(plan({.time_s = time_s}).value().notes.empty());
   }
+}
+
+TEST_F(MysqlArchive, the_times_of_unwatched_commits_are_not_guessed) {
+  back_up(1, 50);
   archive_up_to(6, 300);
-  EXPECT_EQ(plan({.time_s = 250}).value().notes.size(), 1U) << "nobody has watched then";
+  EXPECT_EQ(plan({.time_s = 102}).value().transactions, 0U) << "none had begun";
+  EXPECT_TRUE(plan({.time_s = 104}).error().what.ends_with("with --until 0-1-4"));
+  EXPECT_TRUE(plan({.time_s = 250}).error().what.ends_with("without --until"));
+}
+
+TEST_F(MysqlArchive, a_backup_that_cannot_be_restored_has_no_span) {
+  Backup first = back_up(1, 100);
+  back_up(3, 110);
+  archive_up_to(5, 120);
+  first.restore_s = 0;
+  ASSERT_TRUE(write_manifest(first));
+  EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{111, 120}}));
 }
 
 TEST_F(MysqlArchive, a_missing_log_shortens_the_span_at_once) {
@@ -240,7 +258,7 @@ TEST_F(MysqlArchive, a_damaged_manifest_does_not_hide_the_backups) {
 TEST_F(MysqlArchive, continues_from_a_restored_database_without_a_gap) {
   back_up(1, 100);
   archive_up_to(8, 110);
-  ASSERT_TRUE(branch_timeline(plan({.time_s = 104}).value(), "restored"));
+  ASSERT_TRUE(branch_timeline(plan({.gtid = at("0-1-4")}).value(), "restored"));
   archive_up_to(9, 120);
   EXPECT_EQ(all().size(), 1U) << "the restore may still be withdrawn";
   record_ = {.primary_id = "restored", .rewinds = 1};
@@ -248,7 +266,7 @@ TEST_F(MysqlArchive, continues_from_a_restored_database_without_a_gap) {
   archive(server({LogMaker().before({{0, 1, 3}}).transaction(7, 4)}, "0-1-3,0-7-4"));
   EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{101, 130}}));
   EXPECT_EQ(plan().value().state, at("0-1-3,0-7-4"));
-  EXPECT_EQ(plan({.time_s = 108}).value().state, at("0-1-7")) << "the dropped writes stay in the archive";
+  EXPECT_EQ(plan({.gtid = at("0-1-8")}).value().state, at("0-1-7")) << "the dropped writes stay in the archive";
 }
 
 TEST_F(MysqlArchive, a_replica_completes_the_history_that_a_restore_drops) {
