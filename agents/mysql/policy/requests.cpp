@@ -277,6 +277,9 @@ class RequestSteps {
     const Report* const report = report_from(database_, node);
     if (report == nullptr) return wait(node + " does not report");
     if (std::to_string(report->pid) == request_.subject) return wait(node + " was not stopped");
+    // A server that was started by hand may never get in sync.
+    if (report->streams && report->tasks.awaits_restart && node != facts_.self && !is_upgrade())
+      return enter(Stage::waiting);
     if (!is_upgrade() && is_older(releases_, node, record_.primary)) return fail_for_series(node);
     if (is_upgrade() ? !report->release.running : !has_caught_up(node)) return wait(node + " does not replicate again");
     request_.restarted.push_back(node);

@@ -29,7 +29,7 @@ class StartedByHand(PairTest):
         self.set("stonith-enabled", "false")
         self.pair.at("n1", "systole", "mysql", "create", "--ip", f"{VIP}/24", "--yes")
         self.pair.at("n2", "systole", "mysql", "join", "--yes")
-        for nodes in (["n2"], ["n1", "n2"]):
+        for nodes in (["n2"], ["n1", "n2"]):  # the second round interrupts the request that restarts n2
             self.set("stop-all-resources", "true")
             wait_until(lambda: not any(self.servers().values()), PATIENCE, "the servers to stop")
             self.pair.at("n1", "systole", "wait", check=False)
@@ -38,7 +38,7 @@ class StartedByHand(PairTest):
                 wait_until(lambda: self.pair.sql(node, "SELECT @@report_user") == [["by-hand"]], PATIENCE, "its start")
             self.set("stop-all-resources", "false")
             wait_until(self.are_servers_own, PATIENCE, "the restarts", state=lambda: self.cluster_status()[1])
-            self.wait_for_cluster(0, "2 usable copies", PATIENCE)
+        self.wait_for_cluster(0, "2 usable copies", PATIENCE)
         self.assertIn("because the cluster has not started it", self.pair.at("n1", "systole", "events").stdout)
 
 

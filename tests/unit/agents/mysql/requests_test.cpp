@@ -90,6 +90,14 @@ TEST_F(AdminRequests, of_the_helper_survive_an_unrelated_promotion) {
   EXPECT_EQ(after_promotion("systole@n1:7", Stage::switching), Stage::failed) << "it would switch again and again";
 }
 
+TEST_F(AdminRequests, restart_a_server_again_that_was_started_by_hand_meanwhile) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::restarting));
+  for (const Stage stage : {Stage::waiting, Stage::restarting, Stage::restarting})
+    EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 pid=1", "replica 3.2 streams restart pid=5"), stage);
+  EXPECT_EQ(request.subject, "5");
+}
+
 TEST_F(AdminRequests, for_a_move_expire_without_their_command) {
   request.kind = AdminRequest::Kind::move;
   facts.objection = "";
