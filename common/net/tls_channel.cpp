@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/hmac.h>
+#include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 
@@ -20,6 +21,17 @@ namespace {
 constexpr std::size_t read_buffer_bytes = 256 << 10, callers_max = 256;
 /// New connections are accepted in small batches, so that each caller is heard before newer ones can replace it.
 constexpr int accepted_at_once = 16;
+
+constexpr std::string_view challenge_mark = "systole1";  // a response has the same beginning and size
+constexpr std::size_t challenge_bytes = challenge_mark.size() + 32;
+
+Error other_key() {
+  return {Errc::permission, "the other side has another key"};
+}
+
+Error other_protocol() {
+  return {Errc::protocol, "the other side speaks another protocol"};
+}
 
 std::vector<PresharedKey>& keys_of(SSL* ssl) {
   return *static_cast<std::vector<PresharedKey>*>(SSL_get_app_data(ssl));
@@ -69,8 +81,41 @@ Error last_error(bool in_handshake) {
   // The server sees the first reason, and sends one of the alerts, depending on the version of OpenSSL.
   if (reason == SSL_R_BINDER_DOES_NOT_VERIFY || reason == SSL_R_SSLV3_ALERT_ILLEGAL_PARAMETER ||
       reason == SSL_R_TLSV1_ALERT_DECRYPT_ERROR)
-    return {Errc::permission, "the other side has another key"};
-  return {Errc::protocol, "the other side speaks another protocol"};
+    return other_key();
+  return other_protocol();
+}
+
+std::string response_to(std::string_view challenge, const PresharedKey& key) {
+  const auto mac = PresharedKey::derive("", std::string(key.bytes.begin(), key.bytes.end()), challenge).bytes;
+  return std::string(challenge_mark) + std::string(mac.begin(), mac.end());
+}
+
+/// A new socket has room for it, and the next read shows a failure.
+void send_plain(const Fd& socket, std::string_view bytes) {
+  ::send(socket.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+}
+
+/// Appends what has arrived, up to a total of `size`.
+Result<void> read_plain(const Fd& socket, std::string& bytes, std::size_t size) {
+  std::string more(size - bytes.size(), '\0');
+  const ssize_t got = ::recv(socket.get(), more.data(), more.size(), 0);
+  if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return Error{Errc::io, "the connection was closed"};
+  bytes.append(more, 0, static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  return challenge_mark.starts_with(bytes.substr(0, challenge_mark.size())) ? Result<void>() : other_protocol();
+}
+
+Result<void> answer_challenge(const Fd& socket, const PresharedKey& key, Deadline deadline) {
+  std::string heard;  // the challenge, then the verdict
+  const auto await = [&](std::size_t size) {
+    Result<void> done;
+    while (done && heard.size() < size)
+      if (done = wait_for(socket.get(), POLLIN, deadline); done) done = read_plain(socket, heard, size);
+    return done;
+  };
+  if (auto done = await(challenge_bytes); !done) return done;
+  send_plain(socket, response_to(heard, key));
+  if (auto done = await(challenge_bytes + 1); !done) return done;
+  return heard.back() == 'y' ? Result<void>() : other_key();
 }
 
 /// Detects the loss of the peer's machine within 11 s, however long it may be silent otherwise.
@@ -128,7 +173,8 @@ TlsChannel::TlsChannel(ssl_ctx_st* context, Fd socket, Address peer, std::vector
 
 Result<TlsChannel> TlsChannel::connect(const Address& to, const PresharedKey& key, Deadline deadline) {
   auto socket = connect_to(to, deadline);
-  if (!socket) return socket.error();
+  if (const auto known = socket ? answer_challenge(*socket, key, deadline) : socket.error(); !known)
+    return known.error();
   TlsChannel channel(make_context().get(), std::move(*socket), to, {key});
   // No certificate is trusted, so that a server cannot use one instead of the key.
   SSL_set_verify(channel.session_.get(), SSL_VERIFY_PEER, nullptr);
@@ -211,9 +257,24 @@ Result<void> TlsAcceptor::admit() {
     }
     TlsChannel channel(context_.get(), std::move(socket), address_in(from.get()).value_or(Address{}), keys_);
     SSL_set_accept_state(channel.session_.get());
-    callers_.push_back({std::move(channel), Deadline::in(timeout_), POLLIN});
+    std::string challenge(challenge_bytes, '\0');
+    ensure(RAND_bytes(reinterpret_cast<unsigned char*>(challenge.data()), challenge_bytes) == 1);
+    send_plain(channel.socket_, challenge.replace(0, challenge_mark.size(), challenge_mark));
+    callers_.push_back({std::move(channel), Deadline::in(timeout_), POLLIN, challenge});
   }
   return {};
+}
+
+Result<short> TlsAcceptor::advance(Caller& caller) const {
+  if (caller.response.size() == challenge_bytes) return caller.channel.shake_hands();
+  if (const auto read = read_plain(caller.channel.socket_, caller.response, challenge_bytes); !read)
+    return read.error();
+  if (caller.response.size() < challenge_bytes) return short{POLLIN};
+  const bool has_key = std::ranges::any_of(keys_, [&](const PresharedKey& key) {
+    return CRYPTO_memcmp(response_to(caller.challenge, key).data(), caller.response.data(), challenge_bytes) == 0;
+  });
+  send_plain(caller.channel.socket_, has_key ? "y" : "n");
+  return has_key ? Result<short>(short{POLLIN}) : other_key();
 }
 
 Result<TlsChannel> TlsAcceptor::accept(Deadline deadline) {
@@ -227,7 +288,7 @@ Result<TlsChannel> TlsAcceptor::accept(Deadline deadline) {
     auto next = callers_.begin();
     for (const pollfd& each : std::span(polled).subspan(1)) {
       const auto caller = next++;
-      Result<short> events = each.revents != 0 ? caller->channel.shake_hands() : Result<short>(caller->events);
+      Result<short> events = each.revents != 0 ? advance(*caller) : Result<short>(caller->events);
       if (events && *events != 0 && caller->deadline.over())
         events = Error{Errc::timeout, "it did not show the key in time"};
       if (events && (caller->events = *events) != 0) continue;

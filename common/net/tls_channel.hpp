@@ -2,6 +2,9 @@
 // An encrypted connection between two machines that know the same key: TLS 1.3 with an external pre-shared key (RFC
 // 8446, 4.2.11). It also uses a Diffie-Hellman exchange, so a key that leaks later does not decrypt recorded traffic. A
 // process that opens such a connection ignores SIGPIPE from then on.
+//
+// Before TLS, the caller answers a random challenge with a MAC. So the listener parses nothing that a stranger sends:
+// it compares a fixed number of bytes. A TLS process without root would protect less, because it would hold the key.
 #pragma once
 
 #include <array>
@@ -88,7 +91,10 @@ class TlsAcceptor {
     TlsChannel channel;
     Deadline deadline;
     short events;  // for which the handshake waits
+    std::string challenge, response = {};
   };
+  /// Returns the same as TlsChannel::shake_hands().
+  Result<short> advance(Caller& caller) const;
   Result<void> admit();
 
   const Fd& listener_;

@@ -34,9 +34,11 @@ struct Tls : testing::Test {
     auto channel = TlsChannel::connect(to, key, soon());
     return channel && channel->send(std::as_bytes(std::span(secret)), soon());
   }
-  /// Waits until the server closes the connection.
-  static void await_end(const Fd& socket) {
-    for (char byte = 0; wait_for(socket.get(), POLLIN, soon()) && ::read(socket.get(), &byte, 1) > 0;) continue;
+  /// Waits until the server closes the connection, and returns how many bytes it has sent.
+  static std::size_t await_end(const Fd& socket) {
+    std::size_t count = 0;
+    for (char byte = 0; wait_for(socket.get(), POLLIN, soon()) && ::read(socket.get(), &byte, 1) > 0;) ++count;
+    return count;
   }
   /// Makes a call through a relay, and returns what the caller has sent.
   std::string record(const Fd& to_server) {
@@ -77,6 +79,21 @@ TEST_F(Tls, a_recording_shows_nothing_and_cannot_be_replayed) {
   EXPECT_TRUE(call(at));
   EXPECT_EQ(served.get(), secret);
   EXPECT_EQ(refused.size(), 1U);
+}
+
+TEST_F(Tls, a_stranger_does_not_reach_the_handshake) {
+  auto served = serve();
+  const std::string recording = record(connect_to(at, soon()).value());
+  ASSERT_EQ(served.get(), secret);
+  served = serve();
+  for (const std::string& sent : {recording, recording.substr(recording.find("\x16\x03\x01"))}) {
+    const Fd stranger = connect_to(at, soon()).value();
+    ASSERT_EQ(::write(stranger.get(), sent.data(), sent.size()), std::ssize(sent));
+    EXPECT_LE(await_end(stranger), 41U) << "more than a challenge and a verdict";
+  }
+  EXPECT_TRUE(call(at));
+  EXPECT_EQ(served.get(), secret);
+  EXPECT_EQ(refused, (std::vector{Errc::permission, Errc::protocol}));
 }
 
 TEST_F(Tls, a_silent_caller_is_disconnected) {
