@@ -2,6 +2,7 @@
 #include "agents/ocf/IPaddr/helper.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/capability.h>
 #include <linux/netlink.h>
 #include <poll.h>
 #include <sched.h>
@@ -12,6 +13,7 @@
 #include "agents/kit/resident.hpp"
 #include "agents/ocf/IPaddr/rtnl.hpp"
 #include "agents/ocf/IPaddr/tickler.hpp"
+#include "common/os/capabilities.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
@@ -27,6 +29,13 @@ std::string helper_file(const Place& at, std::string_view kind) {
 
 std::string helper_pid_file(const Place& at) {
   return helper_file(at, "pid");
+}
+
+Result<void> drop_rights(const Call& call, const Options& options) {
+  std::vector<int> kept{CAP_NET_RAW, CAP_NET_ADMIN};
+  if (!options.network_namespace.empty()) kept.push_back(CAP_SYS_ADMIN);       // it leaves that to call the manager
+  if (pacemaker_called(call.environment())) kept.push_back(CAP_DAC_OVERRIDE);  // for its daemons' shared memory
+  return keep_capabilities(kept, true);
 }
 
 /// The loop of the helper process. Resident makes the decisions.
@@ -183,6 +192,7 @@ Result<void> launch_helper(const Place& at, std::vector<Duration> announcements,
     // Enter the namespace again, because the parent's descriptors are closed here.
     const auto net = NetworkNamespace::enter(at.options.network_namespace);
     if (!net) return 1;
+    if (const auto dropped = drop_rights(call, at.options); !dropped) call.log().warning("{}", dropped.error().what);
     return Helper({call, at.options, *net}, announcements, begin).run();
   });
   at.net.step_in();

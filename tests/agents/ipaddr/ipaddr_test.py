@@ -200,6 +200,14 @@ class IPaddr(Case):
         wait_until(lambda: not self.runs(pid), PATIENCE, "the helper to end")
         self.assertEqual(os.listdir(f"{self.folder}/a"), [])
 
+    def test_the_helper_keeps_two_capabilities(self):
+        def status():
+            with open(f"/proc/{self.helper('a')}/status") as file:
+                return file.read()
+        self.assertEqual(self.agent("a", "start"), 0)
+        wait_until(lambda: all(f"Cap{kind}:\t{0x3000:016x}" in status() for kind in ("Prm", "Bnd")), PATIENCE,
+                   "only CAP_NET_ADMIN and CAP_NET_RAW")
+
     def test_monitor_restarts_a_missing_helper_but_probe_does_not(self):
         self.assertEqual(self.agent("a", "start"), 0)
         os.kill(self.helper("a"), signal.SIGKILL)
