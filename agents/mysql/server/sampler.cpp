@@ -254,12 +254,12 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   seen.log_closed = *closed;
   const Time now = boot_time();
   seen.longest_wait = longest_wait(now, number("wait"), number("acknowledged"));
+  const bool is_full = number("connected").value_or(0) >= number("connections_max").value_or(0);
   if (const std::uint64_t refused = number("refused").value_or(0); refused != refused_) {
-    if (refused_) refused_at_ = now;
+    if (refused_ && is_full) refused_at_ = now;  // the counter includes the port for replicas
     refused_ = refused;
   }
   // Clients that were refused may try again much later.
-  const bool is_full = number("connected").value_or(0) >= number("connections_max").value_or(0);
   if (refused_at_ && !is_full && now - *refused_at_ >= refusal_remembered) refused_at_.reset();
   seen.at_max_connections = refused_at_.has_value();
   // A writer may give up soon, and the next one waits. A backup needs the lock for a moment.

@@ -7,6 +7,7 @@ test depends on a time limit.
 usage: sessions_test.py BUILD_FOLDER [unittest's arguments]"""
 import contextlib
 import os
+import time
 import types
 import unittest
 
@@ -14,7 +15,7 @@ from harness.lossless import harm
 from harness.lossless.grounds import CrmdGrounds
 from harness.mariadb import DATABASE_SQL, MARIADB
 from harness.programs import build_folder
-from harness.sql_session import Persistent, Session
+from harness.sql_session import Persistent, Session, socket_in
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -230,6 +231,18 @@ class IntoSync(Case):
                     guests.append(self.session(self.primary, "guest", port=3307))
         self.wait_for_redundancy()
         self.assert_ended(self.primary, guests[0], "guest")
+
+    def test_a_stranger_at_the_extra_port_causes_no_alarm(self):
+        rig, refusals = self.cluster.rig, 0
+        with contextlib.ExitStack() as silent:
+            while refusals < 10:
+                channel = silent.enter_context(socket_in(rig.netns("cl")))
+                channel.settimeout(PATIENCE)
+                channel.connect((rig.address(self.primary), 3307))
+                if b"Too many" in channel.recv(200):
+                    refusals += 1
+                    time.sleep(0.3)
+                    self.assertNotRegex(self.status(), "OUT OF SERVICE|max_connections")
 
     def test_the_name_of_the_rejoins_lock_gives_no_power(self):
         before = self.copies(self.replica)
