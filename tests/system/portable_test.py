@@ -43,5 +43,16 @@ class Check(unittest.TestCase):
         self.refuses("no programs")
 
 
+class Updates(unittest.TestCase):
+    def test_only_known_and_current_libraries_pass(self):
+        for contained, complaint in (("libxml2 (= 9:9), libsodium (= 9:9)", "^$"),
+                                     ("libxml2 (= 9:9),\n libsodium (= 1.0.1-1)", "libsodium 1.0.1-1, but Debian has"),
+                                     ("other (= 1)", "does not know other"), ("", "no bundled library")):
+            done = subprocess.run([SOURCES / "system/portable", "updates", "/dev/stdin"], capture_output=True,
+                                  text=True, input=f"Package: systole\nStatic-Built-Using: {contained}\n")
+            self.assertRegex(done.stderr, complaint)
+            self.assertEqual(done.returncode, bool(done.stderr))
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)
