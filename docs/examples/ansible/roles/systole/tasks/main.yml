@@ -9,6 +9,13 @@
   when: inventory_hostname == systole_first
   register: systole_init
   changed_when: systole_init.rc == 0 and (systole_init.stdout | from_json).result == 'changed'
+  no_log: true  # because of the tokens
+  failed_when: false
+
+- name: Say why the cluster was not created
+  ansible.builtin.fail:
+    msg: "{{ systole_init.stderr | default(systole_init.msg, true) | regex_replace('systole join .*', 'systole join …') }}"
+  when: systole_init is not skipped and systole_init.rc | default(1) != 0
 
 - name: Join the cluster
   vars:
@@ -20,6 +27,13 @@
   when: inventory_hostname != systole_first and not ansible_check_mode
   register: systole_join
   changed_when: systole_join.rc == 0 and (systole_join.stdout | from_json).result == 'changed'
+  no_log: true  # because of the tokens
+  failed_when: false
+
+- name: Say why this machine has not joined
+  ansible.builtin.fail:
+    msg: "{{ systole_join.stderr | default(systole_join.msg, true) | regex_replace('systole join .*', 'systole join …') }}"
+  when: systole_join is not skipped and systole_join.rc | default(1) != 0
 
 - name: Apply the settings
   ansible.builtin.command:
