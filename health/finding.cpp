@@ -53,6 +53,7 @@ constexpr AboutKind about_kinds[] = {
     {Kind::backup_overdue, "backup_overdue", Health::problems},
     {Kind::certificate_expires, "certificate_expires", Health::problems},
     {Kind::web_failed, "web_failed", Health::problems},
+    {Kind::key_outside, "key_outside", Health::problems},
     {Kind::operation_failed, "operation_failed", Health::well},
 };
 static_assert(

@@ -58,6 +58,7 @@ enum class Kind {
   backup_overdue,
   certificate_expires,
   web_failed,
+  key_outside,
   // Only shown; it does not change the verdict.
   operation_failed,  // until it is cleaned up. Other findings say what is missing as a result
 };

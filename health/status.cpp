@@ -16,6 +16,7 @@
 #include "crmd/scheduler/scheduler.hpp"
 #include "health/database.hpp"
 #include "health/failures.hpp"
+#include "health/sent_keys.hpp"
 
 namespace systole::health {
 namespace {
@@ -537,6 +538,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
       view.backups.push_back(*backups);
   judge_certificates(situation, findings);
   judge_mode(situation, findings);
+  judge_sent_keys(situation.configuration, situation.now_s, findings);
   for (const auto& [node, value] : situation.web)
     if (!parse_int<std::int64_t>(value))
       findings.add({Kind::web_failed, node, "", fmt::format("the web page cannot start on {}: {}", node, value)});

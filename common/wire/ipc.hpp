@@ -177,7 +177,9 @@ struct EditSettings {
   bool is_witness = false;
   std::uint32_t added_id = 0;  // a member that would choose another one has another list of nodes
   std::string removed = {};    // if this is `member` itself, its daemon sets the file aside and ends
-  std::string keys = {};       // the text of a key file, whose keys replace the member's
+  /// The text of a key file, whose keys replace the member's. It is sent in a box (key_transport.hpp), for the public
+  /// key with which the member answers a dry run.
+  std::string keys = {};
   /// Only stores these bytes as this node's request; "" removes it. They may contain keys, and never leave the node.
   std::optional<std::string> request = {};
   template <class Archive>

@@ -13,6 +13,7 @@
 #include <set>
 #include <string>
 
+#include "common/config/key_transport.hpp"
 #include "common/log/log.hpp"
 #include "crmd/controller/core.hpp"
 #include "crmd/io/agents.hpp"
@@ -105,6 +106,7 @@ class Daemon {
 
   Options options_;
   Setting setting_;
+  const config::KeyReceiver key_receiver_;
   Memory memory_;
   Log& log_;
   boost::asio::io_context context_{1};  // run by one thread

@@ -77,37 +77,42 @@ void Daemon::perform(const controller::ApplySettings& effect) {
     put(controller::SettingsApplied{asker, client, reply});
   };
   if (effect.edit.request) return store_request(*effect.edit.request, answer);
-  worker_.run([this, answer, edit = effect.edit, running = setting_]() -> io::Worker::AtHome {
-    const auto says = [&](int code, std::string text) -> io::Worker::AtHome {
-      return [answer, code, text] { answer({code, text, {}, {}}); };
-    };
-    const auto failed = [&](const Error& error) { return says(exit_code::configuration, error.what); };
-    if (edit.asks_for_turn) {
-      const auto busy = config::is_locked(config::change_lock_in(options_.run_directory));
-      if (!busy) return failed(busy.error());
-      if (*busy) return says(exit_code::exists, "another command is changing the settings there");
-      return says(may_have_request(options_.config) ? exit_code::needs_force : exit_code::ok, "");
-    }
-    if (edit.removed == running.conf.nodes[running.self].name) {
-      if (edit.dry_run) return says(exit_code::needs_force, "");
-      if (const auto done = set_settings_aside(options_.config); !done) return failed(done.error());
-      return [this, answer] {
-        answer({exit_code::needs_force, "", {}, {}});
-        if (!leaving_) signalled(SIGTERM);
-      };
-    }
-    const auto before = SettingsFiles::read(options_.config);
-    const auto after = before ? before->edited(edit) : before;
-    if (!after) return failed(after.error());
-    if (*after == *before && after->are_in_force(running)) return says(exit_code::ok, "");
-    if (edit.dry_run) return says(exit_code::needs_force, "");
-    if (const auto written = after->write(); !written) return failed(written.error());
-    const auto wanted = read_again(options_);
-    const auto fit = wanted ? try_successor(options_.command_line) : Error{Errc::invalid, wanted.error().what};
-    if (fit) return [this, answer, before = *before, wanted = *wanted] { put_into_force(before, wanted, answer); };
-    const auto restored = before->write();
-    return failed(restored ? fit.error() : restored.error());
-  });
+  ipc::EditSettings edit = effect.edit;
+  const auto keys = edit.keys.empty() ? edit.keys : key_receiver_.open(edit.keys);
+  if (!keys) return answer({exit_code::not_connected, "the keys were not sealed for this process"});
+  edit.keys = *keys;
+  worker_.run(
+      [this, answer, edit, public_key = key_receiver_.public_key(), running = setting_]() -> io::Worker::AtHome {
+        const auto says = [&](int code, std::string text) -> io::Worker::AtHome {
+          return [answer, code, text] { answer({code, text, {}, {}}); };
+        };
+        const auto failed = [&](const Error& error) { return says(exit_code::configuration, error.what); };
+        if (edit.asks_for_turn) {
+          const auto busy = config::is_locked(config::change_lock_in(options_.run_directory));
+          if (!busy) return failed(busy.error());
+          if (*busy) return says(exit_code::exists, "another command is changing the settings there");
+          return says(may_have_request(options_.config) ? exit_code::needs_force : exit_code::ok, "");
+        }
+        if (edit.removed == running.conf.nodes[running.self].name) {
+          if (edit.dry_run) return says(exit_code::needs_force, "");
+          if (const auto done = set_settings_aside(options_.config); !done) return failed(done.error());
+          return [this, answer] {
+            answer({exit_code::needs_force, "", {}, {}});
+            if (!leaving_) signalled(SIGTERM);
+          };
+        }
+        const auto before = SettingsFiles::read(options_.config);
+        const auto after = before ? before->edited(edit) : before;
+        if (!after) return failed(after.error());
+        if (*after == *before && after->are_in_force(running)) return says(exit_code::ok, public_key);
+        if (edit.dry_run) return says(exit_code::needs_force, public_key);
+        if (const auto written = after->write(); !written) return failed(written.error());
+        const auto wanted = read_again(options_);
+        const auto fit = wanted ? try_successor(options_.command_line) : Error{Errc::invalid, wanted.error().what};
+        if (fit) return [this, answer, before = *before, wanted = *wanted] { put_into_force(before, wanted, answer); };
+        const auto restored = before->write();
+        return failed(restored ? fit.error() : restored.error());
+      });
 }
 
 void Daemon::store_request(const std::string& bytes, const Answer& answer) {

@@ -10,6 +10,7 @@
 #include "common/config/change_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "health/sent_keys.hpp"
 #include "tools/cluster/config_command.hpp"
 #include "tools/cluster/founding.hpp"
 #include "tools/cluster/members.hpp"
@@ -73,9 +74,7 @@ class LiveSettings final : public SettingsPort {
   }
 
   Result<void> renew_proof() override {
-    const auto reply = daemon_.ask(wire::ipc::ChangeCib{{.kind = cib::ChangeKind::bump, .client = "systole"}});
-    if (!reply) return reply.error();
-    return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+    return members.change_cib({.kind = cib::ChangeKind::bump, .client = "systole"});
   }
 
   Result<void> renew_password(const std::string& database) override {
@@ -162,6 +161,8 @@ int rotate_key(SocketLink& daemon, const Console& console) {
   if (!request) return fail(console, request.error());
   if (const auto done = cluster.file_and_carry_out(*request); !done) return fail(console, done.error());
   console.out("All members use a new key.\n");
+  if (const auto removed = cluster.members.change_cib(health::sent_keys_removal("")); !removed)
+    console.err("The status may still warn of machines that have the old one: " + removed.error().what + "\n");
   if (request->databases.empty())
     console.out(
         "If a database's replication password was derived from the old one, run 'systole mysql password --yes'.\n");

@@ -8,6 +8,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/config/change_lock.hpp"
+#include "common/config/key_transport.hpp"
 #include "common/os/clock.hpp"
 #include "services/control/commands.hpp"
 
@@ -48,6 +49,20 @@ std::string obstacle_to_removal(const health::StatusView& view, const ipc::NodeI
   return {};
 }
 
+bool is_accepted(const ipc::Reply& reply) {
+  return reply.exit_code == exit_code::ok || reply.exit_code == exit_code::needs_force;
+}
+
+Result<ipc::Reply> send_keys(SocketLink& daemon, ipc::EditSettings edit) {
+  const auto receiver = daemon.ask(ipc::EditSettings{.member = edit.member, .dry_run = true});
+  if (!receiver || !is_accepted(*receiver)) return receiver;
+  const auto box = config::seal_keys(edit.keys, receiver->text);
+  if (!box)
+    return Error{Errc::refused, edit.member + " cannot receive a key: install the same version of Systole there"};
+  edit.keys = *box;
+  return daemon.ask(edit);
+}
+
 }  // namespace
 
 Result<ipc::ClusterInfo> Members::cluster() {
@@ -78,11 +93,16 @@ void Members::await_probes() const {
     console_.err("  - the change is made, but the cluster has not settled yet: see 'systole status'\n");
 }
 
-Result<bool> Members::is_in_force(ipc::EditSettings edit) {
-  const auto reply = daemon_.ask(edit);
+Result<void> Members::change_cib(const cib::Change& change) {
+  const auto reply = daemon_.ask(ipc::ChangeCib{change});
   if (!reply) return reply.error();
-  if (reply->exit_code == exit_code::ok || reply->exit_code == exit_code::needs_force)
-    return reply->exit_code == exit_code::ok;
+  return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+}
+
+Result<bool> Members::is_in_force(ipc::EditSettings edit) {
+  const auto reply = edit.keys.empty() ? daemon_.ask(edit) : send_keys(daemon_, edit);
+  if (!reply) return reply.error();
+  if (is_accepted(*reply)) return reply->exit_code == exit_code::ok;
   return Error{reply->exit_code == exit_code::not_connected ? Errc::not_connected : Errc::refused,
                fmt::format("{}: {}", edit.member, reply->text)};
 }

@@ -33,6 +33,8 @@ class Members {
   Result<bool> apply(wire::ipc::EditSettings edit);
   Result<bool> remove(const std::string& name);
 
+  Result<void> change_cib(const cib::Change& change);
+
   Result<std::vector<MemberSample>> sample(const SettingsStage& stage);
   /// Sends the edit once. Errc::refused: the member has refused it.
   Result<bool> is_in_force(wire::ipc::EditSettings edit);

@@ -29,14 +29,15 @@
 #include "common/os/launch.hpp"
 #include "common/os/process.hpp"
 #include "common/os/staged_files.hpp"
+#include "health/sent_keys.hpp"
 #include "services/control/commands.hpp"
 #include "tools/cluster/members.hpp"
 
 namespace systole::tools {
 namespace {
 
-/// The first line is the secret. A further line "node NAME" or "witness NAME" says who has begun to use it, and may try
-/// again. Once that one has joined, the name is `spent`.
+/// The first line is the secret. A further line "node NAME@IP" or "witness NAME@IP" says who has begun to use it, and
+/// may try again. Once that one has joined, the name is `spent`.
 /// On a witness that has come too early, the file has its token.
 constexpr const char* invitation_file = "/etc/systole/invitation";
 constexpr std::int64_t invitation_lasts_s = 3600;
@@ -188,7 +189,7 @@ class Reception {
     const auto admitted = application ? admit(*application) : application.error();
     if (!admitted) static_cast<void>(guest_.send(invite::Refused{admitted.error().what}));
     if (application && !(admitted && !*admitted))
-      console_.err(without_controls(fmt::format("{} at {}: {}", application->name, to_text(guest_.channel().peer().ip),
+      console_.err(without_controls(fmt::format("{} at {}: {}", application->name, peer_,
                                                 admitted ? "admitted" : admitted.error().what)) +
                    "\n");
   }
@@ -207,14 +208,31 @@ class Reception {
     const auto grown =
         config::with_node(own->conf_text, {edit.added, edit.addresses, edit.is_witness}, options_.paths.config);
     if (!grown) return grown.error();
-    if (const auto noted = note(edit, edit.added); !noted) return noted.error();  // before it gets a key
+    const bool is_first = invitation_.guest(edit.is_witness ? "witness" : "node").empty();
+    if (const auto noted = note(edit, caller(edit.added)); !noted) return noted.error();  // before it gets a key
     edit.added_id = grown->id.value;
     if (const auto possible = files_only ? true : members_.is_needed(edit); !possible) return possible.error();
-    if (const auto ready =
-            guest_.ask<invite::Prepared>(invite::Offer{own->here().name, grown->text, own->keys, own->first_cib});
-        !ready)
-      return ready.error();
-    return files_only ? add_to_own_file(*own, edit, *grown) : add_to_cluster(*own, edit);
+    const auto ready =
+        guest_.ask<invite::Prepared>(invite::Offer{own->here().name, grown->text, own->keys, own->first_cib});
+    const auto added = !ready       ? ready.error()
+                       : files_only ? add_to_own_file(*own, edit, *grown)
+                                    : add_to_cluster(*own, edit);
+    if (!added || (!*added && is_first)) record_sent_key(edit.added, added ? invitation_lasts_s : 0);
+    return added;
+  }
+
+  std::string caller(const std::string& name) const { return name + "@" + peer_; }
+
+  /// Has the status warn of this guest after `grace_s`, unless it is listed as a member.
+  void record_sent_key(const std::string& name, std::int64_t grace_s) {
+    const auto own = read_own_cluster(options_);
+    if (own && std::ranges::any_of(own->conf.nodes, [&](const auto& node) { return has(node.addresses, peer_); }))
+      return;
+    // The administrator watches `systole invite`, for which no daemon has to run.
+    if (invitation_.files_only ||
+        !members_.change_cib(health::sent_key_entry(name, peer_, std::time(nullptr) + grace_s)))
+      console_.err(fmt::format(
+          "{} has received a key, but has not joined. If that machine is not yours, change the key.\n", peer_));
   }
 
   Result<bool> add_to_own_file(const OwnCluster& own, const wire::ipc::EditSettings& edit, const config::Grown& grown) {
@@ -281,6 +299,7 @@ class Reception {
     if (const auto open = test_firewalls(own, {.id = {}, .name = edit.added, .addresses = edit.addresses}, knocked);
         !open)
       return open.error();
+    if (!knocked.is_too_early) static_cast<void>(members_.change_cib(health::sent_keys_removal(peer_)));
     if (const auto known = knocked.is_too_early ? Result<void>() : introduce(edit); !known) return known.error();
     if (const auto noted = knocked.is_too_early ? Result<void>() : note(edit, spent); !noted) return noted.error();
     if (const auto sent = guest_.send(invite::Committed{}); !sent) return sent.error();
@@ -315,8 +334,9 @@ class Reception {
     if (!options_.again.empty() && guest.name != options_.again)
       return refused(fmt::format("this invitation is only for node '{}', not for '{}'", options_.again, guest.name));
     const std::string earlier = invitation_.guest(guest.is_witness ? "witness" : "node");
-    if (!earlier.empty() && (earlier != guest.name || earlier == spent))
-      return refused("this token has been used: run 'systole node add' or 'systole invite' for a new one");
+    if (!earlier.empty() && earlier != caller(guest.name))
+      return refused(fmt::format("this token has been used{}: run 'systole node add' or 'systole invite' for a new one",
+                                 earlier == spent ? "" : " by " + earlier));
     return {};
   }
 
@@ -362,6 +382,7 @@ class Reception {
   InviteOptions options_;
   OpenInvitation& invitation_;
   invite::Conversation guest_;
+  const std::string peer_ = to_text(guest_.channel().peer().ip);
   SocketLink daemon_;
   Members members_;
 };

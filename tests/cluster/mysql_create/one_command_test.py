@@ -30,6 +30,7 @@ CREDENTIALS = "etc/systole/mysql-db.cnf"
 MEMBERS = ("n1", "n2", "n3")
 INIT = ("init", "--database", f"{VIP}/24", "--deadtime", "5000")  # the nodes must not lose each other on a busy machine
 AGENTS = "/usr/lib/ocf/resource.d/heartbeat"
+WALL = "table inet wall { chain in { type filter hook input priority 0; udp dport 5407 drop; }; }\n"
 MOODY = """#!/bin/sh
 case $1 in
   meta-data) echo '<resource-agent name="Moody"><parameters><parameter name="check"/></parameters></resource-agent>' ;;
@@ -150,19 +151,21 @@ class Story(Case):
     def test_a_closed_port_is_named_before_anything_changes(self):
         before = self.pair.file("n1", CONF)
         for closed in ("n1", "n3"):
-            self.pair.at(closed, "nft", "-f", "-", data="table inet wall { chain in { type filter hook input "
-                                                        "priority 0; udp dport 5407 drop; }; }\n")
+            self.pair.at(closed, "nft", "-f", "-", data=WALL)
             said = self.systole("n3", "join", "--witness", self.witness, code=1)
             self.assertIn(f"open UDP port 5407 in the firewall of {closed}", said)
             self.pair.at(closed, "nft", "delete", "table", "inet", "wall")
         self.assertEqual(self.pair.file("n1", CONF), before)
         self.assertIsNone(self.pair.file("n3", KEY))
+        self.until_status("n3 at 10.77.0.3 has received a key")
 
     @given("one node", leaves="a pair and a witness")
     def test_the_witness_may_come_first(self):
         self.assertEqual(self.result("n3", "join", "--witness", self.witness), "changed")
         self.assertNotIn("n3", self.pair.file("n1", CONF), "the only node must not depend on a witness")
-        self.assertIn("has been used", self.systole("n4", "join", "--witness", self.witness, code=1))
+        for name in ("n4", "n3"):
+            said = self.systole("n4", "join", "--witness", "--name", name, self.witness, code=1)
+            self.assertIn("has been used by n3@10.77.0.3", said)
         said = self.systole("n2", "join", "-", data=self.node)
         for fact in ("Mode witness", VIP, "systole alert add", "systole web enable"):
             self.assertIn(fact, said)
@@ -247,7 +250,11 @@ class Story(Case):
     @given("a pair and a witness", leaves="a new key")
     def test_the_key_is_replaced(self):
         before = {node: self.pair.file(node, KEY).split()[-1] for node in ("n1", "n2", "n3")}
-        self.systole("n1", "node", "add")
+        token, _ = self.tokens("n1", "node", "add")
+        self.pair.at("n4", "nft", "-f", "-", data=WALL)
+        self.assertIn("open UDP port", self.systole("n4", "join", token, code=1))
+        self.pair.at("n4", "nft", "delete", "table", "inet", "wall")
+        self.until_status("n4 at 10.77.0.4 has received a key")
         self.systole("n2", "keygen", "--rotate")
         wait_until(lambda: self.pair.file("n1", INVITATION) is None, PATIENCE, "the invitation to end")
         for node, old in before.items():

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which key files are accepted, and the messages for the others.
 #include "common/config/key_file.hpp"
+#include "common/config/key_transport.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -98,6 +99,17 @@ TEST(Keys, a_new_key_is_appended_after_the_sealing_key) {
     EXPECT_EQ(with_added_key(*text, fresh, "k").error().code, Errc::exists);
   }
   EXPECT_EQ(with_added_key("# mine\n" + std::string(64, 'a'), fresh, "k")->rfind("# mine\n", 0), 0u);
+}
+
+TEST(Keys, only_their_receiver_opens_sealed_keys) {
+  const KeyReceiver receiver, other;
+  const std::string keys = first_key_text(Key{}), box = seal_keys(keys, receiver.public_key()).value();
+  EXPECT_EQ(receiver.open(box), keys);
+  EXPECT_FALSE(other.open(box));
+  for (const std::string& invalid : {keys, box.substr(2), box + "0", std::string(64, '0'), std::string()}) {
+    EXPECT_FALSE(receiver.open(invalid));
+    EXPECT_FALSE(seal_keys(keys, invalid));
+  }
 }
 
 TEST(Keys, there_is_a_limit_to_how_many_may_be_added) {
