@@ -33,8 +33,8 @@ std::string helper_pid_file(const Place& at) {
 
 Result<void> drop_rights(const Call& call, const Options& options) {
   std::vector<int> kept{CAP_NET_RAW, CAP_NET_ADMIN};
-  if (!options.network_namespace.empty()) kept.push_back(CAP_SYS_ADMIN);       // it leaves that to call the manager
-  if (pacemaker_called(call.environment())) kept.push_back(CAP_DAC_OVERRIDE);  // for its daemons' shared memory
+  if (!options.network_namespace.empty()) kept.push_back(CAP_SYS_ADMIN);          // it leaves that to call the manager
+  if (!manager_of(call.environment()).empty()) kept.push_back(CAP_DAC_OVERRIDE);  // its sockets belong to hacluster
   return keep_capabilities(kept, true);
 }
 
