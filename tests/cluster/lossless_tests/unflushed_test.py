@@ -19,6 +19,8 @@ BUILD = build_folder()
 PATIENCE = 180
 EXT4_IOC_SHUTDOWN, WITHOUT_FLUSHING_THE_JOURNAL = 0x8004587D, 2
 LOCK = "(echo 'LOCK TABLES demo.ledger READ;'; exec sleep 600) | mariadb --no-defaults -S /run/mysqld/mysqld.sock -n"
+DIAGNOSIS = """systole mysql status; ls -l /var/lib/mysql/*relay*; mariadb --no-defaults -S /run/mysqld/mysqld.sock \\
+    -Ee 'SHOW PROCESSLIST; SHOW REPLICA STATUS; XA RECOVER; SELECT * FROM information_schema.INNODB_TRX'"""
 
 
 class OnMariadb(unittest.TestCase):
@@ -64,7 +66,7 @@ class OnMariadb(unittest.TestCase):
         self.pair.end_children("writers", seconds=PATIENCE)
         self.pair.rig.poweron(self.replica)
         wait_until(self.pair.primary, PATIENCE, "the replica to take over", 0.2,
-                   lambda: logs + self.pair.at(self.replica, "systole", "mysql", "status", check=False).stdout)
+                   lambda: logs + self.pair.at(self.replica, "sh", "-c", DIAGNOSIS, check=False).stdout)
         return self.pair.verify(nodes=[self.replica])[self.replica]["lost"]
 
     def proxy(self):
