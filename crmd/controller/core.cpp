@@ -121,7 +121,6 @@ struct Core::Impl {
   void record_reexec(Now now, const std::string& node) {
     record(now, wire::entry_of({.kind = "reexec", .subject = node}, node));
   }
-  bool takes_announcement(Now now, NodeId from, const Message& message);
   bool record_for_agent(Now now, std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void record_news(Now now, bool warns, std::string text, std::string resource = {});
   void write_chronicle(Now now, std::uint64_t client, wire::ChronicleEntry entry);
@@ -317,8 +316,6 @@ bool Core::Impl::run(Now now, Machine& machine, typename Machine::Event event) {
       [&](Resign&) { resign(); },
       [&](ReplaceProcess& replace) {
         take(runner.end_watches());
-        for (const NodeId peer : members.up())
-          if (peer != config.membership.self) send(peer, Restarting{0});
         out.push_back(replace);
       },
       [&](auto& for_the_shell) { out.push_back(std::move(for_the_shell)); },
@@ -362,7 +359,7 @@ void Core::Impl::be_expelled(Now now, NodeId from, const Expelled& expelled) {
 }
 
 void Core::Impl::handle(Now now, NodeId from, const Message& message) {
-  if (takes_announcement(now, from, message) || !witnesses.may_say(from, message)) return;
+  if (!witnesses.may_say(from, message)) return;
   std::visit(Overloaded{
                  [&](const JoinOffer& wanted) {
                    if (!from_leader(from, wanted.term)) return;
@@ -397,7 +394,8 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                  },
                  [&](const Expelled& expelled) { be_expelled(now, from, expelled); },
                  [&](const Restarting& wish) {
-                   members.set_restarting(now, from);
+                   restart_announced[from] = now.at;
+                   if (!is_witness(from)) members.set_restarting(now, from);
                    send(from, RestartAgreed{wish.number, members.term()});
                  },
                  [&](const RestartAgreed& promise) {
@@ -814,14 +812,6 @@ void Core::Impl::get_attribute(std::uint64_t client, const wire::ipc::QueryAttri
 }
 
 // ---------------------------------------------------------------- the chronicle
-
-/// Notes that a peer is about to re-exec, and returns whether the message says no more than that. Number 0 asks for
-/// nothing and only changes how the restart is recorded, so a witness may send it, too.
-bool Core::Impl::takes_announcement(Now now, NodeId from, const Message& message) {
-  const auto* const wish = std::get_if<Restarting>(&message);
-  if (wish != nullptr) restart_announced[from] = now.at;
-  return wish != nullptr && wish->number == 0;
-}
 
 void Core::Impl::record_lost(Now now, const membership::PeerLost& lost) {
   last_heard[lost.peer] = lost.heard;

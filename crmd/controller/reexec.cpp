@@ -67,12 +67,13 @@ void Reexec::on(Now now, const Check& node) {
 }
 
 /// This node's resources need a lease until the new process has its own. Members that do not answer may run a version
-/// that cannot promise it; a long lease suffices without them.
+/// that cannot promise it; a long lease suffices without them. A node without resources asks, too: if a member has just
+/// failed, the leases of the others are about to depend on this daemon.
 bool Reexec::all_agreed(Now now, const Check& node) {
   const bool without_them =
       config_.lease >= unagreed_lease_min && unanswered_since_ &&
       now.at - *unanswered_since_ >= successor_timeout + config_.deadtime + config_.takeover_delay;
-  if (!node.has_active_resources || without_them) return true;
+  if (without_them) return true;
   if (!asked_ || now.at >= *asked_ + config_.deadtime / 2) {
     asked_ = now.at;
     missing_ = node.up;
@@ -81,7 +82,7 @@ bool Reexec::all_agreed(Now now, const Check& node) {
     ++number_;
     for (const NodeId peer : missing_) out_.send(peer, Restarting{number_});
   }
-  if (missing_.empty()) out_.add(ExtendLease{*asked_});
+  if (missing_.empty() && node.has_active_resources) out_.add(ExtendLease{*asked_});
   return missing_.empty();
 }
 

@@ -63,6 +63,7 @@ bool WitnessRules::may_say(NodeId from, const Message& message) const {
                         [](const Forward&) { return true; },  // refusal_of() refuses changes with a reason
                         [](const SettingsAnswered&) { return true; },
                         [](const KnownMarks&) { return true; },  // each needs a node's proof
+                        [](const Restarting&) { return true; },  // it gets an answer, but no promise
                         [](const RestartAgreed&) { return true; },
                         [](const replica::Message&) { return true; },
                         [](const auto&) { return false; },

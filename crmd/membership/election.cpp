@@ -521,7 +521,7 @@ bool Election::quorate() const {
 }
 
 bool Election::followed_in_term() const {
-  return served_.number == vote_.number && served_.node && served_.node != self_;
+  return served_.number == vote_.number && has_followed();
 }
 
 bool Election::has_ballot(NodeId peer) const {

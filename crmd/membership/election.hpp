@@ -71,6 +71,9 @@ class Election {
   Term term() const { return {vote_.number, leader_}; }
   wire::Role role() const;
   bool quorate() const;
+  bool is_witness() const { return witness_; }
+  /// Returns true if the last leader of this daemon, in whatever term, is another node.
+  bool has_followed() const { return served_.node && served_.node != self_; }
   /// Returns true if this node follows another one in this term, or did so earlier.
   bool followed_in_term() const;
   /// Returns true if the store was damaged and no leader's document has come since.

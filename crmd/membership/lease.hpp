@@ -19,7 +19,8 @@
 // resources. So a follower whose leader is silent deserts it (see Desertion): it says so, no longer confirms it, and
 // its echoes renew the leases of other deserters, if more than half of the nodes have deserted.
 //
-// A node without a leader, such as one that has just started, joins the deserters of its term at once.
+// A node without a leader, such as one that has just started, joins the deserters of its term at once. A follower whose
+// new term finds no leader deserts that term, whoever may still win it.
 //
 // This is safe. A leader acts on the loss of a node only after more than half of the nodes have confirmed it since. One
 // of them was also among the deserters that granted a lease, and it confirms the leader only before it deserts or after

@@ -422,6 +422,7 @@ void Membership::Impl::announce(Time now) {
     reported_term = term;
     if (term.node == config.self) {
       lease.led();
+      deserted_term = 0;
       led_since = now;
       for (Peer& peer : peers)  // a voter's promise may be newer than ours
         if (election.awaited().contains(peer.id)) peer.restarting_until = now + 2 * lost_after;
@@ -675,7 +676,7 @@ void Membership::Impl::echoed(Time now, Peer& peer, const wire::Packet& packet) 
     lease.granted(sent);
   else if (packet.term == term && term.node == config.self)
     lease.follower_heard(peer.id, sent, !packet.deserts && !may_have_deserted(*peer.session, sent));
-  else if (packet.term.number == term.number && packet.deserts && deserted() && election.followed_in_term())
+  else if (packet.term.number == term.number && packet.deserts && deserted() && election.has_followed())
     lease.deserter_heard(peer.id, sent);
   else if (packet.term == term && term.node == peer.id && packet.role == wire::Role::leader && grants)
     lease.granted(sent);
@@ -718,7 +719,11 @@ Time Membership::Impl::desert_at() const {
   const bool is_needed = is_needed_by_a_deserter();
   // A node with a blank store may have voted in a later term.
   if (!leader && is_needed && !election.blank_nodes().contains(config.self)) return Time::min();
-  if (!election.followed_in_term()) return never;
+  // An election does not end. Deserters delay the takeovers of its winner, so this waits for the last moment.
+  if (!election.followed_in_term())
+    return election.has_followed() && !election.is_witness() && lease.until() > beat_at
+               ? lease.until() - desertion->margin
+               : never;
   const auto peer = std::ranges::find(peers, leader, &Peer::id);
   const Time until = peer != peers.end() && peer->session ? peer->session->echoed + config.lease : lease.until();
   return std::clamp(is_needed ? Time::min() : until - desertion->margin, leader_heard_at + desertion->earliest,
@@ -742,7 +747,7 @@ bool Membership::Impl::hopes_for_echo(const Peer& peer) const {
   if (!peer.session) return false;
   const NodeId leader = election.term().node;
   if (config.mode != Mode::majority) return config.mode == Mode::ping;
-  return leader == config.self || leader == peer.id || (deserted() && election.followed_in_term());
+  return leader == config.self || leader == peer.id || (deserted() && election.has_followed());
 }
 
 /// Returns when to ask for an echo. It normally comes with the peer's next heartbeat, at most two keepalives after our
