@@ -309,7 +309,8 @@ void World::check_redundancy() {
     count("samples: the status promises a takeover");
     const Node& replica = node(other);
     harm_ends = std::max({harm_ends, node(n).harm_ends, replica.harm_ends});
-    if (parse_int<int>(cluster_.attribute(n, score_attribute)[replica.name]).value_or(0) <= 0)
+    const std::string score = cluster_.attribute(n, score_attribute)[replica.name];
+    if (score != "INFINITY" && parse_int<int>(score).value_or(0) <= 0)
       untrue = replica.name + " has no promotion score";
     if (plan_.durability == mysql::Durability::lossless && !replica.server.flushes)
       untrue = replica.name + " would lose what it has received if its power failed";
