@@ -10,25 +10,26 @@ namespace {
 
 constexpr std::string_view sent_key_prefix = "systole-key-sent-";
 
-std::string sent_key_id(const std::string& address) {
-  return safe_id(std::string(sent_key_prefix) + address);
+std::string sent_key_id(const KeyRecipient& guest) {
+  return safe_id(
+      fmt::format("{}{}-{}-{}", sent_key_prefix, guest.address, guest.is_witness ? "witness" : "node", guest.name));
 }
 
 }  // namespace
 
-cib::Change sent_key_entry(const std::string& name, const std::string& address, std::int64_t due_s) {
+cib::Change sent_key_entry(const KeyRecipient& guest, std::int64_t due_s) {
   return {.scope = "crm_config",
           .xml = fmt::format(R"(<crm_config><cluster_property_set id="{0}"><nvpair id="{0}-to" name="{0}" )"
                              R"(value="{1} {2} {3}"/></cluster_property_set></crm_config>)",
-                             sent_key_id(address), due_s, escape_xml(name), escape_xml(address)),
+                             sent_key_id(guest), due_s, escape_xml(guest.name), escape_xml(guest.address)),
           .allow_create = true,
           .client = "systole"};
 }
 
-cib::Change sent_keys_removal(const std::string& address) {
+cib::Change sent_keys_removal(const std::optional<KeyRecipient>& guest) {
   return {.kind = cib::ChangeKind::erase,
-          .xpath = address.empty() ? fmt::format("//cluster_property_set[starts-with(@id, '{}')]", sent_key_prefix)
-                                   : fmt::format("//cluster_property_set[@id='{}']", sent_key_id(address)),
+          .xpath = !guest ? fmt::format("//cluster_property_set[starts-with(@id, '{}')]", sent_key_prefix)
+                          : fmt::format("//cluster_property_set[@id='{}']", sent_key_id(*guest)),
           .force = true,
           .all_matches = true,
           .client = "systole"};

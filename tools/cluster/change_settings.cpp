@@ -178,7 +178,7 @@ int rotate_key(SocketLink& daemon, const Console& console) {
   if (!request) return fail(console, request.error());
   if (const auto done = cluster.file_and_carry_out(*request); !done) return fail(console, done.error());
   console.out("All members use a new key.\n");
-  if (const auto removed = change_cib(daemon, health::sent_keys_removal("")); !removed)
+  if (const auto removed = change_cib(daemon, health::sent_keys_removal({})); !removed)
     console.err("The status may still warn of machines that have the old one: " + removed.error().what + "\n");
   if (request->databases.empty())
     console.out(

@@ -216,37 +216,42 @@ class Reception {
     // In this order, so that neither a crash nor a second attempt lets the key leave without a trace.
     const bool is_first = invitation_.guest(edit.is_witness ? "witness" : "node").empty();
     const std::int64_t grace_s = edit.is_witness && own->conf.nodes.size() == 1 ? invitation_lasts_s : join_lasts_s;
-    if (const auto kept = is_first ? record_sent_key(edit.added, grace_s) : Result<void>(); !kept) return kept.error();
+    if (const auto kept = is_first ? record_sent_key(edit, grace_s) : Result<void>(); !kept) return kept.error();
     if (const auto noted = note(edit, caller(edit.added)); !noted) return noted.error();
     const auto ready =
         guest_.ask<invite::Prepared>(invite::Offer{own->here().name, grown->text, own->keys, own->first_cib});
     const auto added = !ready       ? ready.error()
                        : files_only ? add_to_own_file(*own, edit, *grown)
                                     : add_to_cluster(*own, edit);
-    if (!added) report_failed_guest(edit.added);
+    if (!added) report_failed_guest(edit);
     return added;
   }
 
   std::string caller(const std::string& name) const { return name + "@" + peer_; }
+  health::KeyRecipient recipient(const wire::ipc::EditSettings& edit) const {
+    return {edit.added, peer_, edit.is_witness};
+  }
 
   /// Has the status warn of this guest after `grace_s`. The administrator watches `systole invite`, for which no daemon
   /// has to run.
-  Result<void> record_sent_key(const std::string& name, std::int64_t grace_s) {
+  Result<void> record_sent_key(const wire::ipc::EditSettings& edit, std::int64_t grace_s) {
     if (invitation_.files_only) return {};
-    return change_cib(daemon_, health::sent_key_entry(name, peer_, std::time(nullptr) + grace_s));
+    return change_cib(daemon_, health::sent_key_entry(recipient(edit), std::time(nullptr) + grace_s));
   }
 
   /// The members may be electing a leader after the guest was added.
-  void forget_sent_key() {
+  void forget_sent_key(const wire::ipc::EditSettings& edit) {
     for (const Deadline deadline = Deadline::in(1min); !invitation_.files_only;)
-      if (change_cib(daemon_, health::sent_keys_removal(peer_)) || !pause_for(200ms, deadline.at())) return;
+      if (change_cib(daemon_, health::sent_keys_removal(recipient(edit))) || !pause_for(200ms, deadline.at())) return;
   }
 
-  void report_failed_guest(const std::string& name) {
+  void report_failed_guest(const wire::ipc::EditSettings& edit) {
     const auto own = read_own_cluster(options_);
-    if (own && std::ranges::any_of(own->conf.nodes, [&](const auto& node) { return has(node.addresses, peer_); }))
-      return forget_sent_key();
-    static_cast<void>(record_sent_key(name, 0));  // otherwise the status warns when the grace has ended
+    const auto is_guest = [&](const config::NodeConf& node) {
+      return node.name == edit.added && node.witness == edit.is_witness && has(node.addresses, peer_);
+    };
+    if (own && std::ranges::any_of(own->conf.nodes, is_guest)) return forget_sent_key(edit);
+    static_cast<void>(record_sent_key(edit, 0));  // otherwise the status warns when the grace has ended
     console_.err(fmt::format(
         "{} has received a key, but has not joined. If that machine is not yours, change the key.\n", peer_));
   }
@@ -317,7 +322,7 @@ class Reception {
       return open.error();
     if (const auto known = knocked.is_too_early ? Result<void>() : introduce(edit); !known) return known.error();
     if (const auto noted = knocked.is_too_early ? Result<void>() : note(edit, spent); !noted) return noted.error();
-    if (!knocked.is_too_early) forget_sent_key();
+    if (!knocked.is_too_early) forget_sent_key(edit);
     if (const auto sent = guest_.send(invite::Committed{}); !sent) return sent.error();
     return !knocked.is_too_early;
   }

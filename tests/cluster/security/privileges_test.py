@@ -175,7 +175,7 @@ class Privileges(Scenarios):
         wait_until(lambda: any(self.pair.rig.disk("n3", "etc/systole").glob("*authkey*")), PATIENCE, "the key")
         for node, pattern in (("n1", "node add --serve"), ("n3", "^systole join")):
             self.pair.kill(node, int(self.pair.at(node, "pgrep", "--oldest", "-f", pattern).stdout))
-        self.assertIn("systole-key-sent-10.77.0.3", self.pair.cib())
+        self.assertIn("systole-key-sent-10.77.0.3-witness-n3", self.pair.cib())
         self.systole("n1", *init)
         self.assertIn("has been used by n3", self.pair.at("n2", "systole", *join, check=False).stderr)
         self.systole("n3", *join)
