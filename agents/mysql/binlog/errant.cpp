@@ -131,6 +131,7 @@ class ErrantScanner {
     if (ours_) inspect(event);
     const bool statement = event.type == event_query || event.type == event_query_compressed;
     if (ends_transaction(event) || (standalone_ && statement)) open_ = false;
+    if (ours_) errant_.transactions.back().is_whole = !open_;
   }
 
   void inspect(const LogEvent& event) {

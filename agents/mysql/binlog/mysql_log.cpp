@@ -180,7 +180,10 @@ class MysqlScan {
       if (table != TableName{"systole", "canary"}) last.maintenance = false;
     }
     if (event.type == event_payload || event.type == event_xa_prepare) last.maintenance = false;
-    const auto ends = [&] { errant_.whole = errant_.whole.with(last.mysql_gtid); };
+    const auto ends = [&] {
+      last.is_whole = true;
+      errant_.whole = errant_.whole.with(last.mysql_gtid);
+    };
     if (event.type == event_xid || event.type == event_payload || event.type == event_xa_prepare) ends();
     if (event.type != event_query) return;
     auto [thread, text] = statement_of(event);

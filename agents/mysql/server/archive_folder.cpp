@@ -147,7 +147,7 @@ bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
   if (what.fate == Fate::abandoned || what.fate == Fate::dropped) return what.fate == Fate::abandoned;
   const auto ids = ReadOnlyIds(what.settings).all();
   const auto is_of_client = [&](const ErrantTransaction& each) {
-    return !each.maintenance && each.tables != std::set<TableName>{{"systole", "record"}} &&
+    return each.is_whole && !each.maintenance && each.tables != std::set<TableName>{{"systole", "record"}} &&
            (!ids || has(*ids, std::to_string(each.gtid.server)));
   };
   return at.was_primary_alone() || std::ranges::any_of(what.errant.transactions, is_of_client);

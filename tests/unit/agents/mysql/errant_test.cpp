@@ -52,6 +52,14 @@ TEST(ErrantTransactions, of_the_canary_alone_are_not_worth_an_archive) {
   EXPECT_FALSE(errant({log.file("b")}, "0-8-1").is_only_maintenance());
 }
 
+TEST(ErrantTransactions, are_whole_only_with_their_last_event) {
+  LogMaker log;
+  change(log.before(list("")), 7, 1).gtid(7, 2, false).table("d", "t");
+  const ErrantTransactions found = errant({log.file("b")}, "0-8-1");
+  EXPECT_TRUE(found.transactions.at(0).is_whole);
+  EXPECT_FALSE(found.transactions.at(1).is_whole);
+}
+
 TEST(ErrantTransactions, are_found_in_a_relay_log) {
   LogMaker first, second;
   change(change(first, 7, 1), 7, 2);
