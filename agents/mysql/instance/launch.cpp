@@ -67,7 +67,8 @@ constexpr unsigned er_unknown_variable = 1193;
 /// started again, because a failed start would keep the node from serving for a while. If it cannot read its
 /// certificate, for example because of SELinux, it is started without it: MariaDB would not start at all. Errors: io:
 /// it ended by itself; timeout: it runs, but does not answer.
-Result<void> run_server(const Settings& settings, ServerOptions& options, Call& call, Deadline deadline) {
+Result<void> run_server(const Settings& settings, ServerOptions& options, const Launch& launch, Call& call,
+                        Deadline deadline) {
   std::error_code none;
   const std::uintmax_t log_before =
       std::filesystem::exists(settings.log, none) ? std::filesystem::file_size(settings.log, none) : 0;
@@ -79,6 +80,7 @@ Result<void> run_server(const Settings& settings, ServerOptions& options, Call& 
     call.log().warning("the server lacks settings of its unit: {}", fault);
   auto process = ServerProcess::spawn(command_line(options), *log, *context);
   if (!process) return process.error();
+  Deadline question = deadline.within(1s);
   for (int starts = 1;;) {
     auto server = LocalServer::connect(settings, deadline.within(2s));
     if (server) return {};
@@ -94,10 +96,12 @@ Result<void> run_server(const Settings& settings, ServerOptions& options, Call& 
       if (!failure.concerns_tls || options.certificate.empty()) return Error{Errc::io, failure.exit_reason};
       call.log().warning("{}; starting it without its certificate", failure.exit_reason);
       options.certificate.clear();
-      return run_server(settings, options, call, deadline);
+      return run_server(settings, options, launch, call, deadline);
     }
-    if (deadline.over())
+    if (!question.over()) continue;
+    if (deadline.over() || launch.gives_way())
       return Error{Errc::timeout, fmt::format("the server did not answer in time: {}", server.error().what)};
+    question = deadline.within(1s);
   }
 }
 
@@ -307,7 +311,7 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
   const Preparation what{settings_, options, configured, primary, cluster_.archives(), script};
   if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;
   if (const auto provided = provide_start_script(settings_, configured, script, options); !provided) return provided;
-  return run_server(settings_, options, call_, Deadline(deadline));
+  return run_server(settings_, options, launch, call_, Deadline(deadline));
 }
 
 Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {

@@ -44,6 +44,8 @@ struct Launch {
   bool acknowledges = false;  // as a replica, from its first connection on
   bool flushes = false;       // its relay log, before it acknowledges
   std::string primary = {};   // the node that has every acknowledged transaction, if `cuts_tail`
+  /// Is asked every second. True ends the wait for the server's answer with Errc::timeout.
+  std::function<bool()> gives_way = [] { return false; };
 };
 
 /// The history of another server, as it reports it.

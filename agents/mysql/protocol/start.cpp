@@ -2,12 +2,15 @@
 // The operation start, and how a server becomes a replica.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "common/base/probe.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::mysql::operations {
 namespace {
@@ -95,6 +98,18 @@ Reply continue_start(const Instance& instance, const Request& request) {
   return {.continues = true};
 }
 
+/// The manager promotes nothing during a start. Returns true if there is no primary, and the next one needs nothing
+/// from this server.
+bool delays_promotion(const Instance& instance, const Record& record) {
+  if (!record.exists() || record.in_sync == instance.self()) return false;
+  const auto reports = instance.manager.reports(instance.within(1s));
+  const auto leads = [](const auto& each) { return each.second.kind == Report::Kind::primary; };
+  if (!reports || std::ranges::any_of(*reports, leads)) return false;
+  const auto replica = reports->find(record.in_sync);
+  return record.primary != instance.self() ||
+         (replica != reports->end() && replica->second.kind == Report::Kind::replica);
+}
+
 /// Waits for a server that an earlier call has launched. The errors are those of Server::launch().
 Result<void> await_server(const Instance& instance, Time deadline) {
   for (;;) {
@@ -117,15 +132,18 @@ Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, 
     if (const auto marked = instance.manifest.require_following(); !marked) return failure(marked.error().what);
   // The rest of the start needs time, too.
   const Time end = instance.within(instance.left_until(request.deadline) * 2 / 3);
-  auto launched = request.continues ? await_server(instance, end) : instance.server.launch(lock, plan.launch, end);
+  bool gave_way = false;
+  Launch how = plan.launch;
+  if (!request.continues) how.gives_way = [&] { return gave_way = delays_promotion(instance, plan.record); };
+  auto launched = request.continues ? await_server(instance, end) : instance.server.launch(lock, how, end);
   if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
     instance.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
-    Launch whole = plan.launch;
-    whole.cuts_tail = false;
-    launched = instance.server.launch(lock, whole, end);
+    how.cuts_tail = false;
+    launched = instance.server.launch(lock, how, end);
   }
   if (!launched && launched.error().code == Errc::timeout) {
-    if (instance.server.is_working(instance.within(2s, request.deadline))) return continue_start(instance, request);
+    if (gave_way || instance.server.is_working(instance.within(2s, request.deadline)))
+      return continue_start(instance, request);
     launched = await_server(instance, request.deadline);
   }
   return launched ? Reply{} : failure(launched.error().what);
@@ -162,7 +180,11 @@ Reply join_replication(const Instance& instance, const Lock& lock, const Request
   // The primary may be gone, and the replica in sync then has the only copy.
   if (own->in_sync == instance.self())
     apply_received(instance, lock, instance.within(instance.left_until(deadline) / 3));
-  const auto position = follow(instance, lock, primary, deadline);
+  // This node's promotion must not wait for a connection to a lost node to time out.
+  const auto members = instance.manager.members(instance.within(tool_timeout, deadline));
+  const auto position = members && request.primary.empty() && !has(*members, primary)
+                            ? Error{Errc::not_connected, primary + " is not in the cluster"}
+                            : follow(instance, lock, primary, deadline);
   if (position) {
     // A request from before the stop is fulfilled. Another reconnect could cost the replica its sync.
     instance.warn_unless(instance.state.change_repairs([](Repairs& all) { all.request.wants_reconnect = false; }),

@@ -92,10 +92,11 @@ Age Supervisor::age_of_reports() {
 }
 
 /// The primary's node may wait for this replica to take over. It must serve again if this one is not promoted, and
-/// sooner if this one is no longer in sync, for example because both servers have ended together.
+/// sooner if this one is no longer in sync, for example because both servers have ended, or this disk is new.
 void Supervisor::give_up_takeover(const SeenServer& seen) {
   const Record& record = sync_.record();
-  const bool has_no_successor = sync_.state() == SyncState::replica && record.exists() && record.in_sync.empty();
+  const bool has_no_successor = sync_.state() == SyncState::replica && record.exists() &&
+                                (record.in_sync.empty() || record.in_sync == instance_.self());
   const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
   if (!waits) return let_return_at_.reset();
   if (!let_return_at_) let_return_at_ = instance_.within(has_no_successor ? Duration(1s) : takeover_timeout);

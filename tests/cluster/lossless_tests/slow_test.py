@@ -115,6 +115,23 @@ class Slow(Case):
         self.pair.signal_server(self.primary, signal.SIGKILL)
         self.assertEqual(self.wait(self.pair.redundant, "a failover and a rejoin"), self.replica)
 
+    def test_a_restart_does_not_wait_for_the_replicas_start(self):
+        self.begin(CrmdGrounds, "witness", 3000, 2)
+        self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text",
+                     '<op id="db-start" name="start" interval="0" timeout="1h"/>')
+        self.pair.rig.poweroff(self.replica)
+        self.assertIsNotNone(self.pair.sql(self.primary, "INSERT INTO demo.ledger VALUES (1, 1, 1, 1)", PATIENCE))
+        settings = self.pair.rig.disk(self.replica, "etc/mysql")
+        (settings / "slow.sql").write_text("DO BENCHMARK(1e15, SHA2('x', 256));\n")
+        with open(settings / "my.cnf", "a") as file:
+            file.write("[mysqld]\ninit-file = /etc/mysql/slow.sql\n")
+        self.pair.rig.poweron(self.replica)
+        self.wait(lambda: self.pair.server(self.replica), "the replica's start")
+        self.pair.signal_server(self.primary, signal.SIGKILL)
+        self.wait(lambda: self.through_address("INSERT INTO demo.ledger VALUES (2, 2, 2, 2)").returncode == 0,
+                  "the primary to resume")
+        self.assertIn("continues in the background", self.pair.log_of(self.replica))
+
     def test_an_abandoned_write_does_not_reach_the_next_scenario(self):
         self.begin(CrmdGrounds, "witness", 3000, 2)
         session = Session(self.pair, self.primary, "app", port=3306)

@@ -4,6 +4,7 @@
 
 usage: unforced_test.py BUILD_FOLDER [unittest's arguments]"""
 import os
+import signal
 import time
 import unittest
 
@@ -52,6 +53,14 @@ class Unforced(unittest.TestCase):
         self.assertEqual(pair.log_of("n1").count("fencing n2 (reboot)"), 1)
         pair.end_children("writers")
         self.assertEqual(pair.verify(nodes=["n1"])["n1"]["lost"], 0)
+
+    def test_a_primary_does_not_wait_for_a_dead_successor(self):
+        pair = self.begin(Pair, "witness")
+        primary = self.primary()
+        pair.at(primary, "cibadmin", "--delete-all", "--force", "--xpath", "//nvpair[@name='failure-timeout']")
+        pair.rig.poweroff(pair.other(primary))
+        pair.signal_server(primary, signal.SIGKILL)
+        self.await_write()
 
     def test_a_backup_on_the_replica_fails_no_promotion(self):
         pair = self.begin(Pair, "witness", "mysql")
