@@ -16,6 +16,7 @@ constexpr const char* lock_timeouts = "SET SESSION lock_wait_timeout=3, innodb_l
 constexpr Duration shortest_row_wait = 1500ms;  // of a server that takes 0 for 1 s, and checks that once a second
 constexpr const char* canary_write = "UPDATE systole.canary SET written = UTC_TIMESTAMP(6) WHERE id = 1";
 constexpr const char* write_of_no_row = "UPDATE systole.canary SET written = NULL WHERE id = 0";
+constexpr const char* table_locks = "SHOW OPEN TABLES FROM systole LIKE 'canary'";
 constexpr const char* unfinished_writes =
     "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'UPDATE systole.canary %' AND USER = "
     "SUBSTRING_INDEX(USER(), '@', 1)";
@@ -98,17 +99,26 @@ class CanaryClient {
       if (!timeout) return judge(timeout.error());
       row_wait_ = timeout->value() == "0" ? 0s : shortest_row_wait;
     }
+    const auto table = connection_->query(table_locks, deadline);
+    if (!table) return judge(table.error());
+    if (!table->rows.empty() && table->text(0, "In_use") != "0") return check_lock_is_foreign(deadline);
     if (really) {
       const auto written = connection_->query(canary_write, deadline);
       if (written) return {};
       if (written.error().number != lock_wait_timeout) return judge(written.error());
-      // An account that may read the row can lock it, too. That matters only if it is an earlier commit of the canary.
-      const auto unfinished = connection_->query(unfinished_writes, deadline);
-      if (!unfinished || unfinished->value() != "0") return Error{Errc::timeout, "a write does not complete"};
+      if (const auto foreign = check_lock_is_foreign(deadline); !foreign) return foreign;
     }
     // This needs the locks that any write needs, but no row, and it is never logged.
     for (const char* const statement : {"BEGIN", write_of_no_row, "ROLLBACK"})
       if (const auto done = connection_->query(statement, deadline); !done) return judge(done.error());
+    return {};
+  }
+
+  /// An account that may read the table can lock it or its row. A lock matters only if an earlier commit of the canary
+  /// has it.
+  Result<void> check_lock_is_foreign(Deadline deadline) {
+    const auto unfinished = connection_->query(unfinished_writes, deadline);
+    if (!unfinished || unfinished->value() != "0") return Error{Errc::timeout, "a write does not complete"};
     return {};
   }
 

@@ -107,7 +107,7 @@ struct Report {
   std::string omitted = {};         // replica: the tables that were not compared, with reasons
   Archives archives = Archives::none;
   bool disk_nearly_full = false;    // the disk with the database is nearly full
-  bool at_max_connections = false;  // primary: it refuses clients, because max_connections are open
+  bool at_max_connections = false;  // it refuses clients, because max_connections are open
   bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup
   bool blocked = false;             // primary: statements wait for a table that another one has locked
   std::string closed_ports = {};    // the nodes, separated by commas, whose port for clients is closed; also its own

@@ -244,6 +244,7 @@ Report SyncCoordinator::report() const {
   report.checks = server.checks;
   report.archives = server.archives;
   report.durability = view_.durability();
+  report.at_max_connections = server.at_max_connections;
   report.disk_nearly_full = server.disk_nearly_full;
   report.closed_ports = server.closed_ports;
   report.canary = server.canary;

@@ -14,6 +14,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration complaint_every = 60s, question_every = 5s;
+constexpr Duration silence_noticed_after = 2s;  // in addition to ack_timeout and the shortest back-off
 
 }  // namespace
 
@@ -68,7 +69,6 @@ void PrimarySync::describe(Report& report) const {
   // Not for a replica that is only reconnecting: if this node died then, that replica would leave sync.
   report.stalled = stalled_since_ && server.holds_writes;
   report.invites = admission_.invited();
-  report.at_max_connections = server.at_max_connections;
   report.locked = server.locked;
   report.blocked = server.blocked;
 }
@@ -195,7 +195,10 @@ void PrimarySync::release(Time now, SyncEffects& out) {
     return complain(now, out);
   }
   released_by_ = by;
-  admission_.back_off(now);
+  // A replica whose connection was cut silently looks fit until it misses the heartbeats, and an attempt stalls
+  // writers.
+  const bool is_silent = view_.server.clients > 0 && admission_.is_late(now);
+  admission_.back_off(is_silent ? now + silence_noticed_after : now);
   view_.write(with_in_sync(view_.record(), ""), false, out);
 }
 

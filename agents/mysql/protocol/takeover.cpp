@@ -163,7 +163,7 @@ std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts) {
 Fault fault_of_connection(unsigned error, std::string_view message) {
   // ER_HOST_NOT_PRIVILEGED, ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR, ER_ACCOUNT_HAS_BEEN_LOCKED,
   // ER_MUST_CHANGE_PASSWORD, ER_MUST_CHANGE_PASSWORD_LOGIN
-  static constexpr std::array<unsigned, 6> refusals{1130, 1045, 1698, 4151, 1820, 1862};
+  static constexpr std::array<unsigned, 7> refusals{1130, 1045, 1698, 4150, 4151, 1820, 1862};
   const bool refused = std::ranges::find(refusals, error) != refusals.end();
   const bool unreachable = error >= 2000 && error < 3000;  // error numbers of the client library
   // The server's message is "error connecting to master 'user@host:port' - retry-time: … message: …".
@@ -374,6 +374,11 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
   if (report.canary.state == CanaryReport::State::blind && report.epoch == facts.record.epoch)
     all.push_back(
         fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, report.canary.why));
+  if (report.kind == Report::Kind::replica && report.at_max_connections)
+    all.push_back(
+        fmt::format("after a failover, {} would refuse clients, because max_connections are open: "
+                    "'SHOW PROCESSLIST' shows them",
+                    node));
   if (report.tasks.awaits_restart)
     all.push_back(
         fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as another "

@@ -58,6 +58,7 @@ Errc code_of(unsigned number) {
     case 1698:
     case 1820:  // the password has expired
     case 1862:
+    case 4150:  // max_password_errors
     // The account needs a plugin that one side lacks. For an unknown account, MySQL asks for any plugin.
     case 1524:
     case 2059:
@@ -252,15 +253,27 @@ void limit_plugins(MYSQL* mysql, const Endpoint& endpoint) {
   mysql_options(mysql, MYSQL_PLUGIN_DIR, "/dev/null");
 }
 
-/// Returns whether the server's first packet is a greeting that offers TLS, or an error, which ends the connection.
+/// Returns whether the server's first packet is a greeting that offers TLS.
 bool offers_tls(std::string_view packet) {
   constexpr std::size_t head_bytes = 4, from_version_to_capabilities = 15;
   if (packet.size() < head_bytes) return false;
   const auto length = static_cast<unsigned char>(packet[0]) + 256U * static_cast<unsigned char>(packet[1]);
   const std::string_view greeting = packet.substr(head_bytes, length);
-  if (greeting.starts_with('\xff')) return !greeting.starts_with("\xff\xff\xff");  // a progress report ends nothing
   const std::size_t version_end = greeting.find('\0', 1), at = version_end + from_version_to_capabilities;
   return version_end != std::string_view::npos && at < greeting.size() && (greeting[at] & (CLIENT_SSL >> 8)) != 0;
+}
+
+const char* words_of_refusal(unsigned number) {
+  switch (number) {
+    case 1040:
+      return "Too many connections";
+    case 1129:
+      return "this host is blocked because of many connection errors";
+    case 1130:
+      return "this host is not allowed to connect";
+    default:
+      return "the connection was refused before the login";
+  }
 }
 
 /// Waits for the server's greeting, which stays in the socket, and fails if it does not offer TLS. Without this check
@@ -273,10 +286,12 @@ Result<bool> expect_tls(MYSQL* mysql, Deadline deadline) {
   if ((server.revents & (POLLERR | POLLHUP)) != 0) return false;
   std::array<char, 512> packet{};
   const ssize_t size = ::recv(server.fd, packet.data(), packet.size(), MSG_PEEK | MSG_DONTWAIT);
-  // The library reports any refusal before the handshake as a failure of the network.
-  constexpr std::string_view too_many_connections = "\xff\x10\x04";  // error 1040, after the packet's header
-  if (std::string_view(packet.data() + 4, too_many_connections.size()) == too_many_connections)
-    return Error{no_free_connection, "error 1040: Too many connections"};
+  // Anyone can forge a refusal before the handshake, so its text is not passed on.
+  if (packet[4] == '\xff') {
+    const unsigned number = static_cast<unsigned char>(packet[5]) + 256U * static_cast<unsigned char>(packet[6]);
+    return Error{number == 1040 ? no_free_connection : Errc::not_connected,
+                 fmt::format("error {}: {}", number, words_of_refusal(number))};
+  }
   if (size == 0 || (size > 0 && offers_tls({packet.data(), static_cast<std::size_t>(size)}))) return true;
   return Error{Errc::invalid, "the server does not offer TLS, which is required"};
 }

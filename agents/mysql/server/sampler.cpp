@@ -513,8 +513,11 @@ Result<void> begin_history(LocalServer& server, const Record& record, Deadline d
 }
 
 Result<History> Sampler::commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline) {
-  auto own = LocalServer::connect(settings_, deadline);
-  if (!own) return own.error();
+  auto opened = LocalServer::connect(settings_, deadline, !server_);
+  if (!opened && (!server_ || opened.error().code != sql::no_free_connection)) return opened.error();
+  LocalServer* const own = opened ? &*opened : &*server_;
+  constexpr const char* like_new = "SET SESSION sql_log_bin=1 /*M! , server_id=@@global.server_id */";
+  if (const auto set = opened ? Result<void>() : own->run(like_new, deadline); !set) return set.error();
   const Precedence precedence(*own, settings_, guard, barrier_grace);
   // The deadline may come before the timeout ends. The next attempt then knows what this one has waited for.
   const int timeout_s = guard.blockers().waits_for_prepared() ? 0 : row_timeout_s;

@@ -108,8 +108,8 @@ class Sampler {
   /// Returns when the server's TLS certificate expires, in seconds since 1970; 0 if there is none that does.
   Result<std::int64_t> certificate_end(Duration timeout);
 
-  /// Commits a row under semi-synchronous replication, on a connection of its own, and returns its GTID. If a replica
-  /// acknowledges it, the replica has everything that was committed before.
+  /// Commits a row under semi-synchronous replication, and returns its GTID. If a replica acknowledges it, the replica
+  /// has everything that was committed before. A timeout breaks the connection, so it uses a new one if any is free.
   Result<History> commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline);
 
   /// Returns the connection, which is opened if there is none, or if it is broken.

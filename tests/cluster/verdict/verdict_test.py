@@ -20,6 +20,18 @@ from harness.waiting import wait_until
 BUILD = build_folder()
 PATIENCE = 90
 NOTICED = 8  # s in which the canary reports a failure
+# A stranger takes each connection that becomes free, and never logs in.
+FLOOD = """
+import socket, sys, threading, time
+def hold():
+    while True:
+        with socket.create_connection((sys.argv[1], 3306)) as held:
+            while held.recv(4096):
+                pass
+        time.sleep(0.05)
+for _ in range(30):
+    threading.Thread(target=hold).start()
+"""
 
 
 class Shop(DebianPair):
@@ -87,6 +99,10 @@ class Cases:
         with self.session("BEGIN", "SELECT id INTO @id FROM systole.canary LOCK IN SHARE MODE"):
             self.without_outage(lambda: time.sleep(NOTICED))
 
+    def test_a_lock_on_the_canarys_table_is_harmless(self):
+        with self.session("LOCK TABLES systole.canary READ"):
+            self.without_outage(lambda: time.sleep(NOTICED))
+
     def test_an_expired_replication_password_causes_no_outage(self):
         for user, host in self.shop.sql("n1", "SELECT User, Host FROM mysql.user WHERE User LIKE 'systole_repl%'"):
             self.shop.sql("n1", f"ALTER USER '{user}'@'{host}' PASSWORD EXPIRE")
@@ -137,6 +153,28 @@ class OnMariaDB(Cases, unittest.TestCase):
             time.sleep(3)
             self.until("All is well")
         self.without_outage(restart)
+
+    @contextlib.contextmanager
+    def flooded(self, node):
+        with contextlib.closing(Session(self.shop, node, "root", "SET GLOBAL max_connections=20")) as admin:
+            stranger = subprocess.Popen(["ip", "netns", "exec", self.shop.rig.netns("n3"), "python3", "-c", FLOOD,
+                                         self.shop.rig.address(node)])
+            try:
+                yield
+            finally:
+                stranger.kill()
+                stranger.wait()
+                admin.run("SET GLOBAL max_connections=151")
+
+    def test_a_flood_is_named_and_costs_no_copy(self):
+        with self.flooded("n2"):
+            self.until("n2 would refuse clients")
+        self.shop.at("n1", "systole", "standby", "n2", "--wait")
+        wait_until(lambda: " s=n2" not in self.shop.cib(), PATIENCE, "n2 to leave sync")
+        with self.flooded("n1"):
+            self.until("n1 refuses clients")
+            self.shop.at("n1", "systole", "standby", "n2", "--off")
+            wait_until(lambda: " s=n2" in self.shop.cib(), PATIENCE, "n2 to be in sync", 0.5, self.status)
 
     def test_a_new_deadtime_causes_no_outage(self):
         self.without_outage(lambda: self.shop.at("n1", "systole", "config", "set", "deadtime=4500", "--yes"))
