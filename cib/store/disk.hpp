@@ -20,6 +20,9 @@ class Disk {
   /// After success, the new content survives a power failure. Until then, and after an error, the file has either its
   /// old or its new content.
   virtual Result<void> write_atomically(const std::string& name, std::string_view bytes) = 0;
+  /// Returns whether the device has this content, and nothing is known that would prevent its replacement. It writes
+  /// nothing, but hangs if the device or the file system does.
+  virtual bool could_rewrite(const std::string& name, std::string_view bytes) = 0;
   /// Returns whether the last atomic write failed because the disk or a quota is full.
   virtual bool lacks_space() const = 0;
   /// Does not wait for the disk. After a power failure, the file may have its old content or be empty.

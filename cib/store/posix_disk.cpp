@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <array>
@@ -27,6 +28,10 @@ constexpr std::size_t file_bytes_max = limits::message_bytes_max;
 
 bool is_plain_name(const std::string& name) {
   return !name.empty() && name.find('/') == std::string::npos && name != "." && name != "..";
+}
+
+std::string temporary_name(const std::string& name) {
+  return "." + name + ".new";
 }
 
 Result<std::string> read_all(int fd, const std::string& path) {
@@ -72,6 +77,21 @@ Result<void> PosixDisk::write_atomically(const std::string& name, std::string_vi
   return sync(directory_.get(), path_);
 }
 
+bool PosixDisk::could_rewrite(const std::string& name, std::string_view bytes) {
+  constexpr std::size_t spare_bytes = 1 << 20, spare_files = 16;
+  struct statvfs room {};
+  // Even the removal of a missing file waits for a frozen file system.
+  if (!remove(temporary_name(name)) || ::faccessat(directory_.get(), ".", W_OK, AT_EACCESS) != 0 ||
+      ::fstatvfs(directory_.get(), &room) != 0 || room.f_bavail * room.f_frsize < bytes.size() + spare_bytes ||
+      (room.f_files != 0 && room.f_favail < spare_files))
+    return false;
+  const Fd file(::openat(directory_.get(), name.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+  if (!file || ::fdatasync(file.get()) != 0) return false;
+  ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);  // so that the device must answer
+  const auto stored = read_all(file.get(), full(name));
+  return stored && *stored == bytes;
+}
+
 Result<void> PosixDisk::write_soon(const std::string& name, std::string_view bytes) {
   return replace(name, bytes, Wait::for_nothing);
 }
@@ -79,7 +99,7 @@ Result<void> PosixDisk::write_soon(const std::string& name, std::string_view byt
 Result<void> PosixDisk::replace(const std::string& name, std::string_view bytes, Wait wait) {
   ensure(is_plain_name(name));
   lacks_space_ = false;
-  const std::string temporary = "." + name + ".new";
+  const std::string temporary = temporary_name(name);
   const std::string path = full(temporary);
   {
     // Remove a leftover from an earlier crash first: it might be a link to another file.

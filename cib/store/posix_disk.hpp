@@ -15,6 +15,7 @@ class PosixDisk final : public ports::Disk {
 
   Result<std::string> read(const std::string& name) override;
   Result<void> write_atomically(const std::string& name, std::string_view bytes) override;
+  bool could_rewrite(const std::string& name, std::string_view bytes) override;
   bool lacks_space() const override { return lacks_space_; }
   Result<void> write_soon(const std::string& name, std::string_view bytes) override;
   Result<void> keep_as(const std::string& name, const std::string& other) override;

@@ -17,6 +17,7 @@ namespace {
 constexpr const char* document_name = "cib.xml";
 constexpr const char* vote_name = "term";
 constexpr const char* lost_prefix = "cib-lost-";
+constexpr unsigned checks_between_writes = 19;  // only a write finds a quota, or a device that fails only writes
 
 std::string history_name(std::uint64_t index) {
   return fmt::format("cib-{}.xml", index);
@@ -102,6 +103,10 @@ Result<void> Store::recover(Loaded& loaded) {
 }
 
 Result<void> Store::save(const Stamped& stamped) {
+  if (stored_ == stamped.stamp && checks_until_write_ > 0 && disk_.could_rewrite(document_name, encode(stamped))) {
+    --checks_until_write_;
+    return {};
+  }
   if (!stored_) {  // not loaded before: the history file needs the right name
     const auto bytes = disk_.read(document_name);
     if (!bytes && bytes.error().code != Errc::not_found) return bytes.error();
@@ -126,6 +131,7 @@ Result<void> Store::save(const Stamped& stamped) {
 Result<void> Store::write(const std::string& name, const std::string& bytes) {
   for (;;) {
     auto written = disk_.write_atomically(name, bytes);
+    checks_until_write_ = written ? checks_between_writes : 0;
     if (written || !disk_.lacks_space()) return written;
     const auto names = history();
     // The newest one may be a second name of the present document, so that deleting it would make no room.

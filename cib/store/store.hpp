@@ -39,6 +39,7 @@ class Store {
   /// stored.
   Result<Loaded> load(const std::string& when);
   /// When this returns, the document is durable. After an Error, either the old or the new document is stored.
+  /// Saving the stored document again checks the disk. To spare flash memory, most of these checks write nothing.
   Result<void> save(const Stamped& stamped);
 
   /// Returns a vote of term 0 if there is no file. Errc::corrupt: the node may have voted, and must not vote until its
@@ -61,6 +62,7 @@ class Store {
   ports::Disk& disk_;
   std::size_t history_max_;
   std::optional<Stamp> stored_;  // of cib.xml, once known
+  unsigned checks_until_write_ = 0;
 };
 
 }  // namespace systole::cib

@@ -57,7 +57,7 @@ void DiskWatch::does_not_store(NodeId id) {
   out_.add(DiskChecked{state_.name_of(id), false});
 }
 
-/// A check writes the whole document, because a failover must do that, too. So a large one is written less often.
+/// A check sends and reads the whole document, so a large one is checked less often.
 Duration DiskWatch::check_interval() const {
   constexpr std::ptrdiff_t bytes_per_second = 16 << 10;
   const Duration by_size = 1s * (std::ssize(replica_.head().document) / bytes_per_second);

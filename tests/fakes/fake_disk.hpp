@@ -66,6 +66,10 @@ class FakeDisk final : public ports::Disk {
     return found->second->bytes;
   }
 
+  bool could_rewrite(const std::string& name, std::string_view bytes) override {
+    return !full && !unreadable && count_files() < files_max && has(name) && names_.at(name)->synced == bytes;
+  }
+
   Result<void> write_atomically(const std::string& name, std::string_view bytes) override {
     const std::string temporary = "." + name + ".new";
     auto file = std::make_shared<File>();

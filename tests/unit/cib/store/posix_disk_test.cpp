@@ -71,6 +71,24 @@ TEST_F(OnDisk, a_write_does_not_follow_a_planted_symlink) {
   EXPECT_EQ(victim, "precious");
 }
 
+TEST_F(OnDisk, a_check_writes_only_seldom_or_in_doubt) {
+  PosixDisk here = disk();
+  Store store(here);
+  ASSERT_TRUE(store.save(stamped(1)));
+  const std::string file = path_ + "/cib/cib.xml";
+  const auto check_writes = [&] {
+    EXPECT_TRUE(here.keep_as("cib.xml", "before") && store.save(stamped(1)));
+    return std::filesystem::hard_link_count(file) == 1;
+  };
+  int writes = 0;
+  for (int check = 0; check < 40; ++check) writes += check_writes() ? 1 : 0;
+  EXPECT_EQ(writes, 2);
+  std::ofstream(file) << "damaged";
+  EXPECT_TRUE(check_writes());
+  std::filesystem::remove_all(path_ + "/cib");
+  EXPECT_FALSE(store.save(stamped(1)));
+}
+
 TEST_F(OnDisk, a_missing_file_is_named_in_the_error) {
   const auto bytes = disk().read("cib.xml");
   ASSERT_FALSE(bytes);

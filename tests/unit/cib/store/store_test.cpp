@@ -50,7 +50,7 @@ TEST(Store, keeps_the_newest_document_and_a_bounded_history) {
   EXPECT_EQ(*disk.list(), (std::vector<std::string>{"cib-7.xml", "cib-8.xml", "cib-9.xml", "cib.xml"}));
 }
 
-/// The leader tests each node's disk by saving the same document again, usually once a minute.
+/// The leader tests each node's disk by saving the same document again.
 TEST(Store, saving_the_same_document_again_leaves_the_history_unchanged) {
   FakeDisk disk;
   Store store(disk, 3);
