@@ -94,7 +94,10 @@ void report_request(Call& call, const wire::RequestEvent& event) {
 
 bool report_service(Call& call, const ServiceChange& change) {
   using enum ServiceChange::Kind;
-  const char* const kind = change.kind == outage_began ? "out" : change.kind == outage_ended ? "in" : "both";
+  const char* const kind = change.kind == outage_began   ? "out"
+                           : change.kind == outage_ended ? "in"
+                           : change.kind == interruption ? "both"
+                                                         : "served";
   return report(call, service_attribute_prefix,
                 fmt::format("{} {} {} {}", change.measurement, kind, to_ms(change.ago), change.text));
 }

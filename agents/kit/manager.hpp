@@ -24,8 +24,9 @@ void report_request(Call& call, const wire::RequestEvent& event);
 
 /// A change of what clients see, as the agent has measured it.
 struct ServiceChange {
-  std::string measurement;                                            // one word; each one has a state of its own
-  enum class Kind { outage_began, outage_ended, interruption } kind;  // an interruption began `ago`, and has just ended
+  std::string measurement;  // one word; each one has a state of its own
+  /// An interruption began `ago`, and has just ended. `last_served` corrects the leader's estimate of an outage.
+  enum class Kind { outage_began, outage_ended, interruption, last_served } kind;
   Duration ago = {};
   std::string text = {};  // a sentence for `systole events`
 };

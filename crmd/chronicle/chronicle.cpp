@@ -52,6 +52,11 @@ std::vector<ChronicleEntry> parse_measurement(std::string_view text, std::int64_
   const std::string why = join({all.begin() + 3, all.end()}, " ");
   if (all[1] == "out") return {entry(Happened::out_of_service, now_ms - *age_ms, why)};
   if (all[1] == "in") return {entry(Happened::in_service, now_ms - *age_ms, why)};
+  if (all[1] == "served") {  // this changes no state: clients were still served `lasted_ms` ago
+    ChronicleEntry note = entry(Happened::noted, now_ms, why);
+    note.lasted_ms = *age_ms;
+    return {note};
+  }
   if (all[1] != "both") return {};
   return {entry(Happened::out_of_service, now_ms - *age_ms, ""), entry(Happened::in_service, now_ms, why)};
 }

@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration address_valid = 60s, address_valid_after_failure = 2s, replica_checked_every = 3s;
 constexpr Duration open_port_valid = 15s;  // a login with TLS costs as much as a second of all other work
+constexpr Duration served_resolution = 200ms;
 constexpr unsigned failures_of_closed_port = 2, overflow_id = 65534;
 constexpr std::size_t unreported_max = 100;
 
@@ -59,13 +60,17 @@ void ClientView::step(const SeenServer& seen, const Record& record, std::optiona
     client_.end();
     canary_.reset();
     failures_.clear();
-    is_control_ = false;
-    epoch_ = record.epoch;
+    cut_off_at_.reset();
+    is_control_ = was_deserted_ = false;
+    if (std::exchange(epoch_, record.epoch) != record.epoch) report_last_served();
     next_check_ = boot_time() + 1s;
     if (observes) canary_.emplace(boot_time());
   }
   if (observes) run_canary(seen, record, disk_fails_since);
-  if (leads && !observes) check_replicas();
+  if (leads && !observes) {
+    watch_writes(seen);
+    check_ports(record);
+  }
   report_changes();
 }
 
@@ -75,6 +80,8 @@ void ClientView::run_canary(const SeenServer& seen, const Record& record, std::o
   const bool fails = known.result && known.result->kind > AttemptResult::Kind::served;
   if (fails) next_address_ = std::min(next_address_, now + address_valid_after_failure);
   Canary::Effects effects = canary_->step(now, known);
+  const Time arrived_at = std::min(now, std::exchange(sampled_at_, now) + served_resolution);
+  if (known.is_in_sync && known.writes_arrive && canary_->is_served()) note_served(arrived_at);
   unreported_.insert(unreported_.end(), effects.changes.begin(), effects.changes.end());
   // Beginnings and ends alternate, so this joins two outages.
   if (unreported_.size() > unreported_max) unreported_.erase(unreported_.begin() + 1, unreported_.begin() + 3);
@@ -95,6 +102,7 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
                                    : AttemptResult{.why = "the address or the certificate of the primary is unknown"}};
   if (record.primary == here_.cluster.self()) {
     known.has_contact = true;
+    known.is_crowded = seen.at_max_connections;
     if (seen.answers) known.writes_arrive = std::exchange(received_, seen.logged) != seen.logged;
     known.blocked_since = disk_fails_since;
     if (seen.longest_wait >= here_.settings.ack_timeout)
@@ -105,7 +113,11 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
   known.has_contact = seen.answers && seen.streams && here_.server.sampler().has_just_heard();
   if (seen.answers) known.writes_arrive = std::exchange(received_, seen.received) != seen.received;
   if (const auto primary = others_.find(record.primary); primary != others_.end()) {
-    known.has_contact = known.has_contact || primary->second.kind == Report::Kind::down;
+    // Without replication, only the primary knows whether other clients reach it.
+    const bool is_deserted = primary->second.is_deserted;
+    if (std::exchange(was_deserted_, is_deserted) && !is_deserted) known.writes_arrive = true;
+    known.has_contact = known.has_contact || is_deserted || primary->second.kind == Report::Kind::down;
+    known.is_crowded = primary->second.at_max_connections;
     if (primary->second.stalled) known.blocked_since = now;
   }
   return known;
@@ -142,22 +154,60 @@ void ClientView::report_changes() {
   }
 }
 
-/// After a failure, the port for replication is probed. If that fails, too, the server or the network has another
-/// problem.
-void ClientView::check_replicas() {
+void ClientView::note_served(Time at) {
+  if (at - served_at_ < served_resolution) return;
+  served_at_ = at;
+  change_state(here_.call, [&](State& state) {
+    state.served_ms = to_ms(at - Time{});
+    state.served_epoch = epoch_;
+  });
+}
+
+void ClientView::report_last_served() {
+  const State known = state_file(here_.call).read_or_empty();
+  if (known.served_epoch == 0 || known.served_epoch == epoch_) return;
+  const Duration ago = boot_time() - (Time{} + 1ms * known.served_ms);
+  if (agents::report_service(here_.call, {"canary", agents::ServiceChange::Kind::last_served, ago}))
+    change_state(here_.call, [](State& state) { state.served_epoch = 0; });
+}
+
+void ClientView::watch_writes(const SeenServer& seen) {
+  const Time now = boot_time();
+  if (seen.answers && std::exchange(received_, seen.logged) != seen.logged) writes_.note_write(now);
+  if (std::ranges::any_of(others_, [](const auto& each) { return each.second.streams; })) return cut_off_at_.reset();
+  if (cut_off_at_) return;
+  cut_off_at_ = now;
+  next_check_ = std::min(next_check_, now + 1s);
+  own_probe_fails_ = false;
+}
+
+bool ClientView::is_deserted() const {
+  const Time now = boot_time();
+  return cut_off_at_ && !writes_.is_recent(now) && (own_probe_fails_ || writes_.has_ceased(now, *cut_off_at_));
+}
+
+/// A replica's port counts as closed only if its server and the network work: it answers at the port for replication,
+/// or, if there is none, it acknowledges writes. A primary that is cut off from its replicas also probes its own port.
+void ClientView::check_ports(const Record& record) {
   using enum AttemptResult::Kind;
-  if (const auto result = client_.result()) {
-    const bool was_control = std::exchange(is_control_, false);
-    if (result->kind == no_connection && !was_control) {
+  const std::string self = here_.cluster.self();
+  if (const auto result = client_.result(); result && probed_ == self) {
+    own_probe_fails_ = result->kind == no_connection;
+  } else if (result) {
+    const bool was_control = std::exchange(is_control_, false), fails = result->kind == no_connection;
+    if (fails && !was_control && here_.settings.peer_port() != here_.settings.replication_port) {
       is_control_ = true;
       return begin_attempt({}, probed_, "");
     }
-    failures_[probed_] = was_control && result->kind == served ? failures_[probed_] + 1 : 0;
-    if (was_control) hosts_.clear();
+    const bool acknowledges = record.in_sync == probed_ && !cut_off_at_ && writes_.is_recent(boot_time());
+    const bool is_closed = was_control ? result->kind == served : fails && acknowledges;
+    failures_[probed_] = is_closed ? failures_[probed_] + 1 : 0;
+    if (was_control || fails) hosts_.clear();
     const auto is_open = [&](const auto& each) {
       return !is_replica(each) || (failures_.contains(each.first) && failures_.at(each.first) == 0);
     };
-    if (result->kind == served && std::ranges::all_of(others_, is_open)) next_check_ = boot_time() + open_port_valid;
+    if (result->kind == served && !cut_off_at_ && std::ranges::all_of(others_, is_open))
+      next_check_ = boot_time() + open_port_valid;
   }
   std::erase_if(failures_, [&](const auto& each) {
     const auto reported = others_.find(each.first);
@@ -168,6 +218,7 @@ void ClientView::check_replicas() {
   auto next = std::find_if(others_.upper_bound(probed_), others_.end(), is_replica);
   if (next == others_.end()) next = std::ranges::find_if(others_, is_replica);
   is_control_ = false;
+  if (cut_off_at_ && probed_ != self) return begin_attempt({}, probed_ = self, "");
   if (next != others_.end()) begin_attempt({}, probed_ = next->first, "");
 }
 

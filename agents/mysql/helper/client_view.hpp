@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The resident helper's check of what clients see. A replica runs the canary. So does a primary without replicas;
-// otherwise it checks that clients could connect to them after a failover. Replication uses a port of its own, so it
-// continues when a firewall closes the clients' port.
+// otherwise it checks that clients could connect to them after a failover.
 #pragma once
 
 #include <deque>
@@ -27,13 +26,18 @@ class ClientView {
   CanaryReport report() const { return canary_ ? canary_->report() : CanaryReport{}; }
   /// Returns the nodes whose port is closed, as in Report::closed_ports.
   std::string closed_ports() const;
+  /// Returns Report::is_deserted.
+  bool is_deserted() const;
 
  private:
   void run_canary(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
   Canary::Seen evidence(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
   void begin_attempt(const Attempt& attempt, const std::string& node, const std::string& address);
   void report_changes();
-  void check_replicas();
+  void note_served(Time at);
+  void report_last_served();
+  void watch_writes(const SeenServer& seen);
+  void check_ports(const Record& record);
   void note_own(bool closed);
 
   LocalInstance& here_;
@@ -48,8 +52,14 @@ class ClientView {
   Time next_address_{}, next_report_{};
   History received_;
   std::deque<Canary::Change> unreported_;
+  Time sampled_at_{}, served_at_{};
+  bool was_deserted_ = false;  // as the primary has last reported
 
-  std::string probed_;                        // the replica that was probed last
+  WriteWatch writes_;
+  std::optional<Time> cut_off_at_;  // since then, no replica receives from this primary
+  bool own_probe_fails_ = false;
+
+  std::string probed_;                        // the node that was probed last
   std::map<std::string, unsigned> failures_;  // by replica: attempts in a row that have failed
   bool is_control_ = false;                   // the attempt uses its port for replication
   Time next_check_{};

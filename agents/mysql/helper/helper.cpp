@@ -21,8 +21,8 @@
 #include "agents/mysql/jobs/donor.hpp"
 #include "agents/mysql/jobs/warm_up.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
-#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/policy/restore.hpp"
+#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/os/files.hpp"
 
@@ -165,6 +165,10 @@ class Helper {
     sessions_.add_findings(seen);
     seen.checks.backups = with_parameters(backups_.report(), call_.params());
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
+    constexpr Duration repair_begins_within = 5s;
+    const bool is_early = state_ != InstanceState::detached || boot_time() - since_ < repair_begins_within;
+    seen.repairs_itself =
+        jobs_.progress().is_under_way() || (is_early && jobs_.progress().kind == RepairProgress::Kind::none);
     monitors_.note(seen);
     return seen;
   }

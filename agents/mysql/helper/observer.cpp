@@ -29,6 +29,7 @@ SeenServer Observer::sample(bool is_alive, Duration timeout) {
   seen.disk_nearly_full = faults_.disk_is_scarce();
   seen.fault = faults_.shown();
   seen.closed_ports = clients_.closed_ports();
+  seen.is_deserted = clients_.is_deserted();
   seen.canary = clients_.report();
   seen.metrics = publisher_.metrics();
   seen.pid = process_.pid();

@@ -111,8 +111,8 @@ Result<void> check_disk_answers(const std::string& folder, std::optional<Process
 void DiskCheck::ended(Time now, int code) {
   has_answer_ = true;
   hangs_ = false;
-  scarce_ = code == scarce;
-  if (scarce_) code = 0;
+  scarce_ = code == scarce || (scarce_ && code != 0);
+  if (code == scarce) code = 0;
   if (code == 0) {
     fault_.reset();
     failing_since_.reset();

@@ -10,6 +10,7 @@ namespace {
 constexpr Duration first_attempt_after = 500ms, attempt_every = 1s, retry_after = 200ms, login_every = 5s;
 constexpr Duration outage_after = 2s, finding_after = 5s, blind_after = 8s;
 constexpr Duration sample_age = 500ms;  // a sign of contact may be so old
+constexpr Duration confirmed_within = 15s, steady_after = 5s;
 
 }  // namespace
 
@@ -17,12 +18,14 @@ Canary::Canary(Time begin) : next_attempt_(begin + first_attempt_after), unconfi
 
 Canary::Effects Canary::step(Time now, const Seen& seen) {
   Effects out;
+  if (failure_ && !failure_->is_confirmed) failure_->since = std::max(failure_->since, now - confirmed_within);
   if (failure_ && seen.has_contact && now - failure_->known_at >= sample_age) failure_->is_confirmed = true;
   if (seen.writes_arrive) arrived_at_ = now;
   if (seen.result && attempt_) take(now, *seen.result, seen, out);
   judge(now, out);
   if (attempt_ || now < next_attempt_) return out;
-  out.attempt = attempt_ = Attempt{.logs_in = failure_ || now >= next_login_, .writes = seen.is_in_sync};
+  out.attempt = attempt_ =
+      Attempt{.logs_in = failure_ || seen.is_crowded || now >= next_login_, .writes = seen.is_in_sync};
   if (attempt_->logs_in) next_login_ = now + login_every;
   probed_at_ = now;
   return out;
@@ -51,8 +54,11 @@ void Canary::take(Time now, AttemptResult result, const Seen& seen, Effects& out
     if (!failure_) failure_ = Failure{.since = since, .known_at = now, .last = {}};
     failure_->is_confirmed = failure_->is_confirmed || result.kind == no_write;
     failure_->last = std::move(result);
+    failure_->successes = 0;
     return;
   }
+  constexpr unsigned lucky_logins_max = 2;
+  if (failure_ && works_ == false && seen.is_crowded && ++failure_->successes <= lucky_logins_max) return;
   if (failure_) judge(now, out);
   failure_.reset();
   unconfirmed_since_ = now + attempt_every / 2;
@@ -80,6 +86,21 @@ void Canary::judge(Time now, Effects& out) {
 
 void Canary::note(Change change, Effects& out) {
   if (std::exchange(works_, change.works) != change.works) out.changes.push_back(std::move(change));
+}
+
+void WriteWatch::note_write(Time now) {
+  if (now - std::exchange(written_at_, now) > attempt_every * 2 / 3) return;  // it may be the canary's
+  if (now - std::exchange(steady_until_, now) > outage_after) steady_since_ = now;
+}
+
+bool WriteWatch::is_recent(Time now) const {
+  return now - written_at_ <= outage_after;
+}
+
+bool WriteWatch::has_ceased(Time now, Time cut_off_at) const {
+  return steady_until_ - steady_since_ >= steady_after && written_at_ - steady_until_ <= outage_after &&
+         now - written_at_ >= finding_after && written_at_ < cut_off_at + outage_after &&
+         cut_off_at - written_at_ < confirmed_within;
 }
 
 Duration LagMeter::step(Time now, const History& received, const History& applied) {

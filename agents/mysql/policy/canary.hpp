@@ -40,6 +40,7 @@ class Canary {
     /// a fault of this node's own network; and the loss of a node is recorded by the cluster manager.
     bool has_contact = false;
     bool writes_arrive = false;                // this server has just received a transaction
+    bool is_crowded = false;                   // the primary is at max_connections, so one login may be luck
     std::optional<Time> blocked_since = {};    // the primary is known not to complete commits
     std::optional<AttemptResult> result = {};  // of the last attempt, once
   };
@@ -60,12 +61,14 @@ class Canary {
   Effects step(Time now, const Seen& seen);
   /// What the status shows.
   const CanaryReport& report() const { return report_; }
+  bool is_served() const { return works_ == true && !failure_; }
 
  private:
   struct Failure {
     Time since, known_at;
     AttemptResult last;
     bool is_confirmed = false;
+    unsigned successes = 0;  // since the last failure
   };
   void take(Time now, AttemptResult result, const Seen& seen, Effects& out);
   void judge(Time now, Effects& out);
@@ -78,6 +81,18 @@ class Canary {
   std::optional<Time> arrived_at_, unknown_since_;
   std::optional<Failure> failure_;
   std::optional<bool> works_;  // as last reported
+};
+
+/// Watches a primary's transactions. A replica that has lost its connection cannot know whether clients have, too.
+class WriteWatch {
+ public:
+  void note_write(Time now);
+  bool is_recent(Time now) const;
+  /// Returns whether clients had written steadily, and stopped just before the replicas were found to be cut off.
+  bool has_ceased(Time now, Time cut_off_at) const;
+
+ private:
+  Time written_at_{}, steady_since_{}, steady_until_{};
 };
 
 /// Measures a replica's lag as the age of the oldest transaction that it has received but not applied. The canary sends

@@ -372,8 +372,12 @@ class RepairJob : CopyingJob {
       const auto copied = copy_and_restart();
       if (copied) return;
       instance_.warn("no copy yet: " + copied.error().what);
-      progress_.obstacle = copied.error().what;
-      publish(Step::copying, fmt::format("{}; no copy yet: {}", why, progress_.obstacle));
+      // Without a primary, as during a restore, nothing is wrong with this node.
+      const auto reports = instance_.manager.reports(instance_.within(tool_timeout));
+      const bool has_donor =
+          !reports || (reports->contains(primary_) && reports->at(primary_).kind == Report::Kind::primary);
+      progress_.obstacle = has_donor ? copied.error().what : "";
+      publish(Step::copying, fmt::format("{}; no copy yet: {}", why, copied.error().what));
     }
   }
 
@@ -390,7 +394,10 @@ class RepairJob : CopyingJob {
   /// Only the operation start launches servers, so the manager must restart the instance. Its stop ends this job. If
   /// that does not come although monitors run, the server is killed, which the manager counts as a failure.
   Result<void> copy_and_restart() {
-    const auto lock = copy([&] { progress_.obstacle.clear(); });
+    const auto lock = copy([&] {
+      progress_.obstacle.clear();
+      publish(progress_.kind, progress_.text);
+    });
     if (!lock) return lock.error();
     instance_.note("the copy is ready: the server will be restarted with it");
     publish(Step::awaits_stop, "the copy is ready; the server will be started with it");

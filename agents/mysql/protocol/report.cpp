@@ -43,6 +43,8 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("refuses", report.at_max_connections);
   field("locked", report.locked);
   field("blocked", report.blocked);
+  field("deserted", report.is_deserted);
+  field("repairs", report.repairs_itself);
   field("shut", report.closed_ports);
   field("id", report.identity);
   field("compared", report.compared);

@@ -128,7 +128,9 @@ struct Report {
   int pid = 0;  // of its server, which shows a restart
   Tasks tasks = {};
   Age age = {};
-  bool is_below_mark = false;  // the record relies on its database, which has less than it had; see high_water.hpp
+  bool is_below_mark = false;   // the record relies on its database, which has less than it had; see high_water.hpp
+  bool is_deserted = false;     // primary: no replica receives from it, and clients seem not to reach it either
+  bool repairs_itself = false;  // replica: its helper deals with `fault` and `why_incomplete`
   bool operator==(const Report&) const = default;
 };
 /// Returns the name of the attribute.

@@ -247,6 +247,7 @@ Report SyncCoordinator::report() const {
   report.at_max_connections = server.at_max_connections;
   report.disk_nearly_full = server.disk_nearly_full;
   report.closed_ports = server.closed_ports;
+  report.is_deserted = server.is_deserted;
   report.canary = server.canary;
   report.held_up_by = words_for_report(server.held_up_by);
   report.events_off = words_for_report(server.events_off);

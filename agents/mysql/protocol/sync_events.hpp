@@ -53,7 +53,7 @@ struct SeenServer {
   bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
   std::string closed_ports = {};
   CanaryReport canary = {};
-  bool wants_copy = false;
+  bool wants_copy = false, repairs_itself = false, is_deserted = false;
   std::int64_t compared = 0;
   std::string omitted = {};
   std::string held_up_by = {}, events_off = {};

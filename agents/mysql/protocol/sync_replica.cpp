@@ -41,6 +41,7 @@ void ReplicaSync::describe(Report& report, bool was_behind) const {
         fmt::format("is applying the writes that it has received, which needs {} s or more", std::max(failover_s_, 1U));
   report.receiving = receiving_;
   report.wants_copy = server.wants_copy;
+  report.repairs_itself = server.repairs_itself && (server.fault || !server.why_incomplete.empty());
 }
 
 void ReplicaSync::decide(Time now, SyncEffects& out) {

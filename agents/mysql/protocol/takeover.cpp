@@ -139,7 +139,7 @@ std::string how_to_watch_progress(const std::string& node) {
 
 std::string how_to_open_port(const std::string& node) {
   return fmt::format(
-      "only its port for replication answers, so see whether the server on {} listens on the clients' "
+      "the server on {} runs, so see whether it listens on the clients' "
       "port ('ss -ltn'), and whether a firewall closes that port",
       node);
 }
@@ -301,10 +301,13 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
         fmt::format("compare the table on both (recovery.md, 'The two databases differ'), load what {} lacks "
                     "there, and only then run {}",
                     record.primary, reseed_command(resource, node))};
+  const auto unless_repaired = [&](Obstacle obstacle) {
+    return report.repairs_itself ? Obstacle{obstacle.why, "", true} : obstacle;
+  };
   if (!report.why_incomplete.empty())
-    return Obstacle{
-        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
-        "if it does not get a new copy by itself, run " + reseed_command(resource, node)};
+    return unless_repaired(
+        {fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
+         "if it does not get a new copy by itself, run " + reseed_command(resource, node)});
   if (report.is_below_mark) return Obstacle{fmt::format("the database on {} {}", node, below_mark_words), "", true};
   if (const std::string ahead = who_knows_more(facts); !ahead.empty() && record.in_sync == node)
     return Obstacle{fmt::format("{} has a newer primary record, by which {} may no longer be in sync", ahead, node), "",
@@ -312,6 +315,8 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
   // The replica in sync has everything even if it has just lost the primary. But it must be able to apply and store it.
   const bool can_work = own == nullptr || concerns_connection(*own);
   if (record.in_sync == node && can_work) return std::nullopt;
+  if (own != nullptr && own->kind == Fault::Kind::applier)
+    return unless_repaired(explain(*own, resource, node, record.primary));
   if (own != nullptr && own->kind != Fault::Kind::stalled) return explain(*own, resource, node, record.primary);
   if (awaits_upgrade(facts, report))
     return Obstacle{fmt::format("{} cannot follow {} before its upgrade is complete", node, record.primary),
@@ -324,7 +329,7 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
     return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, report.behind_s), "", true};
   if (const Fault* const primary = find(facts, record.primary); primary != nullptr && !spares_primary(*primary))
     return explain(*primary, resource, record.primary, node);
-  if (own != nullptr) return explain(*own, resource, node, record.primary);
+  if (own != nullptr) return unless_repaired(explain(*own, resource, node, record.primary));
   if (!report.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
   return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
 }

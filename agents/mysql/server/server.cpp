@@ -241,6 +241,9 @@ Result<std::optional<Replication>> LocalServer::replication(Phrase statement, De
   Replication& status = **found;
   if (const auto route = routes_.at(status.port); route && is_alive(route->process))
     std::tie(status.proxy_port, status.host, status.port) = std::tuple(route->own_port, route->host, route->port);
+  const std::string proxy = fmt::format("{}:{}", proxy_host, status.proxy_port);
+  if (const std::size_t at = status.io_error.find(proxy); at != std::string::npos)
+    status.io_error.replace(at, proxy.size(), fmt::format("{}:{}", status.host, status.port));
   return found;
 }
 

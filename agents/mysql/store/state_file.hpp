@@ -65,6 +65,10 @@ struct State {
   std::string comparison = {};  // a copy of the manifest's, for commands that do not know the datadir
   std::string failure = {};     // of a start or a promotion that has continued in the background
   bool port_is_closed = false;  // to clients, as another node has last found it
+  // When the canary last knew that clients were served (since the boot), and by which primary. A promotion ends the
+  // helper, so the next one reports it.
+  std::int64_t served_ms = 0;
+  std::uint64_t served_epoch = 0;
   RememberedClients clients = {};
   BackupState backups = {};
 };

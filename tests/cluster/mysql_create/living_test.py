@@ -211,8 +211,8 @@ class Living(PairTest, Scenarios):
         # Not an existing table: the data would differ, and the replica would get a new copy automatically.
         self.pair.at("n1", "chmod", "555", f"/{DATADIR}/demo")
         self.pair.sql("n2", "CREATE TABLE demo.x (a INT)")
-        self.wait_for_cluster(1, "replication on n1 stopped: error ")
-        self.assertIn("systole mysql reseed db", self.cluster_status()[1])
+        self.wait_for_cluster(1, "systole mysql reseed db")
+        self.assertIn("replication on n1 stopped: error ", self.cluster_status()[1])
         done = self.pair.at("n2", "systole", "standby", "n2", check=False)
         self.assertEqual(done.returncode, 107, "no primary would be left\n" + done.stderr)
         self.assertIn("db stops: replication on n1 stopped", done.stderr)

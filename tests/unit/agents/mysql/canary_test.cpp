@@ -115,6 +115,41 @@ TEST_F(CanaryTest, does_not_blame_the_primary_for_its_own_isolation) {
   EXPECT_TRUE(changes_.empty());
 }
 
+TEST_F(CanaryTest, does_not_date_an_outage_back_to_its_isolation) {
+  serve_first();
+  seen_.has_contact = false;
+  run(600s, Kind::no_connection, 2s);
+  seen_.has_contact = true;
+  run(1s, Kind::no_connection, 2s);
+  EXPECT_LT(now_ - changes_.at(0).at, 20s);
+}
+
+TEST(WriteWatch, needs_steady_writes_that_end_with_replication) {
+  const auto has_ceased = [](Duration every, Duration from, Duration until) {
+    const Time cut = Time{} + 1h;
+    WriteWatch watch;
+    for (Time now = cut + from; now < cut + until; now += every) watch.note_write(now);
+    return watch.has_ceased(cut + 2min, cut + 3s);
+  };
+  EXPECT_TRUE(has_ceased(200ms, -60s, 0s));
+  EXPECT_FALSE(has_ceased(1s, -60s, 0s)) << "only the canary has written";
+  EXPECT_FALSE(has_ceased(200ms, -2s, 0s)) << "a burst";
+  EXPECT_FALSE(has_ceased(200ms, -60s, 30s)) << "clients still got through";
+  EXPECT_FALSE(has_ceased(200ms, -60s, -30s));
+}
+
+TEST_F(CanaryTest, a_lucky_login_does_not_end_an_outage) {
+  serve_first();
+  seen_.is_crowded = true;
+  for (int round = 0; round < 3; ++round) {
+    run(6s, Kind::no_write);
+    run(1s, Kind::served);
+  }
+  EXPECT_EQ(changes_.size(), 1U);
+  run(3s, Kind::served);
+  EXPECT_EQ(state(), State::quiet);
+}
+
 TEST_F(CanaryTest, only_warns_while_other_clients_write) {
   serve_first();
   seen_.writes_arrive = true;

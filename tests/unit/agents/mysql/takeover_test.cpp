@@ -44,6 +44,14 @@ TEST(Takeover, is_no_longer_awaited_once_the_replica_is_stalled) {
   EXPECT_EQ(warnings_of(known, "db").size(), 1U);
 }
 
+TEST(Takeover, needs_no_advice_while_the_replica_repairs_itself) {
+  DatabaseFacts known = facts("", "replica 3.7 repairs");
+  for (const Kind kind : {Kind::applier, Kind::stalled, Kind::rejoin, Kind::disk}) {
+    known.reports["n2"].fault = Fault{.kind = kind, .text = "why"};
+    EXPECT_EQ(obstacle_to_takeover(known, "db", "n2")->advice.empty(), kind == Kind::applier || kind == Kind::stalled);
+  }
+}
+
 TEST(Takeover, is_not_for_a_server_with_applier_or_disk_errors) {
   DatabaseFacts known = facts("n2");
   known.reports["n2"].fault = Fault{.kind = Kind::network, .text = "the primary is gone"};
