@@ -159,7 +159,12 @@ Message message_about(const health::StatusView& now, const std::vector<wire::Chr
   if (std::ssize(incidents) > incidents_max) {
     message.text +=
         fmt::format("[{} earlier incidents are left out; see 'systole events']\n\n", incidents.size() - incidents_max);
+    // The last one stays, and so do the longest outages.
+    std::ranges::stable_sort(incidents.begin(), incidents.end() - 1, {}, [](const health::Incident& each) {
+      return each.outage ? *each.outage->to_ms - each.outage->from_ms : 0;
+    });
     incidents.erase(incidents.begin(), incidents.end() - incidents_max);
+    std::ranges::stable_sort(incidents, {}, &health::Incident::at_ms);
   }
   for (health::Incident& incident : incidents)
     message.text += health::incident_text(shortened(health::without_steps(std::move(incident)))) + "\n";

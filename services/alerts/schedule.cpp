@@ -252,6 +252,13 @@ bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient)
 }
 
 bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& recipient, const Informed& known) {
+  if (now_.health != known.health &&
+      (known.health == health::Health::unknown || now_.health == health::Health::problems)) {
+    const std::int64_t lasts_ms = now_ms_ - changed_ms_.try_emplace(recipient, now_ms_).first->second;
+    if (known.health == health::Health::unknown) return lasts_ms >= (now_.heals ? wait_max_ms : steady_ms);
+    // A new problem, such as a silent link, may be the first second of an outage.
+    if (known.health == health::Health::well && lasts_ms < quiet_ms) return false;
+  }
   const Entries all = health::noteworthy(entries), news = since(all, known.until_ms);
   const Repetitions repetitions(all, recipient, now_ms_);
   const auto is_recent = [&](const auto& entry) {
@@ -260,8 +267,12 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
   const bool is_worse = now_.health > known.health;
   const bool is_other_fault =
       now_.health == known.health && now_.health != health::Health::well && now_.topic != known.topic;
+  const auto was_long = [&](const health::Outage& each) {
+    return each.to_ms > known.until_ms && *each.to_ms - each.from_ms >= steady_ms;
+  };
   const bool floods = std::ranges::count_if(all, is_recent) >= flood_messages &&
-                      std::ranges::none_of(news, is_recorded_outage) && !is_other_fault;
+                      std::ranges::none_of(news, is_recorded_outage) && !is_other_fault &&
+                      std::ranges::none_of(health::outages_of(entries), was_long);
   const bool outage = known.health != health::Health::out_of_service && had_outage(entries, known.until_ms);
   // The first entry of a recipient is not a message.
   const bool had_message =

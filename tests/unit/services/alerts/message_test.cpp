@@ -58,7 +58,9 @@ TEST(Message, has_the_verdict_first_and_no_commands_of_people) {
 TEST(Message, about_a_long_night_is_short) {
   Shop shop;
   const auto failures = [&](std::int64_t apart_ms) {
-    std::vector<wire::ChronicleEntry> entries;
+    std::vector<wire::ChronicleEntry> entries{
+        {.at_ms = at_ms - 136'000, .what = Happened::out_of_service, .resource = "db"},
+        {.at_ms = at_ms - 100'000, .what = Happened::in_service, .resource = "db"}};
     for (int i = 0; i < 500; ++i)
       entries.push_back({.at_ms = at_ms + i * apart_ms,
                          .what = i % 2 == 0 ? Happened::failed : Happened::done,
@@ -69,6 +71,7 @@ TEST(Message, about_a_long_night_is_short) {
   const Message one_story = failures(1000), many_stories = failures(60'000);
   for (const Message* const message : {&one_story, &many_stories}) {
     EXPECT_LE(std::ranges::count(message->text, '\n'), 60) << message->text;
+    EXPECT_NE(message->text.find("36.0 s"), std::string::npos) << message->text;
     EXPECT_LE(message->subject.size(), 100U) << message->subject;
   }
   EXPECT_NE(one_story.text.find("[210 lines are left out"), std::string::npos) << one_story.text;

@@ -170,6 +170,18 @@ TEST_F(AlertScheduleTest, a_flood_does_not_hold_back_a_worse_state) {
   EXPECT_EQ(due(1113, 2000, lacking), 1122);
 }
 
+TEST_F(AlertScheduleTest, a_flood_holds_back_only_what_was_brief) {
+  for (std::int64_t second = 100; second < 1200; second += 100) happens(second, Happened::reported);
+  fail_over(1110);
+  EXPECT_EQ(due(1113, 1200, well), 0);
+  EXPECT_EQ(due(1200, 1205, {Health::problems}), 0) << "the next failure begins";
+  happens(1200, Happened::out_of_service);
+  happens(1230, Happened::in_service);
+  EXPECT_EQ(due(1240, 2000, well), 1240);
+  happens(1300, Happened::reported, Health::unknown);
+  EXPECT_EQ(due(1305, 2000, well), 1315);
+}
+
 TEST_F(AlertScheduleTest, a_flood_does_not_hold_back_a_second_fault) {
   for (std::int64_t second = 100; second < 1200; second += 100) happens(second, Happened::reported, lacking.health);
   fail_over(1110);
