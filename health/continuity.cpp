@@ -315,6 +315,7 @@ class Judge {
         ending.heals = true;
         return fmt::format("{} on {} is not ready to take over yet", id, node);
       }
+    if (!after_.cluster.quorate && now_.cluster.quorate) return {};  // explain() says that
     if (!in_full_) in_full_ = scheduler::schedule_in_full(view_of(after_));
     for (const scheduler::Decision& decision : in_full_->decisions)
       for (const auto& [other, why] : decision.elsewhere)

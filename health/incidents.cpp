@@ -104,10 +104,11 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("{} on {}, with {}", entry.why, entry.node, entry.operation);
     case Happened::out_of_service:
     case Happened::in_service:
-      if (measurement_of(entry).empty() || entry.why.empty()) return {};
+      if (measurement_of(entry).empty()) return {};
       [[fallthrough]];
     case Happened::noted:
     case Happened::warned:
+      if (entry.why.empty()) return {};
       return fmt::format("{}{}{}: {}", entry.resource, entry.resource.empty() ? "" : " on ", entry.node, entry.why);
     case Happened::fenced:
       return fencing_text(entry);
@@ -253,13 +254,16 @@ class Narrator {
  public:
   explicit Narrator(std::vector<Outage> outages) : outages_(std::move(outages)) {}
 
-  void take(const ChronicleEntry& entry) {
+  /// `is_symptom`: the entry is a note that has come just before its cause.
+  void take(const ChronicleEntry& entry, bool is_symptom) {
     const std::optional<Request> request = request_in(entry);
-    if (begins_incident(entry, request)) end();
+    if (begins_incident(entry, request, is_symptom)) end();
     if (request)
       follow(*request);
     else if (!ends_absence(entry))
       notice(entry);
+    if (entry.what == Happened::joined || entry.what == Happened::leads) members_.insert(entry.node);
+    if (entry.what == Happened::lost || entry.what == Happened::shuts_down) members_.erase(entry.node);
     follow_outages(entry);
     if (const auto cut = connections_cut(entry)) cut_ = cut_.value_or(0) + *cut;
     std::string text = sentence(entry);
@@ -289,13 +293,13 @@ class Narrator {
     std::size_t incident = 0;  // in which it began
   };
 
-  bool begins_incident(const ChronicleEntry& entry, const std::optional<Request>& request) const {
+  bool begins_incident(const ChronicleEntry& entry, const std::optional<Request>& request, bool is_symptom) const {
     const std::int64_t quiet_ms = entry.at_ms - last_ms_;
     if (quiet_ms > pause_ms) return true;
     if (!out_.empty()) return false;
     const auto any = [this](const auto& holds) { return std::ranges::any_of(requests_, holds); };
     const bool is_busy = any(&Request::is_running), follows_at_once = quiet_ms <= short_pause_ms;
-    if (!request) return !is_busy && !follows_at_once && is_cause(entry);
+    if (!request) return !is_busy && !follows_at_once && (is_symptom || is_cause(entry));
     if (any([&](const Request& each) { return request->continues(each); })) return false;
     if (is_busy) return !request->has(RequestKind::is_part);
     // The commands of a script belong together as long as they have had no effect.
@@ -406,6 +410,10 @@ class Narrator {
     Incident incident{.at_ms = lines_.front().at_ms, .headline = {}, .lines = std::exchange(lines_, {})};
     std::vector<std::string> parts = requests_in_words();
     const std::size_t requested = parts.size();
+    // A witness shares no entries, so only one side reports a broken link to it.
+    if (silent_.size() == 1 && members_.size() > 1 && !members_.contains(silent_.begin()->second) && over_.empty() &&
+        out_.empty() && facts_.size() == 1)
+      silent_.emplace(silent_.begin()->second, silent_.begin()->first);
     if (const auto parted = take_parted(); !parted.empty())
       parts.push_back(fmt::format("{} lost contact with each other", in_words(parted)));
     const auto has_fact = [this](std::initializer_list<Fact> which) {
@@ -442,6 +450,7 @@ class Narrator {
   const std::vector<Outage> outages_;
   std::size_t next_ = 0;              // the first of them that has not begun
   std::map<std::string, Begun> out_;  // by resource
+  std::set<std::string> members_;     // the nodes that would record a loss
   // Of the present incident:
   std::vector<IncidentLine> lines_;
   std::vector<Request> requests_;
@@ -527,21 +536,30 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
   enum class State { unknown, here, left, gone, lost };
   struct Node {
     State state = State::unknown;
-    std::int64_t since_ms = 0;
+    std::int64_t since_ms = 0, lapsed_ms = 0;
   };
   /// Nodes that lose each other notice it at about the same time.
   constexpr std::int64_t same_time_ms = 2'000;
   std::map<std::string, Node> nodes;
+  std::map<std::string, std::int64_t> returned_ms;  // by node: its last start after a shutdown
   std::vector<ChronicleEntry> kept;
   for (ChronicleEntry entry : entries) {
     Node& node = nodes[entry.node];
     const State before = node.state;
     if (entry.what == Happened::lost) {
+      // After a quick restart, the others notice the end of the old daemon only when they hear the new one.
+      const std::int64_t start_ms = returned_ms[entry.node];
+      if (entry.at_ms - entry.lasted_ms < start_ms + (start_ms != 0 && node.since_ms == start_ms ? same_time_ms : 0))
+        continue;
       const Node& by = nodes[entry.by];
       if (before == State::left) node.state = State::gone;
-      if (node.state == State::gone || (by.state == State::lost && entry.at_ms > by.since_ms + same_time_ms)) continue;
+      // A node that was frozen notices it late. But if its accuser has lost the majority, that one may be deaf.
+      const bool was_frozen = by.state == State::lost && entry.at_ms > by.since_ms + same_time_ms &&
+                              node.lapsed_ms < by.since_ms - same_time_ms;
+      if (node.state == State::gone || was_frozen) continue;
       node = {State::lost, entry.at_ms};
     }
+    if (entry.what == Happened::lease_over) node.lapsed_ms = entry.at_ms;
     if (entry.what == Happened::shuts_down) node = {State::left, entry.at_ms};
     if (entry.what == Happened::joined || entry.what == Happened::leads) {
       if (Node& leader = nodes[entry.by]; leader.state == State::lost) leader = {State::here, entry.at_ms};
@@ -550,6 +568,7 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
     }
     if (entry.what == Happened::started) {
       node = {State::here, entry.at_ms};
+      returned_ms[entry.node] = before == State::left || before == State::gone ? entry.at_ms : 0;
       const bool crashed = before == State::here || before == State::lost;
       if (crashed && has_booted(entry)) entry.why = "it was not shut down";
     }
@@ -560,7 +579,11 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
 
 std::vector<Incident> incidents_of(const std::vector<ChronicleEntry>& entries) {
   Narrator narrator(outages_of(entries));
-  for (const ChronicleEntry& entry : noteworthy(entries)) narrator.take(entry);
+  const std::vector<ChronicleEntry> all = noteworthy(entries);
+  for (auto entry = all.begin(); entry != all.end(); ++entry) {
+    const auto cause = entry->what == Happened::noted ? std::find_if(entry, all.end(), is_cause) : all.end();
+    narrator.take(*entry, cause != all.end() && cause->at_ms - entry->at_ms <= short_pause_ms && !request_in(*cause));
+  }
   return narrator.finish();
 }
 

@@ -3,7 +3,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
+
+#include "health/requests.hpp"
 
 namespace systole::health {
 namespace {
@@ -16,6 +19,7 @@ constexpr std::int64_t alive_every_ms = 60'000;  // crmd notes so often that it 
 constexpr std::int64_t probed_within_ms = 10 * 60'000;
 /// A measurement cannot tell two outages apart that are closer than this.
 constexpr std::int64_t resolution_ms = 1'500;
+constexpr std::int64_t measured_after_ms = 3'000;  // the canary reports a longer outage itself
 
 /// Finds out when a node's resources have ended, if no leader has seen it.
 class Departures {
@@ -96,8 +100,11 @@ class Collector {
  public:
   void take(const ChronicleEntry& entry) {
     departures_.take(entry);
+    if (entry.what == Happened::failed && entry.interval_ms > 0) noticed_ms_[entry.resource] = entry.at_ms;
     if (entry.what == Happened::out_of_service) begin(entry);
     if (entry.what == Happened::in_service) end(entry);
+    if (entry.what == Happened::noted && !measurement_of(entry).empty())
+      correct(entry.resource, entry.at_ms - entry.lasted_ms);
     if (entry.what != Happened::done || entry.operation != "stop") return;
     // A clone continues on other nodes. The end of the leader's node is the best guess for theirs.
     if (const auto place = places_.find(entry.resource); place != places_.end() && place->second.node == entry.node)
@@ -131,6 +138,32 @@ class Collector {
     if (measurement.empty()) places_[entry.resource] = {entry.node, entry.at_ms};
   }
 
+  /// The leader counts from a lost node's last packet. If only crmd has failed there, all of the node's resources have
+  /// worked until its lease expired. A monitor, in contrast, notices a failure late.
+  void correct(const std::string& resource, std::int64_t served_ms) {
+    for (auto& [outage, is_measured] : parts) {
+      const std::int64_t late_ms = outage.from_ms - served_ms;
+      if (outage.resource != resource || outage.from_ms != noticed_ms_[resource] || late_ms <= 0 ||
+          late_ms > measured_after_ms)
+        continue;
+      outage.from_ms = served_ms;
+      outage.unwatched_ms += late_ms;
+    }
+    const auto is_refuted = [&](const Part& part) {
+      const Outage& outage = part.outage;
+      return !part.is_measured && outage.from_ms < served_ms && (!outage.to_ms || served_ms < *outage.to_ms);
+    };
+    const auto own = std::ranges::find_if(
+        parts, [&](const Part& part) { return part.outage.resource == resource && is_refuted(part); });
+    if (own == parts.end()) return;
+    const std::int64_t heard_ms = own->outage.from_ms;
+    for (Part& part : parts) {
+      if (part.outage.from_ms != heard_ms || !is_refuted(part)) continue;
+      part.outage.from_ms = served_ms;
+      part.outage.unwatched_ms = std::max<std::int64_t>(part.outage.unwatched_ms - (served_ms - heard_ms), 0);
+    }
+  }
+
   bool date_back(Outage& outage, const std::string& node) {
     const auto place = places_.find(outage.resource);
     const auto ended = departures_.of(node, place == places_.end() ? 0 : place->second.since_ms, outage.from_ms);
@@ -141,6 +174,7 @@ class Collector {
   }
 
   Departures departures_;
+  std::map<std::string, std::int64_t> noticed_ms_;                   // by resource: its last failed monitor
   std::map<std::string, Place> places_;                              // by resource: where it worked last
   std::map<std::pair<std::string, std::string>, std::size_t> open_;  // by resource and measurement: index of the part
 };
@@ -150,6 +184,26 @@ class Collector {
 bool has_booted(const ChronicleEntry& start) {
   constexpr std::int64_t boot_ms = 10 * 60'000;
   return start.lasted_ms < boot_ms && (start.interval_ms == 0 || start.lasted_ms <= start.interval_ms + alive_every_ms);
+}
+
+std::vector<std::string> never_in_service(std::vector<std::string> ids, const std::vector<ChronicleEntry>& entries,
+                                          std::int64_t now_ms) {
+  std::set<std::string> known;
+  for (const ChronicleEntry& entry : entries) {
+    // The caller's status may be a moment older than the entries.
+    const bool has_worked = entry.what == Happened::in_service && entry.at_ms < now_ms - resolution_ms;
+    if (has_worked || entry.what == Happened::out_of_service || entry.what == Happened::failed)
+      known.insert(entry.resource);
+    if (const auto request = request_in(entry); request && request->event.kind == "remove")
+      known.erase(request->event.subject);
+  }
+  // Old entries are dropped, so their absence proves nothing after a fault.
+  const auto cause = std::find_if(entries.rbegin(), entries.rend(), [](const ChronicleEntry& entry) {
+    return entry.what == Happened::configured || entry.what == Happened::started || entry.what == Happened::lost;
+  });
+  if (cause == entries.rend() || cause->what != Happened::configured) return {};
+  std::erase_if(ids, [&](const std::string& id) { return known.contains(id); });
+  return ids;
 }
 
 std::vector<Outage> outages_of(const std::vector<ChronicleEntry>& entries) {

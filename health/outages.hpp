@@ -28,4 +28,8 @@ std::vector<Outage> outages_of(const std::vector<wire::ChronicleEntry>& entries)
 /// alive.
 bool has_booted(const wire::ChronicleEntry& start);
 
+/// Returns those of the resources that no client can miss, because they have just been configured.
+std::vector<std::string> never_in_service(std::vector<std::string> ids,
+                                          const std::vector<wire::ChronicleEntry>& entries, std::int64_t now_ms);
+
 }  // namespace systole::health

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "common/base/text.hpp"
@@ -35,6 +36,7 @@ constexpr auto request_kinds = [] {
       {"maintenance", "begin the maintenance", "began the maintenance", 0, takes_node_out},
       {"maintenance--off", "end the maintenance", "ended the maintenance"},
       {"move", "move {1} to {0}", "moved {1} to {0}", switchover_ms},
+      {"move--away", "move {1} to another node", "moved {1} to another node", switchover_ms},
       {"move--clear", "clear the moves of {1}", "cleared the moves of {1}", switchover_ms},
       {"set", "change the settings ({0})", "changed the settings ({0})", switchover_ms},
       {"rotate", "replace the cluster's key", "replaced the cluster's key", reconnect_ms},
@@ -55,20 +57,22 @@ std::optional<Request> known_request(RequestEvent event, std::string resource = 
   return Request{std::move(event), std::move(resource), kind};
 }
 
-/// The `operation` of the entry is "systole VERB [ARGUMENT…] [--OPTION]".
+constexpr std::array command_fields{std::pair(std::string_view("request="), &Command::kind),
+                                    std::pair(std::string_view("resource="), &Command::resource),
+                                    std::pair(std::string_view("subject="), &Command::subject)};
+
+/// A client that is more than a program's name, but not a known Command, is quoted.
 std::optional<Request> command_in(const wire::ChronicleEntry& change) {
-  std::vector<std::string> all = words(change.operation);
+  const std::vector<std::string> all = words(change.operation);
   if (all.size() < 2) return std::nullopt;
-  RequestEvent event{RequestEvent::Stage::done, all[1], change.why.substr(0, change.why.find(' '))};
-  if (all.size() > 2 && all.back().starts_with("--")) {
-    event.kind += all.back();
-    all.pop_back();
-  }
-  event.subject = all.back();
-  if (all[1] == "move" && all.size() < 4) event.subject = "another node";
-  if (all.size() > 3 && (all[1] == "config" || all[1] == "mysql")) event.kind = all[2];
-  if (auto known = known_request(event, all.size() > 2 ? all[2] : "all resources")) return known;
-  return known_request({event.stage, "command", event.by, fmt::format("'{}' on {}", change.operation, change.node)});
+  Command command;
+  for (const std::string& word : all)
+    for (const auto& [key, field] : command_fields)
+      if (word.starts_with(key)) command.*field = word.substr(key.size());
+  const std::string user = change.why.substr(0, change.why.find(' '));
+  constexpr auto done = RequestEvent::Stage::done;
+  if (auto known = known_request({done, command.kind, user, command.subject}, command.resource)) return known;
+  return known_request({done, "command", user, fmt::format("'{}' on {}", change.operation, change.node)});
 }
 
 std::optional<RequestEvent> event_in(const wire::ChronicleEntry& entry) {
@@ -78,6 +82,13 @@ std::optional<RequestEvent> event_in(const wire::ChronicleEntry& entry) {
 }
 
 }  // namespace
+
+std::string to_client(const Command& command) {
+  std::string text = "systole";
+  for (const auto& [key, field] : command_fields)
+    if (!(command.*field).empty()) text += fmt::format(" {}{}", key, command.*field);
+  return text;
+}
 
 bool Request::continues(const Request& earlier) const {
   return earlier.is_running() && kind == earlier.kind && resource == earlier.resource &&
@@ -94,7 +105,8 @@ std::optional<Request> request_in(const wire::ChronicleEntry& entry) {
 std::string request_text(const Request& request) {
   const RequestEvent& event = request.event;
   const auto filled = [&](std::string_view form) {
-    return fmt::format(fmt::runtime(form), event.subject, request.resource);
+    return fmt::format(fmt::runtime(form), event.subject,
+                       request.resource.empty() ? "all resources" : request.resource);
   };
   if (request.kind->to_do.empty() && request.is_running())
     return filled(event.kind == "shutdown" ? "{0} left the cluster" : "Systole was asked to restart in place on {0}");

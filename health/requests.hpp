@@ -36,6 +36,15 @@ struct Request {
   bool continues(const Request& earlier) const;
 };
 
+/// A request that consists of a change of the configuration. It travels as the change's `client`, so that the leader
+/// records both at once, with the user that crmd has authenticated.
+struct Command {
+  std::string kind;  // RequestKind::name
+  std::string subject = {}, resource = {};
+};
+/// "systole request=move resource=db subject=n2". These words are stored.
+std::string to_client(const Command& command);
+
 /// A shutdown counts as a request, and so does a change of the configuration by a command that names itself.
 std::optional<Request> request_in(const wire::ChronicleEntry& entry);
 /// "root switched the primary to n2".

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <ctime>
 #include "agents/mysql/policy/requests.hpp"
+#include "cib/model/lasting.hpp"
 #include "cib/model/options.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
@@ -194,6 +195,8 @@ void judge_resource(const Situation& situation, ResourceView& resource, const st
                     id,
                     fmt::format("the fencing device {} does not work", id),
                     {"'systole fence test' says why"}});
+  } else if (running == 0 && has(situation.new_resources, id)) {
+    findings.add({Kind::unreported, "", id, fmt::format("{} is new, and has not started yet", id), {}, true});
   } else if (const std::string node = works ? "" : unreported_on(situation, id); !node.empty()) {
     resource.is_unknown = true;
     findings.add(
@@ -304,6 +307,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     const auto durability = mysql::durability_of(facts);
     if (durability) database.durability = to_string(*durability);
     if (has_second && durability > mysql::Durability::lossless) database.risk += "; a cut of all links can lose writes";
+    database.is_congested = mysql::fault_of_primary(facts).has_value();
     database.clients = mysql::known_clients(facts);
     view.databases.push_back(std::move(database));
   }
@@ -689,6 +693,11 @@ StatusView make_status(const Situation& situation) {
   Lister lister(static_cast<int>(std::ranges::count(cluster.nodes, false, &ipc::NodeInfo::witness)));
   for (const cib::Resource& resource : situation.configuration.resources) std::visit(lister, resource);
   view.resources = std::move(lister.found);
+  for (ResourceView& each : view.resources)
+    for (const cib::Location& location : situation.configuration.locations)
+      if (location.resource.value == (each.parent.empty() ? each.id : each.parent) &&
+          location.id == cib::removal_ban(location.resource))
+        each.wanted = false;
   fill_instances(view.resources, seen);
   const auto fitness = scheduler::observe_nodes(seen);
   for (const ipc::NodeInfo& info : cluster.nodes) {

@@ -51,6 +51,7 @@ struct DatabaseView {
   unsigned failover_s = 0;          // how long that takeover would take, without a fencing; 0: unknown
   std::string versions = {};        // "MariaDB 11.8.9"; "": unknown
   mysql::KnownClients clients = {};
+  bool is_congested = false;  // some clients are refused, or wait for a lock
 };
 
 /// An address that follows the primary of a database.

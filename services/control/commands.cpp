@@ -17,6 +17,8 @@
 #include "common/os/interrupt.hpp"
 #include "common/wire/codec.hpp"
 #include "health/failures.hpp"
+#include "health/outages.hpp"
+#include "health/requests.hpp"
 #include "health/status.hpp"
 #include "services/control/requests.hpp"
 
@@ -100,7 +102,7 @@ int clear_moves(ToolContext& here, const std::string& resource, const std::strin
                                 ? "//rsc_location[starts-with(@id,'cli-prefer-') or starts-with(@id,'cli-ban-')]"
                                 : own_constraints(resource);
   const auto reply =
-      change(*here.daemon, fmt::format("systole move {} --clear", as_typed), cib::ChangeKind::erase, xpath, "");
+      change(*here.daemon, health::to_client({"move--clear", "", as_typed}), cib::ChangeKind::erase, xpath, "");
   if (const int code = answer(here, reply); code != 0 && code != exit_code::no_such) return code;
   here.out += fmt::format("Cleared the moves of {}. The cluster now places {} by its own rules again.\n",
                           resource.empty() ? "all resources" : resource, resource.empty() ? "them" : "it");
@@ -245,8 +247,9 @@ health::Situation with_standby(health::Situation situation, const NodeName& name
 }
 
 /// Stores the value, or deletes the attribute if it is empty. Returns the exit code.
-int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
-  if (value.empty()) client += " --off";
+int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value,
+         const health::Command& command) {
+  const std::string client = to_client(command);
   return answer(here,
                 value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client));
 }
@@ -262,6 +265,22 @@ bool is_newly_installed() {
   std::error_code unknown;
   const std::string link = fmt::format("/proc/{}/exe", pid ? parse_int<int>(trim(*pid)).value_or(0) : 0);
   return std::filesystem::read_symlink(link, unknown).string().ends_with(" (deleted)");
+}
+
+/// The chronicle is large, so it is read only if the start of a resource may be imminent.
+std::vector<std::string> new_resources(DaemonLink& daemon, const health::Situation& now) {
+  std::vector<std::string> ids;
+  for (const cib::Primitive* const each : cib::primitives_of(now.configuration)) {
+    bool is_decided = false;
+    for (const auto& [name, node] : now.status.nodes)
+      if (const auto history = node.history.find(each->id); history != node.history.end())
+        for (const cib::OperationResult* const result : cib::in_order(history->second))
+          is_decided = is_decided || now.cluster.settled || (result->operation != "monitor" && !result->pending());
+    if (!is_decided) ids.push_back(each->id.value);
+  }
+  ipc::ChronicleReply chronicle;
+  if (ids.empty() || !update_chronicle(daemon, chronicle)) return {};
+  return health::never_in_service(ids, chronicle.entries, now.now_s * 1000);
 }
 
 }  // namespace
@@ -344,8 +363,8 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
     const std::int64_t until_s = options.lasts > Duration{} ? now->now_s + lasts_s : 0;
     // An earlier move of the resource would contradict this one.
     const bool is_switch = !requests.empty() && until_s > 0 && !options.node.empty();
-    const std::string client(
-        trim(fmt::format("systole {} {} {}", is_switch ? "mysql switch" : "move", options.resource, options.node)));
+    const char* const kind = is_switch ? "switch" : options.node.empty() ? "move--away" : "move";
+    const std::string client = health::to_client({kind, options.node, options.resource});
     const auto forgotten = change(*here.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
     if (!forgotten) return fail(here, systole_tool, forgotten.error());
     return answer(here, change(*here.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s)));
@@ -392,7 +411,8 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
   const auto kept = hand_over(*here.daemon, *situation, requests, [&] {
     // The requests take a while, in which another node may have gone into standby.
     const int code = requests.empty() ? 0 : check_standby(here, gather_situation(*here.daemon), attribute.node);
-    return code != 0 ? code : keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node);
+    const health::Command command{options.off ? "standby--off" : "standby", attribute.node};
+    return code != 0 ? code : keep(here, attribute, options.off ? "" : "on", command);
   });
   if (!kept) return ask_for_force(here, kept.error());
   if (*kept != exit_code::ok) return *kept;
@@ -406,7 +426,8 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
 int maintenance(ToolContext& here, bool off) {
   const StoredAttribute attribute{
       .where = StoredAttribute::Where::crm_config, .name = "maintenance-mode", .node = {}, .set = {}, .id = {}};
-  if (const int code = keep(here, attribute, off ? "" : "true", "systole maintenance"); code != 0) return code;
+  if (const int code = keep(here, attribute, off ? "" : "true", {off ? "maintenance--off" : "maintenance"}); code != 0)
+    return code;
   here.out += off ? "The cluster manages its resources again.\n"
                   : fmt::format(
                         "The cluster no longer starts, stops or monitors anything, so there is no failover "
@@ -545,6 +566,7 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
   // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
   for (auto& [name, node] : situation.status.nodes)
     if (!node.online) cib::forget_results(node);
+  situation.new_resources = new_resources(daemon, situation);
   situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
     const auto reports = reported(daemon, mysql::report_attribute(resource));

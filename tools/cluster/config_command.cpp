@@ -25,6 +25,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "health/requests.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
@@ -519,7 +520,7 @@ class ConfigCommand {
     if (document == now_.document) return {};
     std::vector<std::string> names;
     for (const CibSetting& each : in_cib) names.push_back(each.name);
-    const std::string client = "systole config set " + join(names, ",");
+    const std::string client = health::to_client({"set", join(names, ",")});
     const auto patched = *was_request ? Result<void>() : patch_cib(daemon_, now_.document, document, client);
     return patched ? await_reaction(servers_to_restart(*before, in_cib)) : patched;
   }

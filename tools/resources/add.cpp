@@ -11,6 +11,7 @@
 #include "common/base/text.hpp"
 #include "common/client/tool.hpp"
 #include "health/failures.hpp"
+#include "health/requests.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 
@@ -80,7 +81,7 @@ int start(ToolContext& here, const std::string& id, const std::string& resource,
              .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
                                 resource, constraints),
              .allow_create = true,
-             .client = "systole add " + id});
+             .client = health::to_client({"add", id})});
   if (changed != exit_code::ok) return changed;
   if (const int code =
           control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
@@ -181,7 +182,7 @@ int stop_before_removal(ToolContext& here, const ResourceId& id, const std::stri
                           R"(</rule></rsc_location></constraints>)",
                           ban, id.value),
        .allow_create = true,
-       .client = "systole remove " + id.value});
+       .client = health::to_client({"remove", id.value})});
   if (changed != exit_code::ok) return changed;
   return control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
 }

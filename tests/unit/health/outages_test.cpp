@@ -67,6 +67,34 @@ TEST_F(Outages, begin_when_the_primary_was_last_heard) {
   EXPECT_TRUE(headline().ends_with("db was out of service for 16 min 38 s")) << headline();
 }
 
+TEST_F(Outages, do_not_begin_while_clients_are_still_served) {
+  service(100, Happened::out_of_service, "n1", "");
+  promoted(103, "n2");
+  measured(104, "canary served 5000");
+  expect_one(100, 103);
+  measured(104, "canary served 1500");
+  expect_one(102.5, 103);
+}
+
+TEST_F(Outages, may_begin_before_a_monitor_fails) {
+  service(100, Happened::failed, "n1", "monitor");
+  entries_.back().interval_ms = 2000;
+  service(100, Happened::out_of_service, "n1", "");
+  promoted(101, "n2");
+  measured(102, "canary served 3500");
+  expect_one(98.5, 101, 1.5);
+}
+
+TEST_F(Outages, are_impossible_before_the_first_start) {
+  const auto found = [&] { return never_in_service({"db", "web"}, entries_, ms(60)); };
+  add(50, Happened::configured, "n1", "n1");
+  EXPECT_EQ(found(), std::vector<std::string>{"web"});
+  add(51, Happened::configured, "n1", "n1").operation = "systole request=remove subject=db";
+  EXPECT_EQ(found().size(), 2U);
+  booted(59, "n1", 52);
+  EXPECT_TRUE(found().empty());
+}
+
 TEST_F(Outages, begin_when_the_lease_has_ended) {
   lost(101, "n1", "n2");
   add(102, Happened::lease_over, "n1", "n1");

@@ -10,6 +10,7 @@
 
 #include "common/base/text.hpp"
 #include "health/incidents.hpp"
+#include "health/requests.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/common/client/fake_daemon.hpp"
 
@@ -62,6 +63,14 @@ TEST(Events, tell_a_failover_and_the_return_as_two_stories) {
   EXPECT_EQ(incidents.back().lines.front().text, "n1 booted");
 }
 
+TEST(Events, a_symptom_does_not_join_two_incidents) {
+  std::vector<ChronicleEntry> entries = a_night();
+  const std::int64_t later_ms = entries.back().at_ms + 20'000;
+  entries.push_back({.at_ms = later_ms, .what = Happened::noted, .node = "n2", .resource = "db", .why = "it is alone"});
+  entries.push_back({.at_ms = later_ms + 900, .what = Happened::degraded, .node = "n1", .resource = "db"});
+  EXPECT_EQ(headlines(entries).back(), "problem with db on n1");
+}
+
 TEST(Events, name_what_is_still_out_of_service) {
   std::vector<ChronicleEntry> entries = a_night();
   entries.resize(7);
@@ -90,8 +99,29 @@ TEST(Events, say_that_a_cut_network_parted_two_nodes) {
   EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(0, "n1", "mon"), lost(1, "n2", "n1")}),
             (std::vector<std::string>{"n2 and n1 lost contact with each other"}))
       << "n2 still heard the witness";
+  const ChronicleEntry lapsed{.at_ms = night_ms, .by = "n1", .what = Happened::lease_over, .node = "n1"};
+  const ChronicleEntry out{.at_ms = night_ms, .what = Happened::out_of_service, .node = "n1", .resource = "db"};
+  EXPECT_TRUE(headlines({out, lapsed, lost(0, "n1", "n2"), lost(0, "n1", "mon"), lost(5, "n2", "n1")})
+                  .at(0)
+                  .starts_with("n2 and n1 lost contact with each other; db"))
+      << "n1 is deaf";
   const ChronicleEntry joined{.at_ms = night_ms + 5000, .by = "n1", .what = Happened::joined, .node = "n2"};
   EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(1, "n2", "n1"), joined, lost(99, "n1", "n2")}).back(), "n2 was lost");
+}
+
+TEST(Events, blame_no_node_for_quick_restarts_or_links) {
+  const auto at = [](std::int64_t second, Happened what, const std::string& node, const std::string& by = "n2") {
+    return ChronicleEntry{.at_ms = night_ms + second * 1000, .by = by, .what = what, .node = node};
+  };
+  std::vector entries{at(-99, Happened::leads, "n2"), at(0, Happened::shuts_down, "n1"), at(1, Happened::started, "n1"),
+                      at(2, Happened::lost, "n1"), at(2, Happened::joined, "n1")};
+  EXPECT_EQ(headlines(entries).back(), "n1 left the cluster and returned");
+  entries.push_back(at(99, Happened::lost, "mon"));
+  EXPECT_EQ(headlines(entries).back(), "n2 and mon lost contact with each other");
+  entries.push_back(at(99, Happened::lost, "mon", "n1"));
+  EXPECT_EQ(headlines(entries).back(), "mon was lost");
+  entries.push_back(at(199, Happened::lost, "n1"));
+  EXPECT_EQ(headlines(entries).back(), "n1 was lost");
 }
 
 TEST(Events, do_not_call_a_node_lost_that_was_shut_down) {
@@ -115,10 +145,12 @@ TEST(Events, name_the_commands_of_a_script_in_one_headline) {
     return ChronicleEntry{
         .at_ms = night_ms, .what = Happened::configured, .node = "n1", .operation = command, .why = "ann changed x"};
   };
-  const std::string headline = headlines({ran("systole move db"), ran("systole standby n1"), ran("cibadmin")}).at(0);
+  const std::string headline = headlines({ran(health::to_client({"move--away", "", "db"})),
+                                          ran(health::to_client({"standby", "n1"})), ran("cibadmin")})
+                                   .at(0);
   EXPECT_EQ(headline, "ann moved db to another node; ann put n1 into standby");
   EXPECT_EQ(headlines({ran("systole web enable")}).at(0), "ann ran 'systole web enable' on n1");
-  EXPECT_EQ(headlines({ran("systole config set db.port")}).at(0), "ann changed the settings (db.port)");
+  EXPECT_EQ(headlines({ran("systole request=set subject=db.port")}).at(0), "ann changed the settings (db.port)");
 }
 
 class Requests : public testing::Test {
