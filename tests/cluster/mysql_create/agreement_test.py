@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One pair with a witness goes through 50 different incidents and requests, while applications with real drivers write.
+"""One pair with a witness goes through over 50 incidents and requests, while applications with real drivers write.
 After each, the status, the events, the page and the mails must agree with the applications' log. A fault that lasts is
 repaired only as the status advises. Two sabotaged incidents show that the judge notices a disagreement.
 
 usage: agreement_test.py BUILD_FOLDER [--mysql] [--busy] [INCIDENT…]
   --busy  other tests run at the same time: use long timeouts, and do not compare times
 What was said about each incident stays among the logs, in INCIDENT.txt."""
+import concurrent.futures
 import contextlib
 import dataclasses
 import itertools
@@ -53,7 +54,7 @@ class Incident:
     is_planned: bool = False
     is_mailed: bool = False  # even without an outage
     is_brief: bool = False  # its outage may end between two requests
-    tolerance: int = TOLERANCE
+    tolerance: float = TOLERANCE
     sabotage: str = None  # what the judge must say of all four sources
 
 
@@ -75,6 +76,7 @@ class Shop(basic.Shop, BareMachines, PageCluster):
         self.busy, self.applications = BUSY, Applications(self, DRIVERS)
         self.address, self.browser = VIP, Browser(self, "n1")
         self.statuses, self.recipients, self.found = [], [], []
+        self.advised = set()
         self.given_up, self.forges = set(), False  # the writes that a restore has dropped; see the sabotage
         self.threads = [threading.Thread(target=self.visit),
                         *(threading.Thread(target=self.sample, args=[node]) for node in ("n1", "n2"))]
@@ -133,8 +135,8 @@ class Shop(basic.Shop, BareMachines, PageCluster):
             with contextlib.suppress(RigError):  # the node is off
                 asked, status = time.monotonic(), self.status(node)
                 if status and status["exit_code"] != UNKNOWN:
-                    self.statuses.append((asked, time.monotonic(), status["health"] == "out of service"
-                                          and not all("web" in each for each in status["outages"])))
+                    self.statuses.append((asked, time.monotonic(), status["health"] == "out of service"))
+                    self.advised.update(status["advice"])
 
     def advice(self, node):
         status = self.status(node) or {}
@@ -153,14 +155,12 @@ class Shop(basic.Shop, BareMachines, PageCluster):
                 self.found.append(("status", "no advice", failure))
 
     def until_well(self):
-        """Runs each command that the status advises, once. A new copy may also begin by itself, so that one waits."""
-        followed, seen = set(), {}
+        """Runs each command that the status advises, once."""
+        followed = set()
 
         def is_well():
             for line in self.advice("n1").splitlines():
-                if "reseed" in line and time.monotonic() < seen.setdefault(line, time.monotonic()) + 15:
-                    continue
-                if (command := re.search(COMMAND, line)) and line not in followed and not line.startswith("if "):
+                if (command := re.search(COMMAND, line)) and line not in followed:
                     followed.add(line)
                     where = re.search(r"\b(n[12])\b", line)
                     self.at(where[1] if where else "n1", *command[0].split(), check=False)
@@ -212,12 +212,15 @@ class Shop(basic.Shop, BareMachines, PageCluster):
         yield from judge_words(account, case.is_planned, case.headline.format(p=self.p, r=self.r))
         if not BUSY or case.sabotage:
             yield from judge_times(account, case.is_planned, case.is_brief, case.tolerance)
+        if case.is_planned and (needless := [each for each in list(self.advised) if "reseed" in each]):
+            yield "status", "needless advice", needless
         if case.is_mailed and not account.subjects:
             yield "mails", "missed", "there is none"
 
     def go_through(self, name):
         """Returns the disagreements."""
         case, self.found, self.forges = INCIDENTS[name], [], False
+        self.advised.clear()
         self.p = wait_until(self.redundant, PATIENCE, "a replica in sync")
         self.r, begin, since = self.other(self.p), time.monotonic(), int(time.time()) - 1  # events are dated back
         try:
@@ -378,8 +381,13 @@ def witness_is_replaced(shop):
 
 @request("^root (added|removed) the resource web$")
 def address_is_added_and_removed(shop):
-    shop.run(shop.p, "add address 10.77.0.77/24 --name web")
-    shop.run(shop.p, "remove web")
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        for command in ("add address 10.77.0.77/24 --name web", "remove web") * 2:
+            work = thread.submit(shop.run, shop.p, command)
+            while not work.done():
+                shop.found += [("status", "invented", each) for node in shop.names
+                               for each in shop.status(node, PATIENCE)["outages"]]
+            work.result()
 
 
 @request("^{p} left the cluster and returned" + WAITED)
@@ -390,6 +398,11 @@ def primary_is_rebooted(shop):
 @request("^{r} left the cluster and returned$")
 def replica_is_rebooted(shop):
     shop.reboot(shop.r)
+
+
+@request("^{r} left the cluster and returned$")
+def service_is_restarted(shop):
+    shop.at(shop.r, "timeout", PATIENCE, "/etc/init.d/systole", "restart")
 
 
 @request("^n3 left the cluster and returned$")
@@ -464,9 +477,19 @@ def witness_loses_power(shop):
     shop.repair(shop.off("n3"), shop.p, "check n3: it must be on")
 
 
+@incident("lost contact with each other")
+def replica_loses_the_witness(shop):
+    shop.repair(shop.dropped(shop.r, f"ip saddr {shop.rig.address('n3')}"), shop.p, "link status")
+
+
 @incident("lost", is_mailed=True)
 def primary_is_cut_off(shop):
     shop.repair(shop.cut(shop.p), shop.r, f"check {shop.p}.*network", shop.until_taken_over)
+
+
+@incident("lost contact with each other|{p} was lost", is_mailed=True)
+def primary_hears_no_heartbeats(shop):
+    shop.repair(shop.dropped(shop.p, "udp dport 5407"), shop.r, f"check {shop.p}.*network", shop.until_taken_over)
 
 
 @incident("lost", is_mailed=True)
@@ -484,9 +507,9 @@ def witness_and_replica_lose_power(shop):
     shop.repair(shop.off("n3", shop.r), shop.p, "one of them is on", lambda: time.sleep(5))
 
 
-@incident("{p} was lost", is_mailed=True, is_brief=True, tolerance=2 * TOLERANCE)
+@incident("{p} was lost", is_mailed=True, is_brief=True, tolerance=TOLERANCE / 2)
 def manager_is_killed(shop):
-    """The events count from the last packet, although the server serves until the lease expires."""
+    """The server serves until the lease expires, so the outage is shorter than the deadtime."""
     shop.at(shop.p, "sh", "-c", "kill -9 $(cat /run/systole/crmd.pid)")
     shop.repair(contextlib.nullcontext(), shop.r, f"check {shop.p}.*run systole", shop.until_taken_over)
     shop.at(shop.p, "/etc/init.d/systole", "start")
@@ -501,6 +524,18 @@ def backup_locks_all_tables(shop):
 @incident("out of service")
 def firewall_closes_the_clients_port(shop):
     shop.repair(shop.dropped(shop.p, "tcp dport 3306"), shop.r, "nft list", lambda: time.sleep(NOTICED))
+
+
+@incident("out of service")
+def firewall_admits_only_local_clients(shop):
+    time.sleep(5)  # the evidence is that steady writes end
+    shop.repair(shop.dropped(shop.p, "iifname != lo tcp dport { 3306, 3307 }"), shop.r, "canary=false")
+
+
+@incident()
+def firewall_separates_the_servers(shop):
+    rule = f"ip saddr {shop.rig.address(shop.r)} tcp dport {{ 3306, 3307 }}"
+    shop.repair(shop.dropped(shop.p, rule), shop.p, "nft list", lambda: time.sleep(NOTICED))
 
 
 @incident()

@@ -9,7 +9,7 @@ NOTICED = 10  # the status shows an outage that lasts so long
 STALE = 3  # it may still show one that ended so long ago
 MAILED = 3  # an outage that lasts so long causes a mail, unless it was requested
 LENGTH = r"(?:less than )?(?:[\d.]+ (?:h|min|s)\b ?)+"
-JARGON = r"(?i)\b(unpromoted|promoted|demoted|db-clone|ocf:|fail count|unclean)"
+JARGON = r"(?i)\b(unpromoted|promoted|demoted|db-clone|ocf:|fail count|unclean|another instance|127\.83\.)"
 
 
 @dataclasses.dataclass
