@@ -20,7 +20,8 @@
 // its echoes renew the leases of other deserters, if more than half of the nodes have deserted.
 //
 // A node without a leader, such as one that has just started, joins the deserters of its term at once. A follower whose
-// new term finds no leader deserts that term, whoever may still win it.
+// new term finds no leader deserts that term, although a candidate may still win it.
+// A leader that is heard, but no longer echoes new packets, counts as silent.
 //
 // This is safe. A leader acts on the loss of a node only after more than half of the nodes have confirmed it since. One
 // of them was also among the deserters that granted a lease, and it confirms the leader only before it deserts or after

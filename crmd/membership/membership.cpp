@@ -100,9 +100,10 @@ struct Membership::Impl {
   Time wake_at;                     // when the last step asked to be called again; if it is later, this process stalled
   Time led_since{};                 // when this node began to lead reported_term
   std::uint64_t deserted_term = 0;  // the term in which this node deserted the leader; 0: none
-  Time leader_heard_at{};
-  Time confirms_again_at{};  // until then, leases that this deserter granted may last
-  bool is_fencing = false;   // see set_fencing()
+  std::pair<Term, Duration> leader_echo;  // the newest one
+  Time leader_heard_at{};                 // when that arrived
+  Time confirms_again_at{};               // until then, leases that this deserter granted may last
+  bool is_fencing = false;                // see set_fencing()
   Term reported_term;
   std::map<std::string, Time> complained;
   std::vector<Effect> effects;
@@ -692,6 +693,8 @@ void Membership::Impl::check_for_desertion(Peer& peer, const wire::Packet& packe
   peer.session->deserted = packet.deserts ? packet.term.number : 0;
   const Term term = election.term();
   if (term.node != peer.id || packet.term != term || packet.role != wire::Role::leader) return;
+  if (std::pair(term, packet.echo) <= leader_echo) return;
+  leader_echo = {term, packet.echo};
   deserted_term = 0;
   leader_heard_at = peer.session->heard_at;
 }

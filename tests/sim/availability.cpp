@@ -88,7 +88,11 @@ class AvailabilityWorld final : private World {
 
   void make_absent(Node& node) {
     const Duration how_long = some(plan_.keepalive, 3 * plan_.lost_after());
-    switch (dice_.below(5)) {
+    switch (const auto kind = dice_.below(7)) {
+      case 3:
+      case 4:
+        cut_one_way(node, kind == 3, how_long);
+        break;
       case 0:
         isolate(node, how_long);
         break;
@@ -105,6 +109,15 @@ class AvailabilityWorld final : private World {
     }
     run_until(now_ + how_long);
     start(node);
+  }
+
+  void cut_one_way(const Node& node, bool is_deaf, Duration how_long) {
+    notify(fmt::format("node {} becomes {}", node.id.value, is_deaf ? "deaf" : "mute"));
+    for (const Node& other : nodes_)
+      for_all_links(is_deaf ? other.id : node.id, is_deaf ? node.id : other.id, [&](Network::Way way) {
+        network_.cut(way, true);
+        at(now_ + how_long, [this, way] { network_.cut(way, false); });
+      });
   }
 
   void restart_beside(const Node& absent) {

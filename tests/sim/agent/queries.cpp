@@ -97,7 +97,9 @@ sql::Reply Session::answer(Text query) {
     return one_row({{"File", "mysql-bin.000001"}, {"Position", number(server_.log.size())}});
   if (query.starts_with("SELECT kind, owner") || query.starts_with("CALL"))
     return one_row({{"kind", "2"}, {"owner", "shop"}, {"name", "orders"}, {"sum", "1"}, {"engine", "InnoDB"}});
-  if (query.starts_with("SHOW RELAYLOG EVENTS") || query == "SELECT dl FROM mysql.func") return sql::Table{};
+  if (query.starts_with("SHOW RELAYLOG EVENTS") || query.starts_with("SHOW OPEN TABLES") ||
+      query == "SELECT dl FROM mysql.func")
+    return sql::Table{};
   if (query.starts_with("SELECT VARIABLE_VALUE") && mentions(query, "slave_status"))
     return one_value(server_.receiver.acks ? "ON" : "OFF");
   if (auto table = read_sessions(query)) return std::move(*table);

@@ -195,7 +195,6 @@ std::optional<sql::Reply> Session::write(Text statement) {
     });
   if (statement.starts_with("CREATE") || statement.starts_with("GRANT") || statement.starts_with("DROP "))
     return commit(definition);
-  if (statement.starts_with("SHOW OPEN TABLES")) return no_rows;
   return mentions(statement, "systole.canary") ? std::optional(commit(rows)) : std::nullopt;
 }
 
