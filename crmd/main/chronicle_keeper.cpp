@@ -35,6 +35,7 @@ template <class Value>
 Value ChronicleKeeper::load(const char* file) {
   auto disk = cib::PosixDisk::open(directory_);
   const auto bytes = disk ? disk->read(file) : Result<std::string>(disk.error());
+  if (!bytes && bytes.error().code != Errc::not_found) log_.warning("{}", bytes.error().what);
   if (!bytes) return {};
   auto value = wire::decode<Value>(*bytes);
   if (!value)

@@ -89,8 +89,12 @@ Result<std::string> check_installation(const Settings& settings) {
 
 }  // namespace
 
-std::optional<ProcessId> find_running_backup(const std::string& resource) {
-  return find_background(run_path(resource) + ".pid");
+Result<std::optional<ProcessId>> find_running_backup(const std::string& resource) {
+  const auto text = read_file(run_path(resource) + ".pid");
+  if (!text && text.error().code != Errc::not_found) return text.error();
+  const auto process = text ? parse_process_id(*text) : std::nullopt;
+  if (text && !process) return Error{Errc::corrupt, "its pid file is not valid"};
+  return process && is_alive(*process) ? process : std::nullopt;
 }
 
 Result<Backups> Backups::open(const Settings& settings, const std::string& resource, const std::string& node, Use use,

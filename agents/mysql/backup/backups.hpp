@@ -11,7 +11,7 @@
 namespace systole::mysql {
 
 /// Returns the job or the command that has called Backups::back_up(), if it still runs.
-std::optional<ProcessId> find_running_backup(const std::string& resource);
+Result<std::optional<ProcessId>> find_running_backup(const std::string& resource);
 
 class Backups {
  public:

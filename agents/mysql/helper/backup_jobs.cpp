@@ -29,12 +29,13 @@ std::string oldest_moment_file(const agents::Call& call) {
 }
 
 /// The server's user can send signals to tar, mariadb-backup and the side server.
-bool has_frozen_child(pid_t parent) {
+Result<bool> has_frozen_child(pid_t parent) {
   const auto all = list_folder("/proc");
-  return all && std::ranges::any_of(*all, [&](const std::string& name) {
-           const auto process = read_process_stat(parse_int<pid_t>(name).value_or(0));
-           return process && process->parent == parent && process->state == 'T';
-         });
+  if (!all) return all.error();
+  return std::ranges::any_of(*all, [&](const std::string& name) {
+    const auto process = read_process_stat(parse_int<pid_t>(name).value_or(0));
+    return process && process->parent == parent && process->state == 'T';
+  });
 }
 
 /// What both jobs do.
@@ -150,8 +151,9 @@ void BackupJobs::step(const SeenServer& seen) {
   const std::string& folder = instance_.settings.backup.folder;
   if (!seen.writable || !seen.locked) unlocked_ = boot_time();
   if (!check_.is_due()) return;
-  if (const auto backup = find_running_backup(instance_.call.meta().resource()); backup && backup != ended_)
-    guard(*backup);
+  const auto backup = find_running_backup(instance_.call.meta().resource());
+  if (backup ? *backup && *backup != ended_ : instance_.jobs.may_be_alive(Job::backup))
+    guard(backup ? Result<ProcessId>(**backup) : backup.error());
   else
     unlocked_ = boot_time();
   if (!std::exchange(has_state_, !folder.empty())) return;
@@ -190,18 +192,20 @@ void BackupJobs::step(const SeenServer& seen) {
     start(Job::backup, &BackupJob::back_up);
 }
 
-/// Ends a backup that is in the way or cannot finish, whether the job or a command takes it.
-void BackupJobs::guard(const ProcessId& backup) {
+/// Ends a backup that is in the way, cannot finish or cannot be watched, whether the job or a command takes it.
+void BackupJobs::guard(const Result<ProcessId>& backup) {
   const bool gives_way = instance_.jobs.may_be_alive(Job::donor);  // which needs the same lock
   const bool holds_clients = boot_time() - unlocked_ > backup_lock_max;
-  if (!gives_way && !holds_clients && !has_frozen_child(backup.pid)) return;
+  const auto is_frozen = backup ? has_frozen_child(backup->pid) : backup.error();
+  if (!gives_way && !holds_clients && is_frozen && !*is_frozen) return;
   const std::string why = gives_way       ? "another node needs a copy"
                           : holds_clients ? "clients were waiting for a lock of all tables"
+                          : !is_frozen    ? "it cannot be watched: " + is_frozen.error().what
                                           : "a signal has stopped one of its programs";
   auto ended = instance_.jobs.kill(Job::backup);
-  if (ended) ended = kill_process(backup, is_suspended(backup) ? SIGKILL : SIGTERM);
+  if (ended && backup) ended = kill_process(*backup, is_suspended(*backup) ? SIGKILL : SIGTERM);
   if (!ended) return instance_.ports().warn_unless(ended, "the backup");
-  ended_ = backup;
+  if (backup) ended_ = *backup;
   unlocked_ = boot_time();
   agents::report_event(instance_.call, "the backup was ended, because " + why, false);
   if (gives_way) return;

@@ -15,7 +15,7 @@ class BackupJobs {
   const BackupReport& report() const { return report_; }
 
  private:
-  void guard(const ProcessId& backup);
+  void guard(const Result<ProcessId>& backup);
 
   LocalInstance& instance_;
   Interval check_{1s};

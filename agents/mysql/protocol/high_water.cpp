@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include "common/base/text.hpp"
+
 namespace systole::mysql {
 namespace {
 
@@ -18,11 +20,16 @@ std::string scope_of_mark(const Record& record, const std::string& node) {
 
 }  // namespace
 
+bool is_garbled(std::string_view mark) {
+  const std::size_t at = mark.rfind(" at");
+  return !mark.empty() && !(mark.starts_with("e=") && at != mark.npos && parse_history(trim(mark.substr(at + 3))));
+}
+
 bool is_below_mark(std::string_view mark, const Record& record, const std::string& self, const History& position) {
   const std::string scope = scope_of_mark(record, self);
-  if (scope.empty() || !mark.starts_with(scope)) return false;
+  if (scope.empty() || !mark.starts_with(scope)) return !scope.empty() && is_garbled(mark);
   const auto reached = parse_history(mark.substr(scope.size()));
-  return reached && !contains(position, *reached);
+  return !reached || !contains(position, *reached);
 }
 
 std::optional<std::string> MarkMaker::step(Time now, const SeenServer& seen, const Record& record,

@@ -11,6 +11,8 @@
 
 namespace systole::mysql {
 
+/// Returns whether a text is neither empty nor a mark. A database on which the record relies counts as below it.
+bool is_garbled(std::string_view mark);
 /// Returns whether the mark is valid under this record, and `position` lacks some of it. Whatever removes transactions
 /// on purpose changes the record first, and thereby ends the mark.
 bool is_below_mark(std::string_view mark, const Record& record, const std::string& self, const History& position);

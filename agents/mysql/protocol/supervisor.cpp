@@ -70,6 +70,7 @@ void Supervisor::keep_mark(const SeenServer& seen) {
     instance_.host.report_loss(
         fmt::format("the database on {} {}, and is not promoted", instance_.self(), below_mark_words));
   if (is_below || !is_meant) return;
+  if (is_garbled(*old_mark_)) old_mark_->clear();  // no record ends it, so it would end each new sync
   if (const auto mark = marks_.step(instance_.host.time(), seen, record, instance_.self())) {
     old_mark_->clear();
     const auto set = instance_.manager.set_mark(*mark, quickly());

@@ -46,6 +46,17 @@ TEST_F(HighWater, a_replicas_mark_has_only_what_it_applied_in_sync) {
   EXPECT_FALSE(is_below("n2", "0-7-8", with_in_sync(with_in_sync(record_, ""), "n2", "b")));
 }
 
+TEST_F(HighWater, no_position_reaches_a_garbled_mark) {
+  const std::string whole = sample("n1");
+  for (const std::string& each : {whole + "?", whole.substr(0, 9), whole.substr(1)}) {
+    mark_ = each;
+    EXPECT_TRUE(is_below("n1", "0-7-99", record_)) << each;
+    EXPECT_TRUE(is_below("n2", "0-7-99", record_)) << each;
+    EXPECT_FALSE(is_below("n2", "0-7-99", with_in_sync(record_, ""))) << each;
+  }
+  for (const char* const each : {"", "e=1 i=a r=0 at ", "e=1 i=a r=0 at"}) EXPECT_FALSE(is_garbled(each)) << each;
+}
+
 TEST_F(HighWater, a_commit_that_waits_for_the_disk_is_not_marked) {
   seen_.longest_statement = 1h;
   EXPECT_EQ(sample("n1", 10), "");
