@@ -168,7 +168,19 @@ void apply_received(const Instance& instance, const Lock& lock, Time deadline) {
     instance.warn("the transactions that were received before the start could not be applied: " + drained.error().what);
 }
 
-Reply join_replication(const Instance& instance, const Lock& lock, const Request& request) {
+/// MariaDB deletes its relay log when replication by GTID is started. Neither a launch nor a drain does that, so a
+/// client has, and nothing shows any longer what the log contained.
+Result<void> check_relay_log_is_kept(const Instance& instance, Time deadline) {
+  const auto status = instance.server.status(instance.within(instance.sql_timeout, deadline));
+  if (!status) return status.error();
+  const auto& threads = status->replication;
+  if (!threads || !threads->by_gtid || threads->received.empty() || !(threads->sql_running || status->receives()))
+    return {};
+  return instance.manifest.mark_incomplete("START SLAVE has deleted its relay log before it was applied");
+}
+
+/// `is_launched`: this start has launched the server.
+Reply join_replication(const Instance& instance, const Lock& lock, const Request& request, bool is_launched) {
   const Time deadline = request.deadline;
   const auto own = instance.state.read();
   std::string primary;
@@ -178,8 +190,12 @@ Reply join_replication(const Instance& instance, const Lock& lock, const Request
     return {};
   }
   // The primary may be gone, and the replica in sync then has the only copy.
-  if (own->in_sync == instance.self())
+  if (own->in_sync == instance.self()) {
+    const auto check = [&] { return is_launched ? check_relay_log_is_kept(instance, deadline) : Result<void>(); };
+    if (const auto before = check(); !before) return failure(before.error().what);
     apply_received(instance, lock, instance.within(instance.left_until(deadline) / 3));
+    if (const auto after = check(); !after) return failure(after.error().what);
+  }
   // This node's promotion must not wait for a connection to a lost node to time out.
   const auto members = instance.manager.members(instance.within(tool_timeout, deadline));
   const auto position = members && request.primary.empty() && !has(*members, primary)
@@ -261,7 +277,7 @@ Reply start_server(const Instance& instance, const Request& request) {
     score_damaged_primary(instance, *record, deadline);
   }
   if (Reply ready = instance.server.make_ready(*lock, deadline); !ready.is_ok()) return ready;
-  if (Reply joined = join_replication(instance, *lock, request); !joined.is_ok()) return joined;
+  if (Reply joined = join_replication(instance, *lock, request, !*was_running); !joined.is_ok()) return joined;
   if (request.continues) announce_history(instance, request);  // a promotion may be waiting for it
   return {};
 }

@@ -148,6 +148,22 @@ class ServerFaults(unittest.TestCase):
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 
+    def test_a_backlog_that_is_deleted_during_the_start_counts(self):
+        self.lose_power_with_a_backlog()
+        self.pair.rig.poweron(self.replica)
+        self.pair.background("hold", self.replica, "sh", "-c",
+                             "until pgrep -f -- '--skip-slave-[s]tart'; do :; done; "
+                             "kill -STOP $(pgrep -f 'mysql start$')")
+        self.pair.rig.poweron("n3")
+        self.pair.children.pop("hold").wait(PATIENCE)
+        self.wait(lambda: self.pair.sql(self.replica, "START SLAVE") is not None, "the server")
+        self.pair.at(self.replica, "sh", "-c", "kill -CONT $(pgrep -f 'mysql start$')")
+        self.wait(lambda: self.pair.primary() or "START SLAVE has" in self.pair.words_of_manager(self.replica),
+                  "the status to name it")
+        self.assertIsNone(self.pair.primary())
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
     def test_a_backlog_that_is_deleted_during_the_promotion_counts(self):
         self.session(self.primary, "CREATE TABLE demo.slow (a INT PRIMARY KEY)")
         self.session(self.primary, "SET binlog_format = STATEMENT",
