@@ -34,6 +34,10 @@ TableReport::Outcome check_tables(const Settings& settings) {
   // The files show all such tables but those that are only in memory.
   if (!outcome.failure.empty() && outcome.uncovered.empty())
     if (const auto tables = unrecovered_tables(settings)) outcome.uncovered = words_for_report(named(*tables));
+  if (const auto databases = lost_collations(settings))
+    outcome.no_collation = words_for_report(named(*databases));
+  else if (outcome.failure.empty())
+    outcome.failure = words_for_report("the collations could not be checked: " + databases.error().what);
   return outcome;
 }
 
@@ -46,6 +50,7 @@ void TableReport::add(Time now, const Outcome& outcome) {
   }
   if (!outcome.uncovered.empty()) known_.uncovered = outcome.uncovered;
   if (!outcome.keyless.empty()) known_.keyless = outcome.keyless;
+  if (!outcome.no_collation.empty()) known_.no_collation = outcome.no_collation;
   if (!failing_since_) failing_since_ = now;
   if (now - *failing_since_ >= check_failure_shown_after) known_.failure = outcome.failure;
 }
@@ -74,6 +79,7 @@ void CheckWatch::step(const ServerProcess& process, SeenServer& seen) {
   if (seen.writable) return;
   seen.uncovered = tables_.known().uncovered;
   seen.checks.keyless = tables_.known().keyless;
+  seen.checks.no_collation = tables_.known().no_collation;
   seen.checks.unchecked = tables_.known().failure;
 }
 

@@ -17,10 +17,10 @@ namespace systole::mysql {
 class TableReport {
  public:
   struct Outcome {
-    std::string uncovered = {}, keyless = {};
+    std::string uncovered = {}, keyless = {}, no_collation = {};
     std::string failure = {};  // "": all checks were made
 
-    void fields(auto& archive) { archive(uncovered)(keyless)(failure); }
+    void fields(auto& archive) { archive(uncovered)(keyless)(no_collation)(failure); }
   };
   /// A failed check keeps the earlier findings. The failure itself is reported when it has lasted for a minute, because
   /// one that a lock or a dropped table causes needs no attention.

@@ -189,6 +189,11 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
           fmt::format("these definitions on {} differ from the primary's: {}. Make them equal, or if the primary's are "
                       "right, run {}",
                       node, report.checks.data.other_definitions, reseed_command(resource, node)));
+    if (!report.checks.no_collation.empty())
+      all.push_back(
+          fmt::format("these databases on {} have an empty db.opt, as after a power loss, so new tables get the "
+                      "server's collation: {}. Run ALTER DATABASE … COLLATE … on the primary",
+                      node, report.checks.no_collation));
     if (!report.checks.unchecked.empty())
       all.push_back(
           fmt::format("on {}, {}. Run 'systole mysql check {}' there", node, report.checks.unchecked, resource));

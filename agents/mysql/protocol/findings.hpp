@@ -70,6 +70,7 @@ struct DataReport {
 /// What a node publishes about its checks, besides Report::uncovered.
 struct CheckReport {
   std::string keyless = {};         // replica: the large tables without a primary key
+  std::string no_collation = {};    // replica: see lost_collations()
   std::string unchecked = {};       // why its tables or settings have not been checked for some time
   std::string other_settings = {};  // replica: the names of those in which it behaves differently from its primary
   std::string unit = {};            // the text of a UnitSummary

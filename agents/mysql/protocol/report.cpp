@@ -56,6 +56,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("definitions", report.checks.data.other_definitions);
   field("uncovered", report.uncovered);
   field("keyless", report.checks.keyless);
+  field("no-collation", report.checks.no_collation);
   field("unchecked", report.checks.unchecked);
   field("settings", report.checks.other_settings);
   field("cpu", report.checks.capacity.millicores);

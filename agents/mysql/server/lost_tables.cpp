@@ -153,6 +153,21 @@ bool has_definition_files(const Settings& settings) {
   return settings.product == Product::mariadb;
 }
 
+Result<std::vector<std::string>> lost_collations(const Settings& settings) {
+  std::vector<std::string> all;
+  if (!has_definition_files(settings)) return all;
+  const auto files = files_of_databases(settings);
+  if (!files) return files.error();
+  std::filesystem::path database;
+  for (const std::filesystem::path& file : *files) {
+    if (file.extension() != ".frm" || std::exchange(database, file.parent_path()) == file.parent_path()) continue;
+    const auto text = Owner(settings).read_file(settings.datadir / database / "db.opt");
+    if (!text && text.error().code != Errc::not_found) return text.error();
+    if (text && text->empty()) all.push_back(database);
+  }
+  return all;
+}
+
 Result<std::string> mark_lost_definitions(const Settings& settings, bool is_replica) {
   const auto crashed = has_definition_files(settings) ? has_crashed(settings) : false;
   if (!crashed) return crashed.error();

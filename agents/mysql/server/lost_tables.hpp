@@ -36,6 +36,8 @@ Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
 Result<std::string> mark_unrecovered_tables(const Settings& settings);
 /// MySQL keeps its definitions in InnoDB.
 bool has_definition_files(const Settings& settings);
+/// Returns the databases that have tables and an empty db.opt. The server silently gives them its default collation.
+Result<std::vector<std::string>> lost_collations(const Settings& settings);
 /// Call this before each launch, too. Returns which definitions the last server had written, but a power loss has
 /// emptied, as a clause; "" if none. A replica is marked as incomplete. A primary is not, because its data would then
 /// replace that of an intact replica when it resumes.

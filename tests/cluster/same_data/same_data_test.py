@@ -306,6 +306,14 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.until_copied(former, "emptied the definitions in app/db.opt")
         self.assertIn("utf8mb4_unicode_ci", self.sql(former, "SHOW CREATE DATABASE app"))
 
+    def test_a_collation_that_both_servers_lose_is_named(self):
+        self.replicate("CREATE DATABASE bare COLLATE latin2_bin; CREATE TABLE bare.t (id INT KEY)")
+        for node in NODES:
+            self.shop.at(node, "truncate", "--size=0", "/var/lib/mysql/bare/db.opt")
+        self.wait(lambda: "collation: bare" in self.status(), "the finding")
+        self.replicate("ALTER DATABASE bare COLLATE latin2_bin")
+        self.wait(lambda: "db.opt" not in self.status(), "its end")
+
     def test_a_primary_with_lost_definitions_does_not_win(self):
         self.replicate("CREATE DATABASE torn COLLATE latin2_bin;"
                        "CREATE TABLE torn.t (id INT KEY) PARTITION BY HASH (id); INSERT INTO torn.t VALUES (7)")
@@ -317,6 +325,7 @@ class OnMariaDB(Cases, unittest.TestCase):
             os.truncate(self.shop.rig.disk(damaged, f"var/lib/mysql/torn/{name}"), 0)
         self.boot(damaged)
         self.wait(lambda: f"{damaged} cannot open torn.t (error 1696)" in self.status(), "the finding")
+        self.assertIn("torn/db.opt", self.shop.at(damaged, "systole", "events").stdout)
         self.boot(intact)
         self.wait(lambda: "database torn" in self.status(), "the difference")
         self.wait(lambda: (now := self.comparison())["confirmed"] and "torn.t" in str(now["left_out"]), "a round")
