@@ -61,7 +61,7 @@ def share(source, target, stage):
 def install_mysql(prefix, stage):
     """Replaces MariaDB's server by MySQL's programs."""
     open_for_new_names("/usr/sbin", stage, without=("mariadbd", "mysqld"))
-    for name in ("mysqld", "mysql", "mysqlbinlog", "mysqldump"):
+    for name in ("mysqld", "mysqld.my", "mysql", "mysqlbinlog", "mysqldump"):
         os.symlink(f"{prefix}/bin/{name}", f"/usr/sbin/{name}")
 
 

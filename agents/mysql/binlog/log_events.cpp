@@ -142,6 +142,11 @@ std::string checksum_of(std::string_view event) {
   return four_bytes(crc.checksum());
 }
 
+bool has_valid_checksum(std::span<const std::byte> event) {
+  const std::string_view text(reinterpret_cast<const char*>(event.data()), event.size());
+  return text.ends_with(checksum_of(text.substr(0, text.size() - 4)));
+}
+
 std::vector<std::string> log_files(std::string_view index, std::string_view datadir) {
   std::vector<std::string> files;
   for (const std::string& line : split(index, '\n')) {

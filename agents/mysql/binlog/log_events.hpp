@@ -119,6 +119,7 @@ Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(
 std::string four_bytes(std::uint64_t number);
 /// Returns the four bytes that follow the header and the body of an event.
 std::string checksum_of(std::string_view event);
+bool has_valid_checksum(std::span<const std::byte> event);
 
 /// Returns the files that an index file names, in order. Relative names are below `datadir`.
 std::vector<std::string> log_files(std::string_view index, std::string_view datadir);

@@ -12,7 +12,7 @@
 namespace systole::mysql {
 namespace {
 
-constexpr std::size_t uuid_bytes = 16, checksum_bytes = 4;
+constexpr std::size_t uuid_bytes = 16, checksum_bytes = 4, event_header_bytes = 19;
 
 /// Reads the fields of an event. Beyond its end, all values are 0, and is_whole() is false.
 class Fields {
@@ -118,13 +118,11 @@ bool has_checksums(const LogEvent& format) {
   return format.body.size() > checksum_bytes && format.body[format.body.size() - checksum_bytes - 1] != std::byte{0};
 }
 
-std::string rotate_event(std::uint32_t server, bool with_checksum) {
-  constexpr std::size_t before_body = 19;
-  const std::string body = four_bytes(log_magic_bytes) + four_bytes(0) + "systole.000001";
-  const std::size_t sum_bytes = with_checksum ? checksum_bytes : 0, size = before_body + body.size() + sum_bytes;
-  const std::string event = four_bytes(0) + static_cast<char>(event_rotate) + four_bytes(server) + four_bytes(size) +
-                            four_bytes(size) + std::string(2, '\0') + body;
-  return event + checksum_of(event).substr(0, sum_bytes);
+void append_event(std::string& log, LogEventType type, std::uint32_t server, const std::string& body) {
+  const std::size_t size = event_header_bytes + body.size() + checksum_bytes;
+  const std::string event = four_bytes(0) + static_cast<char>(type) + four_bytes(server) + four_bytes(size) +
+                            four_bytes(log.size() + size) + std::string(2, '\0') + body;
+  log += event + checksum_of(event);
 }
 
 class MysqlScan {
@@ -223,20 +221,26 @@ Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const Gti
   return std::move(scan).result();
 }
 
-std::string closing_relay_log(std::span<const LogFile> relay_logs) {
-  for (const LogFile& file : relay_logs) {
-    LogEvent format, last;
-    const auto read = read_events(file, [&](const LogEvent& event) {
-      if (event.offset == log_magic_bytes) format = event;
-      return ties_files(last = event);
-    });
-    const bool is_within = !ties_files(last) && last.type != event_mysql_gtid && last.type != event_tagged_gtid;
-    if (!read || format.type != event_format || !is_within) continue;
-    const std::size_t head_bytes = log_magic_bytes + whole_event(file, format).size();
-    return std::string(reinterpret_cast<const char*>(file.bytes.data()), head_bytes) +
-           rotate_event(format.server, has_checksums(format));
-  }
-  return "";
+bool may_begin_within_transaction(const LogFile& file) {
+  LogEvent last{.type = event_format, .body = {}};
+  const auto read = read_events(file, [&](const LogEvent& event) { return ties_files(last = event); });
+  return !read || (!ties_files(last) && last.type != event_mysql_gtid && last.type != event_tagged_gtid);
+}
+
+std::string closing_relay_log(std::uint32_t server_id) {
+  constexpr std::size_t release_at = 2, lengths_at = 56;
+  constexpr std::string_view release = "8.0.30";
+  constexpr char version = 4, with_crc32 = 1;
+  const std::string position = four_bytes(log_magic_bytes) + four_bytes(0);
+  std::string format(lengths_at + event_tagged_gtid, '\0'), log = "\376bin";
+  format[0] = version;
+  format.replace(release_at, release.size(), release);
+  format[lengths_at] = event_header_bytes;
+  format[lengths_at + event_rotate] = static_cast<char>(position.size());
+  format[lengths_at + event_format] = static_cast<char>(format.size());
+  append_event(log, event_format, server_id, format + with_crc32);
+  append_event(log, event_rotate, server_id, position + "systole.000001");
+  return log;
 }
 
 bool is_in_use(const LogFile& file) {

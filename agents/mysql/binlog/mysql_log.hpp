@@ -3,6 +3,8 @@
 // are cut from the binary log (ADR 60). Pure.
 //
 // Format (MySQL's source documentation, "Binary Log Events" and "Serialization"), besides log_events.hpp:
+//   format event (15)       {version 2, release 50, time 4, length of a header 1, length of each type's fixed part 1,
+//                           kind of checksum 1}
 //   GTID event (33)         {flags 1, UUID 16, number 8, order 17, commit time 7 in microseconds}. If the highest
 //                           bit of that time is set, the time on the first server follows.
 //   tagged GTID event (42)  {version, size, last required field}, then {field's id, value} for flags, UUID, number and
@@ -23,10 +25,11 @@ namespace systole::mysql {
 Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidSet& primary);
 
 /// At its start, MySQL 8.4 deletes files from the end of the relay log until it finds one with a boundary between
-/// transactions. It finds none in a file that begins within a transaction, as after FLUSH LOGS. If there is such a
-/// file, this returns the content of a further one: a Rotate event that the start accepts and the applier ignores.
-/// Otherwise it returns "". Files that are damaged or encrypted are left out.
-std::string closing_relay_log(std::span<const LogFile> relay_logs);
+/// transactions. It finds none in a file that begins within a transaction, as after FLUSH LOGS. Any file that is
+/// encrypted or damaged may be such a file.
+bool may_begin_within_transaction(const LogFile& file);
+/// Returns the content of a further file that ends this search: a Rotate event, which an applier with this id ignores.
+std::string closing_relay_log(std::uint32_t server_id);
 
 /// Returns the GTID of a GTID event, with or without a tag; nullopt: the event is damaged.
 std::optional<GtidSet> gtid_in(const LogEvent& event);

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/crc.hpp>
 
 #include "common/base/text.hpp"
 
@@ -23,13 +22,6 @@ std::optional<GtidEvent> gtid_of(const ListedEvent& event) {
   const auto gtids = all.end() - keyword > 1 ? parse_gtids(keyword[1]) : std::nullopt;
   if (!gtids || gtids->size() != 1) return std::nullopt;
   return GtidEvent{.gtid = gtids->front(), .standalone = keyword == all.begin()};
-}
-
-bool has_valid_checksum(std::span<const std::byte> event) {
-  constexpr std::uint32_t residue = 0x2144df1c;  // of any bytes that end with their own checksum
-  boost::crc_32_type crc;
-  crc.process_bytes(event.data(), event.size());
-  return crc.checksum() == residue;
 }
 
 /// Returns whether a sector of the event has never reached the disk, although later ones may have. Then no flush has

@@ -29,7 +29,7 @@ std::string mapped_table(const LogEvent& event) {
 /// Corrects the length afterwards, and the checksum if there is one.
 std::string changed_gtid_event(const LoggedTransaction& transaction, const std::function<void(std::string&)>& change) {
   std::string event(reinterpret_cast<const char*>(transaction.bytes.data()), transaction.gtid_bytes);
-  const std::size_t sum_bytes = event.ends_with(checksum_of(event.substr(0, event.size() - 4))) ? 4 : 0;
+  const std::size_t sum_bytes = has_valid_checksum(std::as_bytes(std::span(event))) ? 4 : 0;
   event.resize(event.size() - sum_bytes);
   change(event);
   event.replace(9, 4, four_bytes(event.size() + sum_bytes));

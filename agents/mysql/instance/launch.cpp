@@ -6,6 +6,7 @@
 #include <ctime>
 #include <filesystem>
 
+#include "agents/kit/manager.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
 #include "agents/mysql/instance/server_tls.hpp"
 #include "agents/mysql/instance/sql_server.hpp"
@@ -259,6 +260,7 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     const auto lost = mark_lost_definitions(settings_, record.primary != cluster_.self());
     if (!lost) return failure(lost.error().what);
     if (!lost->empty()) call_.log().warning("{}", *lost);
+    if (!lost->empty() && record.primary == cluster_.self()) agents::report_event(call_, *lost, true);
   }
   // Keep what the stop after a failed start must withdraw.
   cluster_.remember([&](LastKnown& last_known) {
@@ -369,7 +371,7 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
     const auto server = sampler_.connect(soon);
     if (const auto noted = server ? note_read_only_id(**server, settings_, soon) : server.error(); !noted)
       call_.log().info("the server's id was not noted: {}", noted.error().what);
-    if (const auto ready = flavor_.prepare_shutdown(settings_, Deadline(deadline).within(2s)); !ready)
+    if (const auto ready = flavor_.prepare_shutdown(settings_, Deadline(deadline).within(2s), call_.log()); !ready)
       call_.log().info("the shutdown may take longer: {}", ready.error().what);
   }
   sampler_.disconnect();

@@ -130,7 +130,8 @@ Result<History> SqlServer::drain(const Lock&, Time deadline) {
 Result<Server::Abandoned> SqlServer::abandon_received(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<Abandoned> {
     if (const auto killed = server.kill_appliers(end); !killed) return killed.error();
-    if (const auto stopped = flavor_.stop_replication(server, end); !stopped) return stopped.error();
+    if (const auto stopped = flavor_.stop_replication(server, settings_, end, call_.log()); !stopped)
+      return stopped.error();
     const auto own = server.variables(end);
     if (!own) return own.error();
     const auto kept = keep_received(server, settings_, {.state = {own->history(), own->executed}}, cluster_.self(),
@@ -162,7 +163,7 @@ Result<void> SqlServer::end_replication(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     Rejoin rejoin(settings_, {cluster_.archives(), [](const std::string&) {}}, call_.log());
     if (const auto completed = rejoin.complete_alone(end); !completed) return completed;
-    const auto stopped = flavor_.stop_replication(server, end);
+    const auto stopped = flavor_.stop_replication(server, settings_, end, call_.log());
     const auto forgotten = stopped ? server.run(Phrase::forget_replication, end) : stopped;
     if (const auto ended = forgotten ? end_proxy(call_) : Result<void>(); !ended)
       call_.log().warning("{}", ended.error().what);

@@ -32,7 +32,8 @@ Result<void> Reseed::shut_writers_out(const Lock&, Deadline deadline) {
     const Precedence precedence(*server, settings_, guard, rejoin_grace);
     // What arrives after the primary was asked would count as errant.
     if (auto stopped = server->stop_receiver(deadline); !stopped) return stopped;
-    if (auto stopped = flavor_of(*server).stop_replication(*server, deadline); !stopped) return stopped;
+    if (auto stopped = flavor_of(*server).stop_replication(*server, settings_, deadline, log_); !stopped)
+      return stopped;
     if (auto locked = server->run("FLUSH TABLES WITH READ LOCK", deadline); !locked) return locked;
   }
   locker_.emplace(std::move(*server));

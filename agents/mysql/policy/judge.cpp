@@ -12,7 +12,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr int success = 0, generic = 1, installed = 5, running_promoted = 8;
-constexpr unsigned er_access_denied = 1045;
+constexpr unsigned er_access_denied = 1045, er_unreadable_relay_log = 13121;  // the second is MySQL's
 
 bool wrong_primary(const Facts& facts, const Replication& replication) {
   if (facts.primary_host.empty()) return false;
@@ -63,7 +63,8 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
     // There may be errant transactions, so the primary must be asked. Each worker of a parallel applier reports a GTID
     // that is used twice (error 1950) in other words, and errant rows make later changes fail, too.
     verdict.may_have_diverged = true;
-    if (wrong_primary(facts, replication)) verdict.repair = Repair::follow;
+    const bool needs_new_log = replication.sql_errno == er_unreadable_relay_log && !facts.primary_host.empty();
+    if (needs_new_log || wrong_primary(facts, replication)) verdict.repair = Repair::follow;
     return verdict;  // starting it again would fail at the same transaction
   }
   verdict.repair = repair_of(facts, replication);

@@ -38,7 +38,7 @@ class Flavor {
   virtual Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
                                       Deadline deadline) const = 0;
   /// Does what makes a clean shutdown of a running server shorter.
-  virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const = 0;
+  virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const = 0;
   /// Returns whether SIGTERM acknowledges commits that wait for a replica.
   virtual bool acknowledges_at_shutdown() const = 0;
 
@@ -49,7 +49,8 @@ class Flavor {
   /// See Server::drain().
   virtual Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
   /// Stops both threads at once, and keeps the relay log.
-  virtual Result<void> stop_replication(LocalServer& server, Deadline deadline) const = 0;
+  virtual Result<void> stop_replication(LocalServer& server, const Settings& settings, Deadline deadline,
+                                        Log& log) const = 0;
 
   // See FollowSteps. `change` is the result of mysql::change_primary().
   virtual Result<void> convert_position(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,

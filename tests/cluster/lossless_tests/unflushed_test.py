@@ -5,12 +5,16 @@
 usage: unflushed_test.py BUILD_FOLDER [unittest's arguments]"""
 import contextlib
 import fcntl
+import json
 import os
 import pathlib
+import shutil
 import signal
 import struct
+import subprocess
 import unittest
 
+from harness import mysql
 from harness.lossless.grounds import CrmdGrounds
 from harness.lossless.harm import HELPER_FILE
 from harness.programs import build_folder
@@ -27,14 +31,34 @@ DIAGNOSIS = """systole mysql status; ls -l /var/lib/mysql/*relay*; mariadb --no-
     -Ee 'SHOW PROCESSLIST; SHOW REPLICA STATUS; XA RECOVER; SELECT * FROM information_schema.INNODB_TRX'"""
 
 
+class EncryptedPair(CrmdGrounds):
+    """MySQL loads a keyring only by a manifest beside its program, so the nodes get a tree of links to its files."""
+
+    def write_server_settings(self, node, number):
+        super().write_server_settings(node, number)
+        own = self.stage / "mysql"
+        if not own.exists():
+            subprocess.run(["cp", "-as", mysql.prefix(), own], check=True)
+            (own / "bin/mysqld.my").write_text(json.dumps({"components": "file://component_keyring_file"}))
+            (own / "lib/plugin/component_keyring_file.cnf").write_text(
+                json.dumps({"path": "/etc/mysql/keys/ring", "read_only": False}))
+        (self.rig.dir / node / "mysql").unlink()
+        (self.rig.dir / node / "mysql").symlink_to("/opt/systole/mysql")
+        etc = self.rig.disk(node, "etc")
+        (etc / "mysql/keys").mkdir()
+        shutil.chown(etc / "mysql/keys", *self.rig.mysql_account(etc))
+        with open(etc / "mysql/my.cnf", "a") as settings:
+            settings.write("plugin-dir = /opt/systole/mysql/lib/plugin\nbinlog-encryption = ON\n")
+
+
 class OnMariadb(unittest.TestCase):
-    product = "mariadb"
+    product, kind = "mariadb", CrmdGrounds
 
     def wait(self, condition, what):
         return wait_until(condition, PATIENCE, what, 0.2, self.pair.summary)
 
     def build(self, **settings):
-        self.pair = CrmdGrounds(BUILD, f"uf{os.getpid() % 10000}", BUILD / "unflushed" / self.id(), "witness", 3000, 2)
+        self.pair = self.kind(BUILD, f"uf{os.getpid() % 10000}", BUILD / "unflushed" / self.id(), "witness", 3000, 2)
         self.pair.product, self.pair.small_disk = self.product, True
         self.pair.settings = {"ack_timeout": "20s", "apply_lag_max": "0", **settings}
         self.addCleanup(self.pair.stop)
@@ -95,7 +119,8 @@ class OnMariadb(unittest.TestCase):
         self.assertNotEqual(self.pair.sql(self.replica, "SELECT @@sync_relay_log"), [["1"]])
         self.assertEqual(self.lost_by_power_failure(), 0)
 
-    def test_transactions_that_span_relay_logs_are_not_lost(self):
+    def split_transaction(self):
+        """Returns the number of rows in a table, which the replica has only in its relay log."""
         self.begin()
         self.pair.sql(self.primary, "CREATE TABLE demo.big (id SERIAL, filler TEXT)")
         self.pair.background("lock", self.replica, "sh", "-c", LOCK)
@@ -115,7 +140,10 @@ class OnMariadb(unittest.TestCase):
             return large_files() > before + 1
         self.wait(is_split, "a transaction in two files")
         self.pair.sql(self.primary, "INSERT INTO demo.big VALUES ()")
-        rows = self.pair.sql(self.primary, "SELECT COUNT(*) FROM demo.big")
+        return self.pair.sql(self.primary, "SELECT COUNT(*) FROM demo.big")
+
+    def test_transactions_that_span_relay_logs_are_not_lost(self):
+        rows = self.split_transaction()
         self.assertEqual(self.cut_power(), 0)
         self.assertEqual(self.pair.sql(self.replica, "SELECT COUNT(*) FROM demo.big"), rows)
 
@@ -152,6 +180,17 @@ class OnMariadb(unittest.TestCase):
 
 class OnMysql(OnMariadb):
     product = "mysql"
+
+    def test_an_encrypted_relay_log_may_be_split_and_torn(self):
+        self.kind = EncryptedPair
+        rows = self.split_transaction()
+        self.pair.sql(self.primary, "INSERT INTO demo.big VALUES (NULL, REPEAT('x', 60000))")
+        self.pair.signal_server(self.primary, signal.SIGSTOP)
+        self.pair.signal_server(self.replica, signal.SIGSTOP)
+        tear = "cd /var/lib/mysql; f=$(tail -n1 *relay*.index); truncate -s -30000 $f; sync $f; od -An -N1 -tx1 $f"
+        self.assertEqual(self.pair.at(self.replica, "sh", "-ec", tear).stdout, " fd\n")
+        self.assertEqual(self.cut_power(), 0)
+        self.assertEqual(self.pair.sql(self.replica, "SELECT COUNT(*) FROM demo.big"), rows)
 
 
 if __name__ == "__main__":

@@ -214,7 +214,7 @@ class MariadbFlavor final : public Flavor {
     return mysql::check_recovery(server, settings, is_replica, deadline);
   }
 
-  Result<void> prepare_shutdown(const Settings&, Deadline) const override { return {}; }
+  Result<void> prepare_shutdown(const Settings&, Deadline, Log&) const override { return {}; }
   bool acknowledges_at_shutdown() const override { return false; }
 
   Result<History> history(LocalServer& server, const Settings& settings, Deadline deadline) const override {
@@ -239,7 +239,7 @@ class MariadbFlavor final : public Flavor {
     return as_history(drain_received(steps));
   }
 
-  Result<void> stop_replication(LocalServer& server, Deadline deadline) const override {
+  Result<void> stop_replication(LocalServer& server, const Settings&, Deadline deadline, Log&) const override {
     return server.run(Phrase::stop_both, deadline);
   }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "agents/mysql/binlog/mysql_log.hpp"
@@ -76,30 +77,39 @@ Result<void> truncate_log(const Settings& settings, const LogPlace& at) {
   return {};
 }
 
-/// See closing_relay_log(). The server then no longer removes an incomplete event either, so this does. A relay log
-/// that is missing or damaged does not keep the server from starting: the drain reports that.
+/// The applier knows the events that tie the relay log's files by its own server_id. With another id, it waits for
+/// ever at such an event within a transaction. So the id changes only when the relay log is deleted.
+Result<std::uint32_t> id_of_applier(const Settings& settings, std::uint32_t otherwise) {
+  const auto ids = ReadOnlyIds(settings).all();
+  if (!ids) return ids.error();
+  return parse_int<std::uint32_t>(ids->empty() ? "" : ids->front()).value_or(otherwise);
+}
+
+/// See closing_relay_log(). The server then no longer removes an incomplete event either, so this does, if it can read
+/// the file. A file that is missing or damaged does not keep the server from starting: the drain reports that.
 Result<void> protect_relay_log(const Preparation& what) {
   const std::filesystem::path datadir = what.settings.datadir;
   const std::string name = option_value(what.configured, "relay-log").value_or(what.options.relay_log);
   const auto index =
       (datadir / option_value(what.configured, "relay-log-index").value_or(name)).replace_extension("index");
-  const auto logs = map_logs(index, what.settings);
-  const std::string closing = logs ? closing_relay_log(logs->files) : "";
-  if (closing.empty()) return {};
-  const LogFile& last = logs->files.back();
-  if (const auto end = read_events(last, [](const LogEvent&) { return true; }); end && *end < last.bytes.size())
-    if (const auto cut = truncate_log(what.settings, {last.path, *end}); !cut) return cut;
+  const auto listed = Owner(what.settings).read_file(index);
+  if (!listed) return listed.error().code == Errc::not_found ? Result<void>() : listed.error();
+  if (const auto logs = map_logs(index, what.settings)) {
+    if (std::ranges::none_of(logs->files, may_begin_within_transaction)) return {};
+    const LogFile& last = logs->files.back();
+    if (const auto end = read_events(last, [](const LogEvent&) { return true; }); end && *end < last.bytes.size())
+      if (const auto cut = truncate_log(what.settings, {last.path, *end}); !cut) return cut;
+  }
 
-  const auto rights = Owner(what.settings).rights();
-  const auto listed = rights ? read_file(index) : rights.error();
-  if (!listed) return listed.error();
-  const std::string lines(trim(*listed)), line = lines.substr(lines.rfind('\n') + 1);
-  const std::size_t number_at = line.rfind('.') + 1;
-  const auto number = parse_int<std::uint64_t>(line.substr(number_at));
-  if (!number) return Error{Errc::corrupt, fmt::format("the relay log '{}' has no number", line)};
-  const std::string next = fmt::format("{}{:06}", line.substr(0, number_at), *number + 1);
-  const auto written = write_file(datadir / next, closing, true, 0640);
-  return written ? write_file(index, fmt::format("{}\n{}\n", lines, next), true, 0640) : written;
+  std::string next;
+  for (const std::string& line : split(*listed, '\n'))
+    if (const auto number = parse_int<std::uint64_t>(line.substr(line.rfind('.') + 1)))
+      next = fmt::format("{}{:06}", line.substr(0, line.rfind('.') + 1), *number + 1);
+  if (next.empty()) return {};  // the server finds no file that it could delete
+  const auto id = id_of_applier(what.settings, 1);
+  const auto rights = id ? Owner(what.settings).rights() : id.error();
+  const auto written = rights ? write_file(datadir / next, closing_relay_log(*id), true, 0640) : rights.error();
+  return written ? write_file(index, fmt::format("{}\n{}\n", trim(*listed), next), true, 0640) : written;
 }
 
 /// Crash recovery commits each prepared transaction that the last binary log has, and rolls the others back. So this
@@ -162,6 +172,15 @@ bool is_idle(LocalServer& server, const Own& own, Deadline deadline) {
   return in_progress && in_progress->value().empty();
 }
 
+/// A crash can tear the last event of a relay log, and an encrypted one keeps it. When the applier fails at that event,
+/// it drops the transactions that wait for a worker. So the next attempt ends before it.
+Result<void> resume_applier(LocalServer& server, const Own& own, Deadline deadline) {
+  std::string statement(server.dialect()[Phrase::start_applier]);
+  if (own.status->sql_errno == er_unreadable_event)
+    statement += " UNTIL SQL_AFTER_GTIDS = " + server.quoted(to_string(own.unapplied()));
+  return server.run(statement, deadline);
+}
+
 Error applier_failure(const Own& own) {
   const unsigned number = own.status->sql_errno;
   return {number == er_unreadable_event || number == er_corrupt_event ? Errc::corrupt : errc::not_applied,
@@ -205,24 +224,21 @@ class MysqlFlavor final : public Flavor {
     return {};
   }
 
-  /// The applier knows the events that tie the relay log's files by its own server_id. With another id, it waits for
-  /// ever at such an event within a transaction. So the id changes only when the relay log is deleted.
   Result<std::uint32_t> take_id_at_start(LocalServer& server, const Settings& settings,
                                          Deadline deadline) const override {
-    const auto ids = ReadOnlyIds(settings).all();
-    const auto own = ids ? read_own(server, deadline) : ids.error();
+    const auto own = read_own(server, deadline);
     if (!own) return own.error();
     if (!own->status) return server.take_fresh_server_id(deadline);
-    const auto id = parse_int<std::uint32_t>(ids->empty() ? "" : ids->front()).value_or(own->variables.server_id);
-    const auto set = server.run(fmt::format("SET GLOBAL server_id={}", id), deadline);
-    return set ? Result<std::uint32_t>(id) : set.error();
+    const auto id = id_of_applier(settings, own->variables.server_id);
+    const auto set = id ? server.run(fmt::format("SET GLOBAL server_id={}", *id), deadline) : id.error();
+    return set ? id : set.error();
   }
 
   /// Its DDL and XA statements are logged and carried out atomically.
   Result<void> check_recovery(LocalServer&, const Settings&, bool, Deadline) const override { return {}; }
-  Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const override {
+  Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const override {
     auto server = LocalServer::connect(settings, deadline);
-    return server ? stop_replication(*server, deadline) : server.error();
+    return server ? stop_replication(*server, settings, deadline, log) : server.error();
   }
   bool acknowledges_at_shutdown() const override { return true; }
 
@@ -252,7 +268,7 @@ class MysqlFlavor final : public Flavor {
         return Error{errc::not_applied, "replication was started during the drain"};
       if (!own->status->sql_running) {
         if (++starts > 2) return applier_failure(*own);
-        if (const auto started = server.run(Phrase::start_applier, deadline); !started) return started.error();
+        if (const auto started = resume_applier(server, *own, deadline); !started) return started.error();
       }
       const GtidSet left = own->unapplied();
       if (!pause_for(poll_pause, deadline.at()))
@@ -268,7 +284,8 @@ class MysqlFlavor final : public Flavor {
   }
 
   /// STOP REPLICA alone waits a minute for the rest of a transaction that has arrived only in part.
-  Result<void> stop_replication(LocalServer& server, Deadline deadline) const override {
+  Result<void> stop_replication(LocalServer& server, const Settings& settings, Deadline deadline,
+                                Log& log) const override {
     const auto status = server.replication(deadline);
     if (!status || !*status) return status ? Result<void>() : status.error();
     if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
@@ -278,13 +295,12 @@ class MysqlFlavor final : public Flavor {
       const auto stopped = server.ask(std::string(server.dialect()[Phrase::stop_both]), deadline);
       if (stopped) return {};
       if (stopped.error().number != er_locked_for_backup) return stopped.error();
-      const auto backups = server.threads(
-          "ID IN (SELECT PROCESSLIST_ID FROM performance_schema.threads JOIN performance_schema.metadata_locks "
-          "ON THREAD_ID = OWNER_THREAD_ID WHERE OBJECT_TYPE = 'BACKUP LOCK' AND LOCK_TYPE = 'SHARED')",
-          deadline);
-      if (!backups) return backups.error();
-      for (const std::string& id : *backups)
-        [[maybe_unused]] const auto ended = server.run("KILL " + id, deadline);  // it may have ended already
+      SessionGuard guard(settings, log, "the stop of replication");
+      const auto seen = guard.read(server, deadline);
+      if (!seen) return seen.error();
+      const auto is_backup = [](const auto& lock) { return lock.object == "BACKUP LOCK" && lock.type == "SHARED"; };
+      for (const Session& each : seen->all)
+        if (std::ranges::any_of(each.locks, is_backup)) guard.end(server, {each}, deadline);
       if (!pause_for(poll_pause, end.at())) return stopped.error();
     }
   }
@@ -333,7 +349,7 @@ class MysqlFlavor final : public Flavor {
     SessionGuard guard(settings, log, "the rejoin");
     const Precedence precedence(*server, settings, guard, rejoin_grace);
     if (const auto sealed = server->run(Phrase::set_read_only, deadline); !sealed) return sealed.error();
-    if (const auto stopped = stop_replication(*server, deadline); !stopped) return stopped.error();
+    if (const auto stopped = stop_replication(*server, settings, deadline, log); !stopped) return stopped.error();
     const RejoinMark mark(settings);
     if (!mark.may_be_set())
       if (auto planned = plan_rejoin(*server, settings, primary, deadline, log); !planned || !mark.is_set())

@@ -111,6 +111,13 @@ std::vector<Case> suitability() {
                  f.replication->sql_errno = 1950;
                }),
        0, false, Repair::none},
+      {"an unreadable relay log is fetched again",
+       changed(replica(),
+               [](Facts& f) {
+                 f.replication->sql_running = false;
+                 f.replication->sql_errno = 13121;
+               }),
+       0, false, Repair::follow},
       {"a replica too far behind is not read", changed(replica(), [](Facts& f) { f.replication->behind_s = 61; }), 0,
        false, Repair::none},
       {"a replica at the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 60; }), 0, true,

@@ -12,31 +12,29 @@ struct SplitTransaction : testing::Test {
                               four_bytes(23 + body.size()) + std::string(6, '\0') + body;
     return bytes + checksum_of(bytes);
   }
-  static std::string closing_of(const std::vector<std::string>& texts) {
-    std::vector<LogFile> files;
-    for (const std::string& each : texts)
-      files.push_back({std::to_string(files.size()), std::as_bytes(std::span(each))});
-    return closing_relay_log(files);
-  }
+  static LogFile file_of(const std::string& text) { return {"relay", std::as_bytes(std::span(text))}; }
 
   const std::string head = "\376bin" + event(event_format, "\1", 77);
   const std::string begin = event(event_mysql_gtid, std::string(17, 'a') + four_bytes(5) + four_bytes(0));
   const std::string rows = event(event_write_rows, "rows"), commit = event(event_xid, "12345678");
 };
 
-TEST_F(SplitTransaction, is_followed_by_a_file_of_the_replica) {
-  for (const std::string& rest : {rows, commit, commit + begin + rows + commit + begin.substr(0, 25)}) {
-    const std::string closing = closing_of({head + begin + rows, head + rest, head});
-    ASSERT_TRUE(closing.starts_with(head));
-    const std::string rotate = closing.substr(head.size());
-    EXPECT_EQ(rotate.substr(4, 9), "\4" + four_bytes(77) + four_bytes(rotate.size()));
-    EXPECT_TRUE(rotate.ends_with(checksum_of(rotate.substr(0, rotate.size() - 4))));
-  }
+TEST_F(SplitTransaction, is_assumed_unless_the_file_disproves_it) {
+  for (const std::string& each : {head + rows, head + commit + begin + rows, "\375bin" + begin, "garbage" + begin})
+    EXPECT_TRUE(may_begin_within_transaction(file_of(each)));
+  for (const std::string& each : {head, std::string(), head + begin + commit, head + begin + rows})
+    EXPECT_FALSE(may_begin_within_transaction(file_of(each)));
 }
 
-TEST_F(SplitTransaction, is_not_seen_in_other_logs) {
-  EXPECT_EQ(closing_of({}), "");
-  EXPECT_EQ(closing_of({head, "", "garbage", "\376bin" + rows, head + begin + commit, head + begin + rows}), "");
+TEST_F(SplitTransaction, is_followed_by_a_file_of_the_replica) {
+  const std::string closing = closing_relay_log(77);
+  std::vector<int> types;
+  const auto end = read_events(file_of(closing), [&](const LogEvent& each) {
+    types.push_back(each.type);
+    return each.server == 77 && has_valid_checksum(whole_event(file_of(closing), each));
+  });
+  EXPECT_EQ(end.value(), closing.size());
+  EXPECT_EQ(types, (std::vector<int>{event_format, event_rotate}));
 }
 
 }  // namespace
