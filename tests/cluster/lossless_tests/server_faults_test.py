@@ -158,9 +158,10 @@ class ServerFaults(unittest.TestCase):
         self.pair.children.pop("hold").wait(PATIENCE)
         self.wait(lambda: self.pair.sql(self.replica, "START SLAVE") is not None, "the server")
         self.pair.at(self.replica, "sh", "-c", "kill -CONT $(pgrep -f 'mysql start$')")
-        self.wait(lambda: self.pair.primary() or "START SLAVE has" in self.pair.words_of_manager(self.replica),
-                  "the status to name it")
+        verdict = f"only {self.primary} has every acknowledged write"
+        self.wait(lambda: self.pair.primary() or verdict in self.pair.words_of_manager(self.replica), "the status")
         self.assertIsNone(self.pair.primary())
+        self.assertIn("START SLAVE has deleted", self.pair.log_of(self.replica))
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 

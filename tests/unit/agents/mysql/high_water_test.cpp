@@ -47,8 +47,8 @@ TEST_F(HighWater, a_replicas_mark_has_only_what_it_applied_in_sync) {
 }
 
 TEST_F(HighWater, no_position_reaches_a_garbled_mark) {
-  const std::string whole = sample("n1");
-  for (const std::string& each : {whole + "?", whole.substr(0, 9), whole.substr(1)}) {
+  const std::string valid = sample("n1");
+  for (const std::string& each : {valid + "?", valid.substr(0, 9), valid.substr(1)}) {
     mark_ = each;
     EXPECT_TRUE(is_below("n1", "0-7-99", record_)) << each;
     EXPECT_TRUE(is_below("n2", "0-7-99", record_)) << each;
