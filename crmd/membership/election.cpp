@@ -83,6 +83,7 @@ void Election::peer_lost(NodeId peer) {
   ballots_.erase(peer);
   granted_.erase(peer);
   not_ahead_.erase(peer);
+  asking_since_.erase(peer);
   blank_.erase(peer);
   peer_store_intact_ = false;
   if (leader_ == peer) leaderless();
@@ -243,6 +244,15 @@ void Election::pre_vote_request(Time now, NodeId from, const Ballot& request) {
   const bool granted = !refuses(now, request) && request.number > vote_.number;
   answer(from, request, granted);
   if (!granted) return;
+  // A candidate that keeps asking may be deaf. This node must then campaign, and gets no other answer than this
+  // request.
+  if (now - asking_since_.try_emplace(from, now).first->second > deadtime_ / 2) {
+    withdraw_resignation();
+    Ballot refusal = request;
+    refusal.granted = false;
+    if (phase_ == Phase::asking && !granted_.contains(from)) answered(now, from, refusal);
+    return;
+  }
   // Two nodes that ask at the same moment would split the votes. The one with the newer document continues, or else the
   // one with the higher id.
   const bool goes_first = std::pair(request.document, from) > std::pair(document_, self_);
@@ -302,6 +312,7 @@ void Election::withdraw_resignation() {
 void Election::set_vote(Vote vote) {
   ensure(vote > vote_);
   vote_ = vote;
+  asking_since_.clear();
   granted_request_.reset();
   if (is_blank() && !vote.voted_for)
     durable_ = vote;  // it promises nothing, and on the disk it would pass for the vote that was lost
@@ -325,6 +336,7 @@ void Election::follow(NodeId leader) {
   leaderless();
   std::erase_if(blank_, [this](NodeId id) { return id != self_; });
   leader_ = leader;
+  asking_since_.clear();
   served_ = term();
   quiet_until_ = Time::min();  // it has a successor, which may fail or hand the lead back
   if (is_blank() && !vote_.voted_for) set_vote({vote_.number, leader});  // it may have voted in this term before

@@ -167,6 +167,7 @@ class Election {
   NodeId outlasted_;
   std::set<NodeId> awaited_;
   std::map<NodeId, Time> restarting_;
+  std::map<NodeId, Time> asking_since_;  // by candidate: its first pre-vote that this node has granted
   Time authority_{}, led_since_{};
   Time target_answered_ = Time::min(), peer_answered_ = Time::min();  // when the requests were sent
   Time target_since_{};                          // since when the target has answered without a gap of a lease
