@@ -17,7 +17,6 @@
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "common/base/text.hpp"
 #include "common/os/cgroup.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -131,14 +130,9 @@ OcfCode without_login(Call& call, const Settings& settings, bool was_promoted, c
                    why.what, how_to_let_in(call));
 }
 
-/// Returns whether a client has made the primary read-only: the manager expects a primary, and has not demoted it.
-bool is_closed_primary(const LocalInstance& local, const ServerProcess& process, const Facts& facts) {
-  return !local.call.is_probe() && has({"Promoted", "Master"}, local.call.meta().text("role")) &&
-         facts.is_read_only() && facts.replication_known && !facts.replication && local.cluster.was_promoted(process);
-}
-
-/// Closes a replica that was opened for writers, and reads the facts again. The monitor does this because there may be
-/// no helper yet. If the replica cannot be closed, it is reported as promoted, and the cluster manager demotes it.
+/// Closes a replica that was opened for writers, and reads the facts again. This is the only change of the server's
+/// role that a monitor makes, because there may be no helper yet. If the replica cannot be closed, it is reported as
+/// promoted, and the cluster manager demotes it.
 void handle_opened(LocalInstance& local, const ServerProcess& process, std::optional<LocalServer>& server, Facts& facts,
                    Deadline deadline) {
   if (!server || !facts.is_writable() || local.cluster.was_promoted(process)) return;
@@ -294,13 +288,6 @@ OcfCode MysqlAgent::monitor(Call& call) {
                         deep ? deep_check(*server, settings, call, deadline, OcfCode::ok) : OcfCode::ok);
   }
   if (const auto code = server ? routine_result(local, *process, *server, facts) : std::nullopt) return *code;
-  // The manager would restart the server, and then promote it. The promotion alone needs the same evidence.
-  if (is_closed_primary(local, *process, facts)) {
-    server.reset();
-    if (promote(call) != OcfCode::ok) return OcfCode::failed_promoted;
-    agents::report_event(call, "a client had made the primary read-only (read_only=1), and it is writable again", true);
-    return OcfCode::promoted;
-  }
   handle_opened(local, *process, server, facts, deadline);
   find_primary(facts, local);
   const Verdict verdict = monitor_instance(local.ports(), facts, limits_of(call, settings));

@@ -76,21 +76,6 @@ class Unforced(unittest.TestCase):
             self.assertIn("ended session", pair.log_of(replica), lock)
             pair.rig.poweron(primary)
 
-    def test_a_primary_that_is_made_read_only_keeps_running(self):
-        for mode, product in (("none", "mariadb"), ("witness", "mysql")):
-            pair = self.begin(Pair, mode, product)
-            primary = self.primary()
-            server = pair.server(primary)
-            pair.sql(primary, "SET GLOBAL read_only=1", LIMIT)
-            self.wait(lambda: pair.sql(primary, "SELECT @@read_only + 0") == [["0"]], "a writable server")
-            self.assertEqual(pair.server(primary), server)
-            self.await_write()
-            self.assertEqual(self.primary(), primary)
-            self.wait(lambda: "read_only=1" in pair.at(primary, "systole", "events").stdout, "the event")
-            pair.end_children("writers")
-            self.assertEqual(pair.verify(nodes=[primary])[primary]["lost"], 0)
-            self.doCleanups()
-
     def test_the_replica_loses_power_while_a_setting_changes(self):
         pair = self.begin(Pair, "witness")
         primary = self.primary()
