@@ -238,7 +238,9 @@ class MysqlFlavor final : public Flavor {
   Result<void> check_recovery(LocalServer&, const Settings&, bool, Deadline) const override { return {}; }
   Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const override {
     auto server = LocalServer::connect(settings, deadline);
-    return server ? stop_replication(*server, settings, deadline, log) : server.error();
+    const auto stopped = server ? stop_replication(*server, settings, deadline, log) : server.error();
+    // A connected replica delays the shutdown by 8 s. This disconnects it, and keeps it out.
+    return stopped ? server->run("SET GLOBAL offline_mode=ON", deadline) : stopped;
   }
   bool acknowledges_at_shutdown() const override { return true; }
 
