@@ -86,6 +86,7 @@ void LeaseFilter::run() {
 
 /// Updates the kernel's rules. Returns how long they are good for without another update.
 Duration LeaseFilter::bring_up_to_date(const std::vector<Ip>& active) {
+  const auto until = until_();  // first, because some rules may miss a later renewal
   for (const FilterFamily which : families) {
     Family& family = families_[static_cast<std::size_t>(which)];
     if (boot_time() < family.again) continue;
@@ -95,7 +96,6 @@ Duration LeaseFilter::bring_up_to_date(const std::vector<Ip>& active) {
     const std::lock_guard lock(mutex_);
     if (updated.error().what != last_complaint_) complaint_ = last_complaint_ = updated.error().what;
   }
-  const auto until = until_();
   if (active.empty() || !until) return active.empty() ? Duration::max() : check_while_active;
   return std::max((*until - boot_time()) / 3, shortest_wait);
 }

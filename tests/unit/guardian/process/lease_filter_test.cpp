@@ -103,6 +103,17 @@ TEST_F(LeaseFilterTest, an_active_address_answers_only_while_the_lease_is_valid)
   });
 }
 
+TEST_F(LeaseFilterTest, a_renewal_during_an_update_is_not_missed) {
+  in_own_network([this] {
+    for (int expired_reads = 1; expired_reads <= 8; ++expired_reads) {
+      std::atomic<int> reads{0};
+      LeaseFilter filter([&] { return std::optional(boot_time() + (++reads > expired_reads ? 1h : 0h)); });
+      filter.guard({vip});
+      ASSERT_TRUE(becomes_true([&] { return reads > expired_reads && answers(vip); })) << expired_reads;
+    }
+  });
+}
+
 TEST_F(LeaseFilterTest, a_firewall_that_is_loaded_again_does_not_end_it) {
   in_own_network([this] {
     LeaseFilter filter(lease);
