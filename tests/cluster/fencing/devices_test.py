@@ -141,8 +141,9 @@ class DevicesTest(unittest.TestCase):
 
     def start_with_old_setting_on_n1(self):
         self.start_with_watchdog(boot="[ $HOSTNAME != n1 ] || sed -i 's/fencing: yes/fencing: no/' /etc/systole/*.conf")
-        self.assertEqual(self.owner(), "n1")
-        self.assertIn("does not apply to n1", self.command("n2", "systole status"))
+        self.assertEqual(wait_until(self.cluster.owners, PATIENCE, "the resource to start"), ["n1"])
+        status = self.cluster.at("n2", "systole", "status", check=False).stdout
+        self.assertIn("does not apply to n1", status)
 
     def test_watchdog_fencing_fails_for_a_node_without_the_setting(self):
         self.start_with_old_setting_on_n1()
