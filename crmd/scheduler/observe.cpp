@@ -158,8 +158,19 @@ void block(Plan& plan, Item& item, const std::string& why) {
                                       item.history_id.value));
 }
 
+/// An instance that is healthy but has lost its promoted role is in no worse state than after a failed promotion. So it
+/// is not restarted if that needs only a demotion.
+OnFail recovery_from(const Plan& plan, const Item& item, const OperationResult& result) {
+  const OnFail asked = on_fail_of(plan, item, result.operation, result.interval);
+  const bool has_lost_role = (result.status == OpStatus::done || result.status == OpStatus::error) &&
+                             result.rc == int(OcfCode::ok) && result.expected_rc == int(OcfCode::promoted);
+  const bool is_spared = has_lost_role && asked == OnFail::restart && plan.view.can.avoid_churn &&
+                         on_fail_of(plan, item, "promote", {}) == OnFail::demote;
+  return is_spared ? OnFail::demote : asked;
+}
+
 void take_failure(Plan& plan, Item& item, int node, Replay& replay, const OperationResult& result, Verdict verdict) {
-  OnFail asked = on_fail_of(plan, item, result.operation, result.interval);
+  OnFail asked = recovery_from(plan, item, result);
   // Without its agent it cannot continue there, even if failures are ignored.
   // After a failed migration, it is unknown where it is.
   if (asked == OnFail::ignore && (result.status == OpStatus::not_installed || result.operation.starts_with("migrate_")))
@@ -242,8 +253,7 @@ bool awaits_recovery(const Plan& plan, const Item& item, int node) {
     } else if ((is_probe(*result) && plain_rc(*result) == int(OcfCode::not_installed)) ||
                (result->operation == "demote" && result->rc == int(OcfCode::not_running))) {
       replay = Replay();
-    } else if (const OnFail asked = on_fail_of(plan, item, result->operation, result->interval);
-               asked != OnFail::ignore) {
+    } else if (const OnFail asked = recovery_from(plan, item, *result); asked != OnFail::ignore) {
       replay.role = active_role(item);
       replay.failure = result;
       replay.on_fail = std::max(replay.on_fail, asked);
