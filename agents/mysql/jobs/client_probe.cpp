@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "agents/mysql/protocol/errors.hpp"
 #include "common/wire/codec.hpp"
 
 namespace systole::mysql {
@@ -74,6 +75,7 @@ class CanaryClient {
     const Deadline deadline = Deadline::in(is_new ? statement_timeout : old_connection_timeout + row_wait_);
     const auto written = may_write_ ? write(order.attempt.writes, is_new, deadline) : check_writable(deadline);
     if (written) return {served};
+    if (written.error().code == errc::locked) return {unknown, written.error().what};
     connection_.reset();
     return failed(is_new ? no_write : no_connection, written.error(), deadline);
   }
@@ -101,7 +103,10 @@ class CanaryClient {
     }
     const auto table = connection_->query(table_locks, deadline);
     if (!table) return judge(table.error());
-    if (!table->rows.empty() && table->text(0, "In_use") != "0") return check_lock_is_foreign(deadline);
+    if (!table->rows.empty() && table->text(0, "In_use") != "0") {
+      const auto foreign = check_lock_is_foreign(deadline);
+      return foreign ? Error{errc::locked, "a session has locked the table systole.canary"} : foreign;
+    }
     if (really) {
       const auto written = connection_->query(canary_write, deadline);
       if (written) return {};

@@ -13,7 +13,7 @@ inline constexpr Errc diverged{100};
 inline constexpr Errc not_applied{101};
 /// Another node has changed the primary record.
 inline constexpr Errc conflict{102};
-/// Another process holds the instance's lock.
+/// Another process holds a lock, such as the instance's.
 inline constexpr Errc locked{103};
 /// The user has pressed Ctrl-C.
 inline constexpr Errc interrupted{104};

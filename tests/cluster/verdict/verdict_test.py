@@ -99,9 +99,10 @@ class Cases:
         with self.session("BEGIN", "SELECT id INTO @id FROM systole.canary LOCK IN SHARE MODE"):
             self.without_outage(lambda: time.sleep(NOTICED))
 
-    def test_a_lock_on_the_canarys_table_is_harmless(self):
+    def test_a_lock_on_the_canarys_table_is_no_outage(self):
         with self.session("LOCK TABLES systole.canary READ"):
-            self.without_outage(lambda: time.sleep(NOTICED))
+            self.without_outage(lambda: self.until("cannot check whether clients can write.*systole.canary"))
+        self.until("All is well")
 
     def test_an_expired_replication_password_causes_no_outage(self):
         for user, host in self.shop.sql("n1", "SELECT User, Host FROM mysql.user WHERE User LIKE 'systole_repl%'"):
