@@ -12,7 +12,7 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration attempt_timeout = 30s;
+constexpr Duration attempt_timeout = 30s, creation_timeout = 5min;
 constexpr Duration longest = 24h;  // a server can also be busy in an endless loop
 
 /// Only its log tells how far the server's recovery is.
@@ -30,8 +30,11 @@ Reply repeat_start(agents::Call& call, const Settings& settings, const Program& 
   for (const Time begin = boot_time(); boot_time() - begin < longest;) {
     agents::end_process_after(2 * attempt_timeout, "", 1);
     LocalInstance local(call, settings, program);
-    operations::publish_progress(local.ports(), progress_of_start(settings));
-    request.deadline = boot_time() + attempt_timeout;
+    const bool creates = local.server.must_create_database();
+    if (creates) agents::end_process_after(creation_timeout + attempt_timeout, "", 1);
+    operations::publish_progress(local.ports(),
+                                 creates ? "is creating an empty database" : progress_of_start(settings));
+    request.deadline = boot_time() + (creates ? creation_timeout : attempt_timeout);
     if (Reply reply = attempt(local, request); !reply.continues) return reply;
   }
   return failure("it has not ended within a day");

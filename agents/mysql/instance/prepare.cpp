@@ -40,6 +40,10 @@ bool may_write_to(const std::string& folder) {
 
 // --- creating a database ---
 
+bool is_creation_due(const Settings& settings) {
+  return settings.enable_creation && !may_exist(settings.datadir + "/mysql");
+}
+
 /// Ends the server of mariadb-install-db, a script that its server may outlive for a moment.
 void end_servers(const Settings& settings, Deadline deadline) {
   while (const auto left = ServerProcess::find(settings.place()))
@@ -92,6 +96,10 @@ Result<void> create_database(const Lock& lock, const Settings& settings, Call& c
 }
 
 }  // namespace
+
+bool SqlServer::must_create_database() {
+  return is_creation_due(settings_);
+}
 
 Result<Fd> open_error_log(const Settings& settings) {
   const char* const path = settings.log.c_str();
@@ -150,7 +158,7 @@ Reply prepare_machine(const Lock& lock, const Settings& settings, Call& call, Cl
     return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
   // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
   if (const auto gone = owner.remove_file(settings.pid); !gone) return Reply{OcfCode::permission, gone.error().what};
-  if (!settings.enable_creation || may_exist(settings.datadir + "/mysql")) return {};
+  if (!is_creation_due(settings)) return {};
   const auto made = create_database(lock, settings, call, cluster, record, deadline);
   if (made) return {};
   return Reply{OcfCode::error,

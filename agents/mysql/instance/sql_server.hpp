@@ -64,6 +64,7 @@ class SqlServer : public Server {
 
   Result<bool> is_running() override;
   bool is_working(Time deadline) override;
+  bool must_create_database() override;
   Reply prepare(const Lock& lock, const Record& record, Time deadline) override;
   Result<std::string> check_last_exit() override;
   /// Errc::permission: the server runs, but refuses the agent's login.

@@ -29,7 +29,7 @@ namespace systole::mysql {
 struct Reply {
   OcfCode code = OcfCode::ok;
   std::string reason = {};  // why it failed
-  /// Only of a start: the time is over, but the server is still recovering. The manager is told that the start has
+  /// Only of a start: the server is still recovering, or has no database yet. The manager is told that the start has
   /// succeeded, because it would restart the server, and the operation is repeated in the background (ADR 62).
   bool continues = false;
   bool is_ok() const { return code == OcfCode::ok; }
@@ -79,6 +79,8 @@ class Server {
   virtual Result<bool> is_running() = 0;
   /// Watches the server's process, at most until the deadline, and returns whether it uses a processor or a disk.
   virtual bool is_working(Time deadline) = 0;
+  /// Returns whether prepare() is going to create a database, which takes seconds.
+  virtual bool must_create_database() = 0;
   /// Provides folders and a database before a launch. `record` is the newest known one.
   virtual Reply prepare(const Lock& lock, const Record& record, Time deadline) = 0;
   /// Marks the database as incomplete if a crash may have changed tables that recovery does not restore. Returns the

@@ -279,13 +279,7 @@ class Promotion {
   /// that is too late must leave sync first.
   Reply settle_with_replica(const History& position, Record& record) {
     const std::string replica = record.in_sync;
-    if (replica.empty()) return {};
-    instance_.server.locate({replica});
-    const Time end = within(2 * instance_.rules.ack_timeout);
-    do {
-      const auto peer = instance_.server.ask_peer(replica, end);
-      if (peer && contains(peer->position, position)) return {};
-    } while (instance_.host.pause(20ms, end));
+    if (replica.empty() || catches_up(replica, position)) return {};
     const auto guards = retried([&] { return instance_.manager.safeguards(within(tool_timeout)); });
     if (!guards) return refusal(guards.error());
     const auto was_asked = retried([&] { return is_still_unproven(instance_, record, within(tool_timeout)); });
@@ -300,6 +294,20 @@ class Promotion {
         fmt::format("{} is no longer the in-sync replica: it may lack transactions that this server has", replica));
     const auto kept = instance_.state.keep(record);
     return kept ? Reply{} : refusal(kept.error());
+  }
+
+  /// Only a receiver that is running can fetch the rest: no replica begins to follow a read-only server.
+  bool catches_up(const std::string& replica, const History& position) {
+    instance_.server.locate({replica});
+    const Time end = within(2 * instance_.rules.ack_timeout);
+    for (bool may_advance = true;;) {
+      const auto peer = instance_.server.ask_peer(replica, end);
+      if (peer && contains(peer->position, position)) return true;
+      if (!may_advance || !instance_.host.pause(20ms, end)) return false;
+      if (const auto reports = instance_.manager.reports(end); reports && reports->contains(replica))
+        may_advance = peer ? !reports->at(replica).stands_still : reports->at(replica).kind != Report::Kind::down;
+      if (!may_advance) probe("promotion: the replica cannot catch up");
+    }
   }
 
   Result<Record> release(const Record& record) {

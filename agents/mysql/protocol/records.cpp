@@ -225,6 +225,11 @@ Result<bool> is_still_unproven(const Instance& instance, const Record& own, Time
   return reports->contains(instance.self()) && stays_unproven(reports->at(instance.self()), own);
 }
 
+bool has_left_cluster(const Instance& instance, const std::string& node, Time deadline) {
+  const auto members = instance.manager.members(instance.within(tool_timeout, deadline));
+  return members && !has(*members, node);
+}
+
 void publish_down(const Instance& instance, Time deadline) {
   const auto own = instance.state.read();
   if (!own) instance.host.say(Say::Level::error, own.error().what);

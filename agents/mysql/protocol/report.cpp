@@ -28,6 +28,7 @@ constexpr std::array<std::string_view, 10> fault_kinds{"other", "applier", "logi
 template <class AnyReport, class Field>
 void for_plain_fields(AnyReport& report, Field field) {
   field("streams", report.streams);
+  field("stands-still", report.stands_still);
   field("behind", report.behind_s);
   field("failover", report.failover_s);
   field("slow", report.is_too_slow);

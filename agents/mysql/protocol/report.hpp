@@ -131,6 +131,7 @@ struct Report {
   bool is_below_mark = false;   // the record relies on its database, which has less than it had; see high_water.hpp
   bool is_deserted = false;     // primary: no replica receives from it, and clients seem not to reach it either
   bool repairs_itself = false;  // replica: its helper deals with `fault` and `why_incomplete`
+  bool stands_still = false;    // replica in sync: its receiver is stopped, and it applies nothing
   bool operator==(const Report&) const = default;
 };
 /// Returns the name of the attribute.

@@ -126,7 +126,10 @@ Result<void> await_server(const Instance& instance, Time deadline) {
 /// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
 /// with all of them, and the comparison of histories finds them.
 Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, const Request& request) {
-  if (!request.continues)
+  const bool creates = instance.server.must_create_database(), is_launched = request.continues && !creates;
+  if (creates && !request.continues && delays_promotion(instance, plan.record))
+    return continue_start(instance, request);
+  if (!is_launched)
     if (Reply prepared = prepare(instance, lock, plan, request.deadline); !prepared.is_ok()) return prepared;
   if (plan.replaced)
     if (const auto marked = instance.manifest.require_following(); !marked) return failure(marked.error().what);
@@ -135,7 +138,7 @@ Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, 
   bool gave_way = false;
   Launch how = plan.launch;
   if (!request.continues) how.gives_way = [&] { return gave_way = delays_promotion(instance, plan.record); };
-  auto launched = request.continues ? await_server(instance, end) : instance.server.launch(lock, how, end);
+  auto launched = is_launched ? await_server(instance, end) : instance.server.launch(lock, how, end);
   if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
     instance.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
     how.cuts_tail = false;
@@ -197,8 +200,7 @@ Reply join_replication(const Instance& instance, const Lock& lock, const Request
     if (const auto after = check(); !after) return failure(after.error().what);
   }
   // This node's promotion must not wait for a connection to a lost node to time out.
-  const auto members = instance.manager.members(instance.within(tool_timeout, deadline));
-  const auto position = members && request.primary.empty() && !has(*members, primary)
+  const auto position = request.primary.empty() && has_left_cluster(instance, primary, deadline)
                             ? Error{Errc::not_connected, primary + " is not in the cluster"}
                             : follow(instance, lock, primary, deadline);
   if (position) {

@@ -78,12 +78,9 @@ void end_replaced_server(const Instance& instance, Time deadline) {
 
 /// See Manager::set_banned(). A primary's ban lasts until its replica has taken over, if one can.
 void end_ban(const Instance& instance, Time deadline) {
-  const auto is_absent = [&](const std::string& node) {
-    const auto members = instance.manager.members(instance.within(tool_timeout, deadline));
-    return members && !has(*members, node);
-  };
   if (const auto own = instance.state.read();
-      own && own->exists() && (own->primary != instance.self() || own->in_sync.empty() || is_absent(own->in_sync)))
+      own && own->exists() &&
+      (own->primary != instance.self() || own->in_sync.empty() || has_left_cluster(instance, own->in_sync, deadline)))
     instance.warn_unless(instance.manager.set_banned(instance.self(), false, instance.within(tool_timeout, deadline)),
                          "the database may be started here only later");
 }

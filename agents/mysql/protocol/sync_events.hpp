@@ -45,6 +45,7 @@ struct SeenServer {
   bool delays = false;               // as a replica: MASTER_DELAY is set
   bool receiver_has_quit = false;    // MySQL's does at a reconnect, for lack of permission to acknowledge
   Duration longest_statement = {};   // of those that are running
+  bool receiver_is_stopped = false;  // it neither receives nor tries to connect
   bool is_below_mark = false;        // see high_water.hpp
   // These are only passed on in the report.
   std::string uncovered = {};

@@ -28,6 +28,8 @@ void ReplicaSync::describe(Report& report, bool was_behind) const {
   report.kind = Report::Kind::replica;
   report.streams =
       server.answers && server.streams && !server.applier_failed && !server.delays && server.why_incomplete.empty();
+  report.stands_still =
+      server.answers && server.receiver_is_stopped && !server.applies && view_.record().in_sync == view_.rules.self;
   report.uncovered = words_for_report(server.uncovered);
   report.why_incomplete = words_for_report(server.why_incomplete);
   report.compared = server.compared;

@@ -295,6 +295,7 @@ void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& s
 
 Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline) {
   seen.received = merged(History(seen.replicated), seen.logged);
+  seen.receiver_is_stopped = !sample.replication || sample.replication->io == IoThread::stopped;
   if (!sample.replication) return {};
   const Replication& status = *sample.replication;
   const Time now = boot_time();

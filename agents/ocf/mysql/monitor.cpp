@@ -270,7 +270,9 @@ OcfCode MysqlAgent::monitor(Call& call) {
   LocalInstance local(call, settings, program_);
   Cluster& cluster = local.cluster;
   const Deadline deadline(call.deadline());
+  const bool is_starting = LongStart(call).runs();  // asked first: it may launch the server at any moment
   const auto process = find_server(settings, program_);
+  if (is_absent(process) && is_starting) return LongStart(call).monitor().value_or(OcfCode::ok);
   if (!process) return is_absent(process) ? no_server(local) : without_server(call, process);
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
@@ -324,6 +326,7 @@ OcfCode MysqlAgent::extra(Call& call) {
 }
 
 OcfCode MysqlAgent::watch(Call& call) {
+  while (LongStart(call).runs()) pause_for(100ms, never);  // it watches the server itself, once there is one
   const auto process = find_server(settings_of(call), program_);
   if (!process) return without_server(call, process);
   while (!process->ended_by(Deadline::in(1s)))

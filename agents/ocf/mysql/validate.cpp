@@ -8,6 +8,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "agents/mysql/helper/long_start.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -95,7 +96,7 @@ OcfCode MysqlAgent::validate(Call& call) {
   if (call.action() == "monitor") return before_monitor(settings, call);
   if (const auto there = starts ? check_mounted(settings.datadir, program_.options) : Result<void>(); !there)
     return call.explain(OcfCode::not_installed, there.error().what);
-  if (const ValidationFault fault = first_fault(settings, starts); fault.code != OcfCode::ok)
+  if (const ValidationFault fault = first_fault(settings, starts || LongStart(call).runs()); fault.code != OcfCode::ok)
     return call.explain(fault.code, fault.what);
   if (!starts) return OcfCode::ok;
   for (const auto& [name, value] : parse_variables(settings.variables)) {

@@ -4,6 +4,7 @@
 
 usage: unforced_test.py BUILD_FOLDER [unittest's arguments]"""
 import os
+import shutil
 import signal
 import time
 import unittest
@@ -75,6 +76,43 @@ class Unforced(unittest.TestCase):
             self.assertEqual(pair.log_of(replica).count("promote of db: rc 1"), 0, lock)
             self.assertIn("ended session", pair.log_of(replica), lock)
             pair.rig.poweron(primary)
+
+    def test_a_primary_that_is_made_read_only_keeps_running(self):
+        for mode, product in (("none", "mariadb"), ("witness", "mysql")):
+            pair = self.begin(Pair, mode, product)
+            primary = self.primary()
+            server = pair.server(primary)
+            for _ in range(2):  # the monitor must continue
+                pair.sql(primary, "SET GLOBAL read_only=1", LIMIT)
+                self.await_write()
+                self.assertEqual((self.primary(), pair.server(primary)), (primary, server))
+            pair.end_children("writers")
+            self.assertEqual(pair.verify(nodes=[primary])[primary]["lost"], 0)
+            self.doCleanups()
+
+    def test_no_promotion_waits_for_the_creation_of_a_database(self):
+        pair = self.begin(Pair, "witness", "mysql")
+        primary = self.primary()
+        replica = pair.other(primary)
+        pair.at(replica, "crm_attribute", "--name", "maintenance-mode", "--update", "true")
+        pair.rig.poweroff(primary)
+        for entry in pair.rig.disk(primary, "var/lib/mysql").iterdir():
+            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+        pair.rig.poweron(primary)
+        self.wait(lambda: pair.properties(primary), "the node to return")
+        pair.at(primary, "systole", "wait", "--timeout", LIMIT, check=False)
+        pair.at(replica, "crm_attribute", "--name", "maintenance-mode", "--delete")
+        self.wait(lambda: pair.rig.disk(primary, "var/lib/mysql.systole-incoming").exists(), "the creation", 0.02)
+        installer, = self.wait(lambda: pair.processes(primary, "mysqld"), "the installer", 0.02)
+        pair.rig.signal(installer, signal.SIGSTOP)
+        self.await_write()
+        pair.end_children("writers")
+        self.assertIn(installer, pair.processes(primary, "mysqld"))
+        self.wait(lambda: "the start is not complete" in pair.log_of(primary), "a monitor")
+        pair.rig.signal(installer, signal.SIGCONT)
+        self.assertEqual(self.primary(), replica)
+        self.assertEqual(pair.log_of(primary).count("contains no database"), 1)
+        self.assertEqual([each["lost"] for each in pair.verify().values()], [0, 0])
 
     def test_the_replica_loses_power_while_a_setting_changes(self):
         pair = self.begin(Pair, "witness")

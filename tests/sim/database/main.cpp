@@ -65,6 +65,7 @@ constexpr const char* rare_branches[] = {
     "document kept aside",
     "two promoted after a merge",
     "switchover",
+    "promotion: the replica cannot catch up",
     "failover when all was well",
     "demote: killed while commits waited",
     "acknowledgement that came after a cut",

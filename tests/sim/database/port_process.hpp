@@ -50,6 +50,7 @@ class PortProcess final : public Process,
   // mysql::Server; server_port.cpp
   Result<bool> is_running() override;
   bool is_working(Time deadline) override;
+  bool must_create_database() override { return false; }
   Reply prepare(const Lock& lock, const Record& record, Time deadline) override;
   Result<std::string> check_last_exit() override;
   Result<void> launch(const Lock& lock, const mysql::Launch& launch, Time deadline) override;

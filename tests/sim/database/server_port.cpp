@@ -136,6 +136,7 @@ mysql::SeenServer PortProcess::sample(Time deadline) {
           .replicated = server.replicated,
           .received = std::move(received),
           .delays = server.delays,
+          .receiver_is_stopped = !server.receiver.running,
           .locked = server.is_locked};
 }
 
