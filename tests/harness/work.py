@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The systems that `./run bench work` compares. All have the same data and settings, and flush their logs at each
 commit. n1 and n2 have servers; n3 votes, or is the third member of a group."""
+import os
 import pathlib
 import re
 import shutil
@@ -11,6 +12,7 @@ from harness import mariadb, mysql
 from harness.cluster import VIP, Cluster
 from harness.delay_line import DelayLine
 from harness.lossless.grounds import CrmdGrounds
+from harness.programs import find_program
 from harness.waiting import Failure, wait_until
 
 DEADTIME = 1000  # ms
@@ -20,8 +22,8 @@ DATABASE_SQL = mariadb.DATABASE_SQL + "CREATE DATABASE sbtest;\nGRANT ALL ON sbt
 CPU_CGROUPS = pathlib.Path("/sys/fs/cgroup/cpu")  # version 1; with version 2, the node's own cgroup has the controller
 
 
-def sysbench(tables, rows, *options):
-    return ["sysbench", "oltp_write_only", "--mysql-user=app", "--mysql-password=app", "--rand-type=uniform",
+def sysbench(tables, rows, *options, script="oltp_write_only"):
+    return ["sysbench", script, "--mysql-user=app", "--mysql-password=app", "--rand-type=uniform",
             f"--tables={tables}", f"--table-size={rows}", *options]
 
 
@@ -56,9 +58,14 @@ class Contender:
     """What the benchmark needs of each system, in addition to Cluster."""
     fails_over = False
     options = ""  # for my.cnf
+    flush_ms = 0  # the least that a flush takes on its nodes
 
     def fill(self, template):
+        if self.flush_ms:
+            shutil.copy(find_program(self.build, f"flush_{self.flush_ms}ms.so"), self.stage / "slow_flush.so")
         for node in self.names:
+            if self.flush_ms:
+                self.rig.disk(node, "etc/ld.so.preload").write_text("/opt/systole/slow_flush.so\n")
             with open(self.rig.disk(node, "etc/mysql/my.cnf"), "a") as file:
                 file.write("\n" + SETTINGS + LOG_SIZE[self.product] + self.options.format(
                     node=self.rig.address(node), all=",".join(self.rig.address(each) for each in self.names)))
@@ -71,6 +78,24 @@ class Contender:
     def run(self, node, statement, seconds=600):
         if self.sql(node, statement, seconds) is None:
             raise Failure(f"'{statement}' has failed on {node}")
+
+    def await_second(self):
+        """Waits until the second server has applied all that was written so far."""
+        mark = time.monotonic_ns() // 10**6 % 2**31
+        self.run(self.first, f"REPLACE INTO sbtest.sbtest1 (id, k) VALUES (-1, {mark})")
+        question = "SELECT k FROM sbtest.sbtest1 WHERE id = -1"
+        wait_until(lambda: self.sql(self.second or self.first, question) == [[str(mark)]], 3600, "the last write", 0.1)
+
+    def processor_times(self):
+        """Returns seconds: what each server has used, and how long this machine's processors were idle or stolen."""
+        machine = [int(each) for each in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+        ticks = {"idle": machine[3] + machine[4], "stolen": machine[7]}
+        for name, node in (("first", self.first), ("second", self.second)):
+            if node:
+                fields = pathlib.Path(f"/proc/{self.server(node)}/stat").read_text().rpartition(")")[2].split()
+                ticks[name] = int(fields[11]) + int(fields[12])
+        ticks["others"] = sum(machine) - sum(ticks.values())
+        return {name: value / os.sysconf("SC_CLK_TCK") for name, value in ticks.items()}
 
     def limit_processor(self, node, share):
         """Gives the node's server this share of one processor."""
@@ -145,17 +170,30 @@ class AloneOnMysql(Alone):
     product = "mysql"
 
 
-class SemiSync(Alone):
-    """The replica acknowledges without flushing its relay log."""
+class Asynchronous(Alone):
+    """A plain pair, with as many appliers as Systole has. No commit waits for the replica."""
     servers, second = 2, "n2"
-    options = ("rpl-semi-sync-slave-enabled\nrpl-semi-sync-master-wait-point = AFTER_SYNC\nrpl-semi-sync-master-timeout"
-               " = 1000000\nslave-parallel-threads = 16\nslave-parallel-mode = optimistic\n")
+    options = "slave-parallel-threads = 16\nslave-parallel-mode = optimistic\n"
 
-    def connect(self):
-        self.launch("n1", "--rpl-semi-sync-master-enabled")
+    def connect(self, *options):
+        self.launch("n1", *options)
         self.launch("n2")
         self.run("n2", f"CHANGE MASTER TO MASTER_HOST='{self.address}', MASTER_USER='repl', MASTER_PASSWORD='repl', "
                        "MASTER_USE_GTID=slave_pos; START SLAVE")
+
+
+class AsynchronousOnMysql(Asynchronous):
+    product = "mysql"
+    options = "gtid-mode = ON\nenforce-gtid-consistency\nreplica-parallel-workers = 16\n"
+
+
+class SemiSync(Asynchronous):
+    """The replica acknowledges without flushing its relay log."""
+    options = Asynchronous.options + ("rpl-semi-sync-slave-enabled\nrpl-semi-sync-master-wait-point = AFTER_SYNC\n"
+                                      "rpl-semi-sync-master-timeout = 1000000\n")
+
+    def connect(self):
+        super().connect("--rpl-semi-sync-master-enabled")
         wait_until(lambda: self.semi_sync_clients("n1"), 30, "the replica to acknowledge", 0.2)
 
 
@@ -219,5 +257,6 @@ class GroupReplication(Alone):
         wait_until(lambda: self.sql("n1", online) == [["3"]], 120, "three members", 0.5)
 
 
-SYSTEMS = {"alone": Alone, "semi-sync": SemiSync, "galera": Galera, "galera-tuned": TunedGalera, "systole": Systole,
-           "mysql-alone": AloneOnMysql, "mysql-group": GroupReplication, "systole-mysql": SystoleOnMysql}
+SYSTEMS = {"alone": Alone, "async": Asynchronous, "semi-sync": SemiSync, "galera": Galera, "galera-tuned": TunedGalera,
+           "systole": Systole, "mysql-alone": AloneOnMysql, "mysql-async": AsynchronousOnMysql,
+           "mysql-group": GroupReplication, "systole-mysql": SystoleOnMysql}
