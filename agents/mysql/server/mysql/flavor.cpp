@@ -23,7 +23,7 @@ namespace systole::mysql {
 namespace {
 
 /// Oracle does not document the cut, so it is done only where the contract tests have shown that it works.
-constexpr std::array series_with_cut{Version{8, 0, 0}, Version{8, 4, 0}, Version{9, 6, 0}};
+constexpr std::array series_with_cut{Version{8, 0, 0}, Version{8, 4, 0}, Version{9, 6, 0}, Version{9, 7, 0}};
 constexpr Duration conversion_timeout = 3s, idle_timeout = 1s, backup_ends_within = 3s;
 constexpr unsigned er_unreadable_event = 13121, er_corrupt_event = 13117, er_locked_for_backup = 3857;
 
