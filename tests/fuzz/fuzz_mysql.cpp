@@ -61,7 +61,7 @@ void check_options(const std::string& text) {
     ensure(!value || (!value->empty() && sets_option(options, name)));
     static_cast<void>(is_switched_off(options, name));
   }
-  ensure(unsafe_options(options).size() <= 3 + guarded_settings().size());
+  ensure(unsafe_options(options).size() <= options.size());
 }
 
 void check_parameters(const std::string& text) {

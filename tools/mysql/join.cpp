@@ -142,7 +142,7 @@ void log_in(Joining& it) {
   for (const std::string& password : passwords) {
     it.primary.password = password;
     it.password_round = password == it.server.settings.replication.password ? it.server.settings.password_round : round;
-    const auto version = MysqlClient(it.primary).value("SELECT VERSION()", tool_timeout);
+    const auto version = MysqlClient(it.primary).value(mysql::version_query, tool_timeout);
     if (version) {
       it.primary_version = *version;
       return;

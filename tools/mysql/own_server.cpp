@@ -140,9 +140,6 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
     if (!find_in_path(program, env))
       server.faults.push_back(fmt::format("'{}' is not installed: install the package {}", program, package));
   for (std::string& fault : mysql::unsafe_options(server.options)) server.faults.push_back(std::move(fault));
-  if (mysql::sets_option(server.options, "wsrep-on") && !mysql::is_switched_off(server.options, "wsrep-on"))
-    server.faults.emplace_back(
-        "wsrep-on is set in the server's configuration, but Galera replicates by itself: remove it");
   take_control_account(server, credentials);
   const auto process = mysql::ServerProcess::find(server.settings.place());
   if (process) server.pid = process->pid();

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "common/base/text.hpp"
@@ -11,6 +12,10 @@
 namespace systole::mysql {
 
 namespace {
+
+constexpr std::array tested_series{Version{10, 11, 0, Product::mariadb}, Version{11, 8, 0, Product::mariadb},
+                                   Version{8, 0, 0, Product::mysql},     Version{8, 4, 0, Product::mysql},
+                                   Version{9, 6, 0, Product::mysql},     Version{9, 7, 0, Product::mysql}};
 
 std::set<Version> running_versions(const Releases& releases) {
   std::set<Version> all;
@@ -26,14 +31,36 @@ std::string replaced_in_words(const std::string& node, const Release& release) {
       release.installed ? " by " + to_string(*release.installed) : "");
 }
 
+std::string running_in_words(const Releases& releases) {
+  const std::set<Version> versions = running_versions(releases);
+  if (versions.empty()) return {};
+  std::vector<std::string> each;
+  bool all_known = true;
+  for (const auto& [node, release] : releases) {
+    all_known = all_known && release.running;
+    each.push_back(fmt::format("{} on {}", release.running ? to_string(*release.running) : "(unknown)", node));
+  }
+  return product_of(*versions.begin()) + " " +
+         (all_known && versions.size() == 1 ? to_string(*versions.begin()) : join(each, ", "));
+}
+
 }  // namespace
 
+std::string_view to_string(Product product) {
+  return product == Product::mysql ? "MySQL" : "MariaDB";
+}
+
 std::string product_of(const Version& version) {
-  return version.major < 10 ? "MySQL" : "MariaDB";  // MariaDB has no release between 5.5 and 10
+  return std::string(to_string(version.product));
+}
+
+bool is_tested(const Version& version) {
+  return std::ranges::any_of(
+      tested_series, [&](const Version& each) { return each.product == version.product && each == version.series(); });
 }
 
 std::string_view replica_word(const Release& release) {
-  return release.running && release.running->major < 10 ? "replica" : "slave";
+  return release.running && release.running->product == Product::mysql ? "replica" : "slave";
 }
 
 std::string series_of(const Version& version) {
@@ -64,14 +91,12 @@ std::optional<Version> parse_version(std::string_view text) {
 std::string versions_in_words(const Releases& releases) {
   const std::set<Version> versions = running_versions(releases);
   if (versions.empty()) return {};
-  std::vector<std::string> each;
-  bool all_known = true;
-  for (const auto& [node, release] : releases) {
-    all_known = all_known && release.running;
-    each.push_back(fmt::format("{} on {}", release.running ? to_string(*release.running) : "(unknown)", node));
-  }
-  return product_of(*versions.begin()) + " " +
-         (all_known && versions.size() == 1 ? to_string(*versions.begin()) : join(each, ", "));
+  const Version newest = versions.rbegin()->series();
+  Version tested;
+  for (const Version& each : tested_series)
+    if (each.product == newest.product) tested = std::max(tested, each);
+  if (newest <= tested) return running_in_words(releases);
+  return fmt::format("{} (untested: Systole was tested up to {})", running_in_words(releases), series_of(tested));
 }
 
 std::vector<std::string> release_warnings(const Releases& releases, std::string_view resource) {
@@ -84,7 +109,7 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
     all.push_back(
         fmt::format("the servers run different release series ({}), so a new copy is impossible, and the "
                     "older one cannot follow the newer one: run {} on {}",
-                    versions_in_words(releases), command, oldest->first));
+                    running_in_words(releases), command, oldest->first));
   }
   for (const auto& [node, release] : releases) {
     if (release.replaced) all.push_back(fmt::format("{}: run {}", replaced_in_words(node, release), command));

@@ -120,6 +120,18 @@ std::string from_word(std::string_view word) {
   return text;
 }
 
+constexpr const char* mysql_suffix = "-MySQL";
+
+std::string version_as_word(const Version& version) {
+  return to_string(version) + (version.product == Product::mysql ? mysql_suffix : "");
+}
+
+std::optional<Version> version_from_word(std::string_view word) {
+  auto version = parse_version(word);
+  if (version && word.ends_with(mysql_suffix)) version->product = Product::mysql;
+  return version;
+}
+
 bool take_version(Report& report, std::string_view word) {
   const std::size_t dot = word.find('.');
   if (dot == std::string_view::npos) return false;
@@ -159,8 +171,8 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
   if (const auto durability = parse_durability(key)) report.durability = durability;
   if (key == "request") report.tasks.request = parse_admin_request(value);
   if (key == "password") report.tasks.password = parse_password_round(value).value_or(PasswordRound{});
-  if (key == "runs") report.release.running = parse_version(value);
-  if (key == "installed") report.release.installed = parse_version(value);
+  if (key == "runs") report.release.running = version_from_word(value);
+  if (key == "installed") report.release.installed = version_from_word(value);
   if (key == "unit") report.checks.unit = percent_decoded(value);
   if (key == "needs") report.checks.dependencies = percent_decoded(value);
   if (key == "fault") report.fault = parse_fault(percent_decoded(value));
@@ -237,8 +249,8 @@ std::string to_string(const Report& report) {
   if (report.durability) add(to_string(*report.durability), true);
   if (report.tasks.request) add("request", to_string(*report.tasks.request));
   add("password", to_string(report.tasks.password));
-  if (report.release.running) add("runs", to_string(*report.release.running));
-  if (report.release.installed) add("installed", to_string(*report.release.installed));
+  if (report.release.running) add("runs", version_as_word(*report.release.running));
+  if (report.release.installed) add("installed", version_as_word(*report.release.installed));
   add("unit", percent_encoded(report.checks.unit));
   add("needs", percent_encoded(report.checks.dependencies));
   if (report.fault) add("fault", percent_encoded(to_string(*report.fault)));

@@ -266,10 +266,6 @@ constexpr std::array dialects{
 
 }  // namespace
 
-std::string_view to_string(Product product) {
-  return product == Product::mariadb ? "MariaDB" : "MySQL";
-}
-
 const Traits& traits_of(Product product) {
   static constexpr Traits of_mariadb{.has_gtid_sets = false,
                                      .clones = false,
@@ -324,7 +320,7 @@ bool says_mariadb(std::string_view text) {
 std::string_view Dialect::operator[](Phrase phrase) const {
   const Line* best = nullptr;
   for (const Line& line : dialects)
-    if (line.phrase == phrase && line.product.value_or(product_) == product_ && line.since <= version_ &&
+    if (line.phrase == phrase && line.product.value_or(product()) == product() && line.since <= version_ &&
         (best == nullptr || best->since < line.since))
       best = &line;
   return best == nullptr ? std::string_view{} : best->text;
@@ -344,18 +340,18 @@ std::string Dialect::without_refusal(const std::string& init_connect) const {
                                                                      : init_connect;
 }
 
-Result<Dialect> Dialect::of(std::string_view version, std::string_view comment) {
-  const auto found = parse_version(trim(version));
+Result<Dialect> Dialect::of(std::string_view version) {
+  auto found = parse_version(trim(version));
   if (!found) return Error{Errc::invalid, fmt::format("the server's version '{}' is unknown", version)};
-  // If the name is hidden, the number shows the product: there was no MariaDB 5.7 or 8.
-  const bool says_mysql = lower(comment).find("mysql") != std::string::npos;
-  const bool mariadb = says_mariadb(version) || says_mariadb(comment) || (found->major >= 10 && !says_mysql);
-  if (mariadb && !says_mariadb(version) && found->major < 10) return usual();  // it shows another product's number
-  const Dialect dialect(mariadb ? Product::mariadb : Product::mysql, *found);
-  const Version& oldest = mariadb ? oldest_mariadb : oldest_mysql;
-  if (*found >= oldest) return dialect;
+  found->product = says_mariadb(version) ? Product::mariadb : Product::mysql;
+  return of(*found);
+}
+
+Result<Dialect> Dialect::of(const Version& version) {
+  const Version& oldest = version.product == Product::mariadb ? oldest_mariadb : oldest_mysql;
+  if (version >= oldest) return Dialect(version);
   return Error{Errc::invalid, fmt::format("the server is {} {}, and the oldest supported version is {}: upgrade it",
-                                          to_string(dialect.product()), to_string(*found),
+                                          product_of(version), to_string(version),
                                           oldest.patch == 0 ? series_of(oldest) : to_string(oldest))};
 }
 
@@ -364,7 +360,7 @@ Result<Dialect> Dialect::of_program(std::string_view printed) {
   if (at == std::string_view::npos)
     return Error{Errc::invalid, fmt::format("'{}' contains no version number", trim(printed.substr(0, 80)))};
   const std::string_view rest = trim(printed.substr(at + 4));
-  return of(rest.substr(0, rest.find_first_of(" \n")), rest);
+  return of(rest);
 }
 
 }  // namespace systole::mysql

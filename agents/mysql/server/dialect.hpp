@@ -14,9 +14,6 @@
 
 namespace systole::mysql {
 
-enum class Product { mariadb, mysql };
-std::string_view to_string(Product product);
-
 inline constexpr std::array all_products{Product::mariadb, Product::mysql};
 
 /// What a product has or needs, in all its versions. Code outside this folder asks for these, and not for the product.
@@ -133,35 +130,35 @@ enum class Phrase {
 
 class Dialect {
  public:
-  Product product() const { return product_; }
+  Product product() const { return version_.product; }
   const Version& version() const { return version_; }
   std::string_view operator[](Phrase phrase) const;
-  const Traits& traits() const { return traits_of(product_); }
-  bool is_mysql() const { return product_ == Product::mysql; }
+  const Traits& traits() const { return traits_of(product()); }
+  bool is_mysql() const { return product() == Product::mysql; }
   /// Returns a SELECT that the server itself ends after `limit`. If the agent only closed the connection, the server
   /// would continue.
   std::string bounded(std::string_view select, Duration limit) const;
   /// Returns a value of init_connect without the part by which the agent refuses users.
   std::string without_refusal(const std::string& init_connect) const;
 
-  /// Determines the dialect from SELECT VERSION() or the server's greeting, and from @@version_comment ("": unknown).
+  /// Determines the dialect from the answer to version_query. A text that does not name MariaDB is from MySQL.
   /// Errc::invalid: this is not a version, or the server is older than MariaDB 10.5 or MySQL 8.0.27.
-  static Result<Dialect> of(std::string_view version, std::string_view comment = {});
+  static Result<Dialect> of(std::string_view version);
+  static Result<Dialect> of(const Version& version);
   /// Does the same with the output of `mysqld --version` or `mariadbd --version`.
   static Result<Dialect> of_program(std::string_view printed);
   /// The dialect that is assumed while the server's is unknown.
-  static Dialect usual() { return {Product::mariadb, {10, 11, 0}}; }
+  static Dialect usual() { return Dialect(Version{10, 11, 0, Product::mariadb}); }
 
-  bool operator==(const Dialect&) const = default;
+  bool operator==(const Dialect& other) const { return product() == other.product() && version_ == other.version_; }
 
  private:
-  Dialect(Product product, Version version) : product_(product), version_(version) {}
-  Product product_;
+  explicit Dialect(Version version) : version_(version) {}
   Version version_;
 };
 
-/// Whether the text names MariaDB. If a version does not, the server's configuration may hide the name, and
-/// @@version_comment is needed, too.
+/// MariaDB's configuration can replace its version with any text, but only MariaDB runs a comment with M.
+inline constexpr const char* version_query = "SELECT CONCAT(VERSION() /*M! , ' MariaDB' */)";
 bool says_mariadb(std::string_view text);
 
 }  // namespace systole::mysql

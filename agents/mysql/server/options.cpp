@@ -169,6 +169,21 @@ bool says_off(const std::optional<std::string>& value) {
   return word == "0" || word == "off" || word == "false";
 }
 
+/// Returns whether the last value is neither empty nor "off".
+bool has_value(const std::vector<std::string>& options, std::string_view name) {
+  bool found = false;
+  for (const std::string& word : options)
+    if (const Option option = option_of(word); option.name == name)
+      found = !option.value.value_or("").empty() && !says_off(option.value);
+  return found;
+}
+
+/// Both products also accept the numbers of these methods.
+bool skips_flushes(const std::vector<std::string>& options, std::string_view name) {
+  const std::string method = lower(option_value(options, name).value_or(""));
+  return method == "littlesync" || method == "nosync" || method == "2" || method == "3";
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options) {
@@ -266,6 +281,21 @@ std::vector<std::string> unsafe_options(const std::vector<std::string>& options)
     all.emplace_back(
         "server-id is 0 in the server's configuration, so no replica can follow it; remove it or set a number from 1 "
         "on");
+  const auto refuse_if = [&](auto is_set, std::string_view name, std::string_view why) {
+    if (is_set(options, name))
+      all.push_back(fmt::format("{} is set in the server's configuration: {}; remove it", name, why));
+  };
+  constexpr std::string_view unflushed =
+      "the server would not flush, so a power failure could remove acknowledged writes";
+  refuse_if(has_value, "binlog-storage-engine",
+            "with the binary log in InnoDB, clients would read writes that no replica has");
+  refuse_if(is_switched_on, "wsrep-on", "Galera replicates by itself");
+  if (!is_switched_off(options, "group-replication-start-on-boot"))
+    refuse_if(has_value, "group-replication-group-name", "Group Replication would make a server writable by itself");
+  refuse_if(is_switched_on, "debug-no-sync", unflushed);
+  refuse_if(skips_flushes, "innodb-flush-method", unflushed);
+  refuse_if(has_value, "innodb-force-recovery", "the server would run with damaged or incomplete data");
+  refuse_if(has_value, "tc-heuristic-recover", "crash recovery would commit or roll back regardless of the binary log");
   std::set<const GuardedSetting*> refused;
   for (const std::string& word : options) refused.insert(refused_setting(option_of(word).name));
   for (const GuardedSetting& setting : guarded_settings())

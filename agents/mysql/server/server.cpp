@@ -89,25 +89,41 @@ bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
   return dialect.is_mysql() ? word == "1" : word != "No";
 }
 
-}  // namespace
-
-Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
-  const std::string greeting = connection.server_version();
-  if (says_mariadb(greeting)) return Dialect::of(greeting);
-  const auto asked = connection.query("SELECT VERSION() AS version, @@version_comment AS comment", deadline);
+Result<std::string> shown_version(sql::Connection& connection, Deadline deadline) {
+  if (std::string greeting = connection.server_version(); says_mariadb(greeting)) return greeting;
+  const auto asked = connection.query(version_query, deadline);
   if (!asked) return asked.error();
-  return Dialect::of(asked->text(0, "version"), asked->text(0, "comment"));
+  return std::string(asked->value());
 }
 
-Result<Version> running_version(sql::Connection& connection, Deadline deadline) {
+Result<Version> built_version(sql::Connection& connection, Deadline deadline) {
   const auto asked = connection.query(
-      "SELECT VERSION() AS shown, SUBSTRING_INDEX(PLUGIN_TYPE_VERSION, '.', 1) AS built "
+      "SELECT SUBSTRING_INDEX(PLUGIN_TYPE_VERSION, '.', 1) AS built "
       "FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'InnoDB'",
       deadline);
   if (!asked) return asked.error();
   const auto built = parse_int<unsigned>(asked->text(0, "built"));
   if (!built) return Error{Errc::invalid, "the server does not report its release"};
-  return std::max(Version::of_number(*built), parse_version(asked->text(0, "shown")).value_or(Version{}));
+  return Version::of_number(*built);
+}
+
+}  // namespace
+
+Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
+  const auto shown = shown_version(connection, deadline);
+  if (!shown) return shown.error();
+  const bool is_disguised = says_mariadb(*shown) && !says_mariadb(connection.server_version());
+  if (!is_disguised) return Dialect::of(*shown);
+  const auto built = built_version(connection, deadline);
+  return built ? Dialect::of(*built) : built.error();
+}
+
+Result<Version> running_version(sql::Connection& connection, Deadline deadline) {
+  const auto dialect = dialect_of(connection, deadline);
+  if (!dialect) return dialect.error();
+  if (dialect->is_mysql()) return dialect->version();
+  const auto built = built_version(connection, deadline);
+  return built ? Result<Version>(std::max(*built, dialect->version())) : built.error();
 }
 
 namespace {
@@ -329,9 +345,8 @@ Result<sql::Table> ask_status(sql::Connection& connection, const Dialect& dialec
 
 Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline) {
   // A transaction whose commit completes meanwhile is in one of the sets only if they are read in this order.
-  const auto answer = connection.query(fmt::format("SELECT {} AS waiting, {}, @@global.version AS version",
-                                                   dialect[Phrase::waiting], variable_columns(dialect)),
-                                       deadline);
+  const auto answer = connection.query(
+      fmt::format("SELECT {} AS waiting, {}", dialect[Phrase::waiting], variable_columns(dialect)), deadline);
   if (!answer) return answer.error();
   const auto acknowledges = ask_status(connection, dialect, acknowledgement_status(dialect), deadline);
   if (!acknowledges) return acknowledges.error();
@@ -339,13 +354,11 @@ Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dial
   if (!variables) return variables.error();
   const auto waiting = GtidSet::parse(answer->text(0, "waiting"));
   if (!waiting) return invalid_cell(*answer, "waiting");
-  const auto version = parse_version(answer->text(0, "version"));
-  if (!version) return Error{Errc::invalid, "the server does not report a valid version"};
   return PeerHistory{.state = {variables->history(), variables->executed.with(*waiting)},
                      .position = variables->position(),
                      .writable = !variables->read_only,
                      .logged = {variables->binlog_position, variables->executed},
-                     .version = *version,
+                     .version = dialect.version(),
                      .server_id = variables->server_id,
                      .acknowledges = acknowledges->value() == "ON",
                      .written = variables->logged()};

@@ -188,6 +188,7 @@ TEST(MysqlUpgrade, of_versioned_tables_comes_before_replication) {
 
 TEST(MysqlUpgrade, is_not_simulated_by_a_disguised_version) {
   Rig rig({"n1", "n2"});
+  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app) << "version=26.7.0\n";  // as if it were MySQL
   std::ofstream(rig.folder("n2") + "/my.cnf", std::ios::app) << "version=10.6.1-MariaDB\n";
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   auto server = LocalServer::connect(settings_on(rig, "n2"), Deadline::in(30s));

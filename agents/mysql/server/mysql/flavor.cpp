@@ -22,8 +22,6 @@
 namespace systole::mysql {
 namespace {
 
-/// Oracle does not document the cut, so it is done only where the contract tests have shown that it works.
-constexpr std::array series_with_cut{Version{8, 0, 0}, Version{8, 4, 0}, Version{9, 6, 0}, Version{9, 7, 0}};
 constexpr Duration conversion_timeout = 3s, idle_timeout = 1s, backup_ends_within = 3s;
 constexpr unsigned er_unreadable_event = 13121, er_corrupt_event = 13117, er_locked_for_backup = 3857;
 
@@ -121,7 +119,8 @@ Result<void> cut_tail(const Preparation& what, Deadline deadline, Log& log) {
   if (logs->files.empty() || !is_in_use(logs->files.back())) return {};
   const auto version = installed_version(settings, deadline);
   if (!version) return version.error();
-  if (std::ranges::count(series_with_cut, version->series()) == 0)
+  // Oracle does not document the cut, and no question to the server shows whether it works.
+  if (!is_tested(*version))
     return Error{Errc::refused, fmt::format("this was not tested with MySQL {}", series_of(*version))};
   const auto primary = what.primary();
   if (!primary) return primary.error();

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/protocol/report.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::mysql {
@@ -14,8 +15,8 @@ namespace {
 
 using tests::has_facts;
 
-Dialect dialect(std::string_view version, std::string_view comment = {}) {
-  const auto found = Dialect::of(version, comment);
+Dialect dialect(std::string_view version) {
+  const auto found = Dialect::of(version);
   EXPECT_TRUE(found) << version;
   return found ? *found : Dialect::usual();
 }
@@ -46,12 +47,8 @@ TEST(Dialect, of_mysql_8_4_has_no_word_that_it_refuses) {
 TEST(Dialect, knows_servers_by_what_they_say) {
   EXPECT_FALSE(dialect("10.11.19-MariaDB-0+deb12u1-log").is_mysql());
   EXPECT_FALSE(dialect("5.5.5-10.6.22-MariaDB").is_mysql()) << "as the greeting has it";
-  EXPECT_FALSE(dialect("11.4.2").is_mysql()) << "its configuration hides the name";
-  EXPECT_FALSE(dialect("8.0.99", "MariaDB LocalServer").is_mysql()) << "its configuration lies";
-  EXPECT_TRUE(dialect("8.0.36-28", "Percona Server (GPL), Release 28").is_mysql());
-  EXPECT_TRUE(dialect("8.4.3", "MySQL Community LocalServer - GPL").is_mysql());
-  EXPECT_TRUE(dialect("9.5.0", "MySQL Community LocalServer - GPL").is_mysql());
-  EXPECT_TRUE(dialect("26.10.0", "MySQL Community LocalServer - GPL").is_mysql()) << "numbered by years one day";
+  for (const std::string maker : {"(Debian)", "Source distribution", "Percona Server (GPL), Release 1"})
+    EXPECT_TRUE(Dialect::of_program("/opt/mariadb/mysqld  Ver 26.10.0-1 for Linux (" + maker + ")").value().is_mysql());
   EXPECT_EQ(to_string(dialect("8.0.36-28.1").version()), "8.0.36");
   const auto program =
       Dialect::of_program("/usr/sbin/mysqld  Ver 8.0.36 for Linux on x86_64 (MySQL Community LocalServer)\n");
@@ -62,6 +59,29 @@ TEST(Dialect, knows_servers_by_what_they_say) {
   ASSERT_TRUE(debian);
   EXPECT_FALSE(debian->is_mysql());
   EXPECT_EQ(series_of(debian->version()), "10.11");
+}
+
+Release reported(const char* version) {
+  return parse_report(to_string(Report{.release = {.running = dialect(version).version()}})).value().release;
+}
+
+TEST(Dialect, reports_carry_the_product) {
+  EXPECT_TRUE(versions_in_words({{"n1", reported("26.7.0")}}).starts_with("MySQL 26.7.0"));
+  EXPECT_EQ(replica_word(reported("26.7.0")), "replica");
+  EXPECT_EQ(replica_word(reported("26.7.0-MariaDB")), "slave");
+  EXPECT_FALSE(is_tested(dialect("11.8.0").version()));
+}
+
+TEST(Dialect, a_newer_series_is_called_untested_once_without_a_warning) {
+  EXPECT_EQ(versions_in_words({{"n1", reported("9.7.99")}}), "MySQL 9.7.99");
+  EXPECT_EQ(versions_in_words({{"n1", reported("11.8.99-MariaDB")}}), "MariaDB 11.8.99");
+  for (const char* const version : {"10.0.0", "26.7.0", "12.3.3-MariaDB"}) {
+    const Releases both{{"n1", reported(version)}, {"n2", reported(version)}};
+    const std::string text = versions_in_words(both);
+    EXPECT_NE(text.find("untested"), std::string::npos) << text;
+    EXPECT_EQ(text.find("untested"), text.rfind("untested"));
+    EXPECT_TRUE(release_warnings(both, "db").empty());
+  }
 }
 
 TEST(Dialect, is_refused_for_what_is_too_old_or_no_version) {

@@ -40,6 +40,23 @@ TEST(SameData, a_flush_that_fails_twice_is_reported) {
   EXPECT_NE(flush.lasting_failure(), "");
 }
 
+TEST(SameData, names_each_setting_that_voids_the_guarantee) {
+  const auto check = [](const std::string& name, const std::string& value, const std::string& cure) {
+    const std::string option = "--loose-" + name + value;
+    const auto found = unsafe_options({option});
+    ASSERT_EQ(found.size(), 1U) << name;
+    EXPECT_TRUE(found.front().starts_with(name));
+    EXPECT_TRUE(unsafe_options({option, cure}).empty()) << cure;
+  };
+  check("binlog-storage-engine", "=innodb", "--binlog_storage_engine=");
+  check("wsrep-on", "", "--wsrep_on=OFF");
+  check("group-replication-group-name", "=aaaa", "--group_replication_start_on_boot=off");
+  check("debug-no-sync", "", "--skip-debug-no-sync");
+  check("innodb-flush-method", "=NOSYNC", "--innodb_flush_method=O_DIRECT");
+  check("innodb-force-recovery", "=1", "--innodb_force_recovery=0");
+  check("tc-heuristic-recover", "=ROLLBACK", "--tc-heuristic-recover=OFF");
+}
+
 TEST(SameData, names_each_filter_in_a_configuration) {
   for (const auto& [word, name] :
        {std::pair{"--replicate-do-db=shop", "replicate-do-db"},

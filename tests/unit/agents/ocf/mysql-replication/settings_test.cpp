@@ -119,8 +119,7 @@ TEST(Status, with_an_invalid_position_is_an_error) {
     }
     return mysql::replication_in(table, dialect).has_value();
   };
-  const mysql::Dialect mariadb = mysql::Dialect::usual(),
-                       oracle = *mysql::Dialect::of("8.4.0", "MySQL Community LocalServer");
+  const mysql::Dialect mariadb = mysql::Dialect::usual(), oracle = *mysql::Dialect::of("8.4.0");
   EXPECT_TRUE(is_valid(mariadb, mysql::Phrase::received_gtids, "0-1-5,7-2-9"));
   EXPECT_TRUE(is_valid(oracle, mysql::Phrase::received_gtids, "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5"));
   for (const mysql::Dialect& dialect : {mariadb, oracle}) {
