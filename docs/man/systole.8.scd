@@ -425,7 +425,8 @@ Without *--yes*, it refuses while a client writes through the primary's own addr
 resource's parameter *direct_clients* names clients that find the primary by themselves.
 
 *--to* _NODE_
-	The node that shall become the primary. It must be in sync. Default: the node of the replica in sync.
+	The node that shall become the primary. A healthy replica that is not in sync is brought in sync first.
+	Default: the node of the replica in sync.
 
 *--yes*
 	Skip the checks for long transactions, for the replica's delay, and for a newer release series on the replica.

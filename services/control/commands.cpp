@@ -321,6 +321,17 @@ Result<void> check_destination(DaemonLink& daemon, const std::string& resource, 
   auto situation = gather_situation(daemon);
   const auto target = situation ? find_target(*situation, resource, node) : situation.error();
   if (!target) return target.error();
+  if (const auto found = situation->databases.find(resource); found != situation->databases.end()) {
+    mysql::Record& record = found->second.record;
+    if (!record.in_sync.empty() && record.in_sync != node && record.primary != node) {
+      const auto score_on = [&](const std::string& name) -> std::string& {
+        return situation->status.nodes[NodeName{name}].transient["master-" + resource];
+      };
+      std::swap(score_on(node), score_on(record.in_sync));
+      record.in_sync = node;
+      record.in_sync_id = mysql::identity_of(found->second, node);
+    }
+  }
   const cib::Location wanted = constraint(*target, {.resource = resource, .node = node});
   std::erase_if(situation->configuration.locations, [&](const cib::Location& each) { return each.id == wanted.id; });
   if (const auto endings = health::endings_with(*situation, wanted); !endings.empty())

@@ -27,7 +27,7 @@ struct MoveOptions {
 };
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
 /// Errc::refused: the configuration would keep the resource away from the node, or a service would end. An earlier move
-/// to a node does not count.
+/// to a node does not count, and a database's replica there is judged as if it were the one in sync.
 Result<void> check_destination(DaemonLink& daemon, const std::string& resource, const std::string& node);
 
 struct StandbyOptions {

@@ -157,7 +157,8 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
   std::string why = fmt::format("it took longer than {} min", request_timeout / 1min);
   await(read_view, begin + request_timeout, [&](const MysqlView& now) {
     const mysql::AdminRequest& state = request->poll();
-    has_begun = has_begun || state.stage == mysql::AdminRequest::Stage::switching;
+    has_begun = has_begun || state.stage == mysql::AdminRequest::Stage::syncing ||
+                state.stage == mysql::AdminRequest::Stage::switching;
     moved = leads(now, *target);
     if (state.stage == mysql::AdminRequest::Stage::failed) why = state.why;
     return state.stage == mysql::AdminRequest::Stage::failed || (moved && !state.is_open());

@@ -142,7 +142,7 @@ Result<std::string> meaning_of_reseed(const Overview& view, const std::string& n
 }
 
 Result<std::string> switch_target(const Overview& view, const std::string& wanted) {
-  if (!view.cut_off) return switch_target(facts_of(view), view.resource, wanted);
+  if (!view.cut_off) return eventual_target(facts_of(view), view.resource, wanted);
   return Error{Errc::not_connected,
                fmt::format("{} is cut off from the cluster: 'systole status' says what to do", view.self)};
 }

@@ -48,6 +48,7 @@ std::int64_t timeout_s(const AdminRequest& request) {
       return 900;
     case Stage::following:
       return has(request.restarted, request.node) ? 3600 : 60;  // it may have been in standby for hours
+    case Stage::syncing:
     case Stage::checking:
     case Stage::switching:
     case Stage::copying:
@@ -108,6 +109,9 @@ class RequestSteps {
         return begin_next_step();
       case Stage::restarting:
         return await_restart();
+      case Stage::syncing:
+        return record_.in_sync == request_.node ? enter(Stage::waiting, request_.node)
+                                                : wait(request_.node + " did not get in sync");
       case Stage::checking:
         return await_check();
       case Stage::switching:
@@ -176,11 +180,13 @@ class RequestSteps {
   }
 
   AdminRequest begin_switchover() {
-    const auto target = switch_target(database_, "", request_.node);
+    const auto target = request_.kind == AdminRequest::Kind::switchover ? eventual_target(database_, "", request_.node)
+                                                                        : switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
     if (const std::string why = objection_of_clients(); !why.empty()) return fail(why);
     if (const std::string why = objection_of_data(*target); !why.empty()) return fail(why);
+    if (*target != record_.in_sync) return enter(Stage::syncing, *target);
     if (const std::string why = request_.yields() ? objection_in_reports(*target) : ""; !why.empty()) return wait(why);
     return enter(request_.skips_checks ? switching() : Stage::checking, *target);
   }
@@ -474,6 +480,21 @@ Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view r
   if (!is_replicating(facts, record.in_sync))
     return refusal(record.in_sync + " does not receive the primary's changes, or cannot apply them");
   return record.in_sync;
+}
+
+Result<std::string> eventual_target(const DatabaseFacts& facts, std::string_view resource, const std::string& wanted) {
+  const Report* const report = report_from(facts, wanted);
+  if (report == nullptr || facts.record.in_sync.empty() || wanted == facts.record.in_sync ||
+      wanted == facts.record.primary)
+    return switch_target(facts, resource, wanted);
+  if (report->behind_s > 0)
+    return Error{Errc::refused, fmt::format("{} is {} s or more behind", wanted, report->behind_s)};
+  if (const Report* const primary = report_from(facts, facts.record.primary); primary != nullptr && primary->stalled)
+    return switch_target(facts, resource, "");
+  DatabaseFacts later = facts;
+  later.record.in_sync = wanted;
+  later.record.in_sync_id = report->identity;
+  return switch_target(later, resource, wanted);
 }
 
 bool needs_copy(const DatabaseFacts& facts, const std::string& node) {

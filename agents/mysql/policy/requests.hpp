@@ -18,6 +18,8 @@ std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::str
 /// Returns the node that can become the primary now: `wanted`, or any if that is "". The error says why none can. This
 /// is also the condition for a step that takes a replica out of service.
 Result<std::string> switch_target(const DatabaseFacts& facts, std::string_view resource, const std::string& wanted);
+/// The same, but `wanted` may also be a healthy replica that must get in sync first.
+Result<std::string> eventual_target(const DatabaseFacts& facts, std::string_view resource, const std::string& wanted);
 
 /// Returns whether the node reports that its replica cannot continue as it is.
 bool needs_copy(const DatabaseFacts& facts, const std::string& node);

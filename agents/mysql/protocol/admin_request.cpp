@@ -18,9 +18,9 @@ namespace {
 // In the order of the enumerations.
 constexpr std::array<std::string_view, 10> request_kinds{"switch", "restart", "reseed", "password", "upgrade",
                                                          "leave",  "standby", "move",   "force",    "restore"};
-constexpr std::array<std::string_view, 17> request_stages{
-    "filed",   "waiting",  "restarting", "checking", "switching", "following",   "copying", "renewing", "upgrading",
-    "leaving", "yielding", "rebuilding", "closing",  "replacing", "withdrawing", "done",    "failed"};
+constexpr std::array<std::string_view, 18> request_stages{
+    "filed",     "waiting", "restarting", "syncing",    "checking", "switching", "following",   "copying", "renewing",
+    "upgrading", "leaving", "yielding",   "rebuilding", "closing",  "replacing", "withdrawing", "done",    "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
 
@@ -88,13 +88,13 @@ std::optional<AdminRequest> parse_admin_request(std::string_view text) {
 std::string request_words(const AdminRequest& request) {
   using enum AdminRequest::Stage;
   const std::string_view stage = request_stages.at(static_cast<std::size_t>(request.stage));
-  return fmt::format("{} by {}: {}{}", request_kinds.at(static_cast<std::size_t>(request.kind)),
-                     request.by.substr(0, request.by.rfind(':')), stage,
-                     request.stage == restarting || request.stage == upgrading ? " " + request.node
-                     : request.stage == switching || request.stage == yielding || request.stage == copying
-                         ? " to " + request.node
-                     : request.stage == failed ? ", because " + request.why
-                                               : "");
+  return fmt::format(
+      "{} by {}: {}{}", request_kinds.at(static_cast<std::size_t>(request.kind)),
+      request.by.substr(0, request.by.rfind(':')), stage,
+      request.stage == restarting || request.stage == syncing || request.stage == upgrading ? " " + request.node
+      : request.stage == switching || request.stage == yielding || request.stage == copying ? " to " + request.node
+      : request.stage == failed                                                             ? ", because " + request.why
+                                                                                            : "");
 }
 
 Result<void> check_turn(const AdminRequest& wanted, const std::optional<AdminRequest>& other) {

@@ -29,7 +29,7 @@ std::optional<PasswordRound> parse_password_round(std::string_view text);
 
 struct AdminRequest {
   enum class Kind {
-    switchover,  // the in-sync replica becomes the primary
+    switchover,  // a replica becomes the primary
     restart,     // each replica is restarted, then there is a switchover, and then the former primary is restarted
     reseed,      // a replica gets a new copy
     password,    // all nodes get a new replication password
@@ -44,6 +44,7 @@ struct AdminRequest {
     filed,        // no helper has seen it yet
     waiting,      // until the cluster can bear the next step
     restarting,   // `node`, until it is in sync again
+    syncing,      // until `node` is in sync instead of another replica
     checking,     // whether a switchover would disturb clients for longer than usual
     switching,    // to `node`
     following,    // until `node` replicates, and a replica is in sync

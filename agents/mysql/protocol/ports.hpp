@@ -208,6 +208,8 @@ class Manager {
   virtual Result<std::string> mark(Time deadline) const = 0;
   virtual Result<void> set_mark(const std::string& text, Time deadline) const = 0;
 
+  /// Returns the score that the location constraints give the node as the primary, see preference_xpath().
+  virtual Result<int> preference(const std::string& node, Time deadline) const = 0;
   /// Sets the promotion score of this node; nullopt deletes it.
   virtual Result<void> set_score(std::optional<int> score, Time deadline) const = 0;
   virtual Result<void> set_score_of(const std::string& node, int score, Time deadline) const = 0;

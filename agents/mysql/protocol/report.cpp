@@ -39,6 +39,8 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("below-mark", report.is_below_mark);
   field("outsiders", report.outsiders);
   field("invites", report.invites);
+  field("prefers", report.prefers);
+  field("answer-ms", report.merits.answer_ms);
   field("copy", report.wants_copy);
   field("scarce", report.disk_nearly_full);
   field("refuses", report.at_max_connections);
@@ -173,6 +175,7 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
   if (key == "password") report.tasks.password = parse_password_round(value).value_or(PasswordRound{});
   if (key == "runs") report.release.running = version_from_word(value);
   if (key == "installed") report.release.installed = version_from_word(value);
+  if (key == "preference") report.merits.preference = parse_int<int>(value);
   if (key == "unit") report.checks.unit = percent_decoded(value);
   if (key == "needs") report.checks.dependencies = percent_decoded(value);
   if (key == "fault") report.fault = parse_fault(percent_decoded(value));
@@ -251,6 +254,7 @@ std::string to_string(const Report& report) {
   add("password", to_string(report.tasks.password));
   if (report.release.running) add("runs", version_as_word(*report.release.running));
   if (report.release.installed) add("installed", version_as_word(*report.release.installed));
+  if (report.merits.preference) add("preference", std::to_string(*report.merits.preference));
   add("unit", percent_encoded(report.checks.unit));
   add("needs", percent_encoded(report.checks.dependencies));
   if (report.fault) add("fault", percent_encoded(to_string(*report.fault)));

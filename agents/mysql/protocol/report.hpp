@@ -69,6 +69,13 @@ struct Metrics {
   bool operator==(const Metrics&) const = default;
 };
 
+/// What a replica publishes only if there are several, so that the primary can choose (choice.hpp).
+struct Merits {
+  std::optional<int> preference = {};  // its score in the location constraints; nullopt: unknown
+  unsigned answer_ms = 0;              // how long it needs to log in to the primary and ask it; 0: unknown
+  bool operator==(const Merits&) const = default;
+};
+
 /// A node's part in what administrators have asked for.
 struct Tasks {
   std::optional<AdminRequest> request = {};  // the open one that this node carries out
@@ -132,6 +139,8 @@ struct Report {
   bool is_deserted = false;     // primary: no replica receives from it, and clients seem not to reach it either
   bool repairs_itself = false;  // replica: its helper deals with `fault` and `why_incomplete`
   bool stands_still = false;    // replica in sync: its receiver is stopped, and it applies nothing
+  Merits merits = {};
+  std::string prefers = {};  // primary: the replica for which the one in sync should leave sync
   bool operator==(const Report&) const = default;
 };
 /// Returns the name of the attribute.

@@ -14,7 +14,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration score_again = 5min, after_failure = 1s, takeover_timeout = 3s, return_again = 10s;
-constexpr Duration work_check_every = 10s, work_check_lasts = 1s;
+constexpr Duration work_check_every = 10s, work_check_lasts = 1s, merits_every = 10s;
 
 SyncRules with_identity(SyncRules rules, const std::string& identity) {
   rules.identity = identity;
@@ -44,6 +44,8 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
     with_lock("the receiver", [&](const Lock& lock) { return instance_.server.start_receiver(lock, quickly()); });
   seen.age = age_of_reports();
   seen.is_below_mark = is_below_mark_;
+  if (seen.streams && !seen.writable && sync_.has_several_replicas()) measure_merits();
+  seen.merits = merits_;
   feed(seen);
   if (outcomes_.cluster && outcomes_.cluster->shared && seen.answers) keep_mark(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{confirmation_});
@@ -53,6 +55,18 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
     let_stopped_nodes_return(instance_, outcomes_.cluster->reports, quickly());
   }
   return std::exchange(outcomes_, {});
+}
+
+/// A value that cannot be read stays as it was.
+void Supervisor::measure_merits() {
+  if (instance_.host.time() < next_merits_) return;
+  next_merits_ = instance_.within(merits_every);
+  if (const auto score = instance_.manager.preference(instance_.self(), quickly())) merits_.preference = *score;
+  const std::string& primary = sync_.record().primary;
+  if (primary.empty() || primary == instance_.self()) return;
+  instance_.server.locate({primary});
+  const Time begin = instance_.host.time();
+  if (instance_.server.ask_peer(primary, quickly())) merits_.answer_ms = answers_.add(instance_.host.time() - begin);
 }
 
 /// A database must reach its old mark before it gets a new one, unless it has been promoted.

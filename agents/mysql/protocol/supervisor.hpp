@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "agents/mysql/protocol/choice.hpp"
 #include "agents/mysql/protocol/high_water.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 
@@ -63,6 +64,7 @@ class Supervisor {
   Answer with_lock(const std::string& what, const std::function<Result<void>(const Lock&)>& change);
   Answer done(const Result<void>& result, const std::string& what);
   Age age_of_reports();
+  void measure_merits();
   void keep_mark(const SeenServer& seen);
   void give_up_takeover(const SeenServer& seen);
   bool alone_acknowledges(const std::string& node);
@@ -75,6 +77,9 @@ class Supervisor {
   Time next_work_check_;
   Outcomes outcomes_;
   std::map<std::string, std::pair<std::int64_t, Time>> stamps_;  // by node: Age::stamp_s, and when it was first seen
+  Merits merits_;
+  AnswerMeter answers_;
+  Time next_merits_{};
   History barrier_;
   std::optional<std::string> old_mark_;  // from before this helper; nullopt: not read yet
   bool is_below_mark_ = false, has_mark_failed_ = false;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agents/mysql/protocol/choice.hpp"
 #include "agents/mysql/protocol/sync_roles.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
@@ -11,6 +12,11 @@
 namespace systole::mysql {
 
 namespace {
+
+// How long an advantage must last. Each change doubles these.
+constexpr Duration preferred_for = 10s, faster_for = 60s;
+constexpr unsigned succession_doublings_max = 10;
+constexpr Duration successions_remembered = 24h;
 
 /// A sample checks where a reader comes from, and a confirmation only its account, so only the ids are compared.
 bool are_same_connections(const std::vector<Reader>& before, const std::vector<Reader>& now) {
@@ -23,6 +29,51 @@ bool are_same_connections(const std::vector<Reader>& before, const std::vector<R
 
 }  // namespace
 
+/// Requests rely on the replica in sync, so there is no challenger while one is open.
+std::string Succession::challenger() const {
+  const Report* const present = view_.report_of(view_.record().in_sync);
+  const auto has_request = [](const auto& each) { return each.second.tasks.request.has_value(); };
+  if (present == nullptr || !present->merits.preference || view_.server.tasks.request ||
+      std::ranges::any_of(view_.cluster.reports, has_request))
+    return {};
+  return view_.best_replica([&](const std::string& node) {
+    const Report& report = *view_.report_of(node);
+    return view_.is_sound(node) && report.merits.preference && report.sequence >= view_.record().sequence &&
+           advantage_of(report, *present) != Advantage::none;
+  });
+}
+
+void Succession::review(Time now, SyncEffects& out) {
+  const std::string before = std::exchange(preferred_, ""), &present = view_.record().in_sync;
+  const auto prefer = [&](const std::string& node, std::string_view why) {
+    preferred_ = node;
+    if (node != before)
+      out.push_back(Say{.text = fmt::format("{} is to be in sync instead of {}: {}", node, present, why)});
+  };
+  if (const std::string found = challenger(); std::exchange(challenger_, found) != found) challenged_at_ = now;
+  if (const auto& request = view_.server.tasks.request; request && request->stage == AdminRequest::Stage::syncing &&
+                                                        request->by != served_ && request->node != present &&
+                                                        view_.is_fit(request->node))
+    return prefer(request->node, "a switchover to it was requested");
+  if (challenger_.empty()) return;
+  if (now - changed_at_ >= successions_remembered) changes_ = 0;
+  const Advantage advantage = advantage_of(*view_.report_of(challenger_), *view_.report_of(present));
+  const Duration needed = advantage == Advantage::preference ? preferred_for : faster_for;
+  if (now - challenged_at_ >= needed * (1U << changes_)) prefer(challenger_, to_string(advantage));
+}
+
+std::string Succession::take(Time now) {
+  const bool is_unasked = !std::exchange(challenger_, "").empty();
+  if (preferred_.empty()) return {};
+  if (is_unasked) {
+    changes_ = std::min(changes_ + 1, succession_doublings_max);
+    changed_at_ = now;
+  } else if (view_.server.tasks.request) {
+    served_ = view_.server.tasks.request->by;
+  }
+  return std::exchange(preferred_, "");
+}
+
 Admission::Admission(SyncView& view, Time begin)
     : view_(view),
       invited_at_(begin),  // an earlier helper may have invited a replica
@@ -33,6 +84,8 @@ Admission::Admission(SyncView& view, Time begin)
 void Admission::end(std::string in_sync) {
   joining_ = Joining::no;
   invited_ = std::move(in_sync);
+  turn_ends_.reset();
+  tried_.clear();
 }
 
 void Admission::note_progress(Time now) {
@@ -47,7 +100,7 @@ bool Admission::is_ready(Time now, bool has_outsiders, SyncEffects& out) {
   // Commits wait during an attempt. A replica that has died keeps its last report and its connection for a while.
   if (view_.report_of(invited_)->sequence < view_.record().sequence) return false;
   // The replica that was invited before may not know yet that it no longer is.
-  return view_.rules.instances <= 2 || now >= invited_at_ + 2 * view_.rules.ack_permit_ttl;
+  return !view_.has_several_replicas() || now >= invited_at_ + 2 * view_.rules.ack_permit_ttl;
 }
 
 void Admission::commit_barrier(SyncEffects& out) {
@@ -68,27 +121,33 @@ bool Admission::invite(Time now, bool has_outsiders, SyncEffects& out) {
   const std::string chosen = candidate(now);
   const bool another = chosen != invited_;
   if (another) invited_at_ = now;
+  if (another || !turn_ends_) turn_ends_ = std::max(now, next_attempt_) + view_.rules.join_lag;
   invited_ = chosen;
   if (!view_.is_fit(invited_)) return false;
   const bool too_many = !has_outsiders && view_.server.clients > (another ? 0U : 1U);
-  if (view_.rules.instances < 3 || !too_many || now < next_ending_) return true;
+  if (!view_.has_several_replicas() || !too_many || now < next_ending_) return true;
   next_ending_ = now + 2 * view_.rules.ack_permit_ttl;
   out.push_back(EndStreams{});
   return false;
 }
 
-/// Returns the replica to invite: the last one if it is still fit, or else the first by name. To accept an invitation,
-/// a replica restarts its receiver, and does not stream meanwhile. So that alone does not end the invitation.
-std::string Admission::candidate(Time now) const {
+/// Returns the replica to invite: the last one while it is fit and its turn lasts, or else the best one. To accept an
+/// invitation, a replica restarts its receiver, and does not stream meanwhile. So that alone does not end the
+/// invitation.
+std::string Admission::candidate(Time now) {
   if (now < invites_from_) return {};
-  if (view_.is_fit(invited_)) return invited_;
+  if (std::string preferred = succession_.take(now); view_.is_fit(preferred)) return preferred;
+  const auto is_untried = [&](const std::string& node) { return node != invited_ && !tried_.contains(node); };
+  if (view_.best_replica(is_untried).empty()) tried_.clear();
+  std::string next = view_.best_replica(is_untried);
+  if (view_.is_fit(invited_) && (next.empty() || now < turn_ends_.value_or(never))) return invited_;
   const Report* const reported = view_.report_of(invited_);
   const bool reconnects = reported != nullptr && reported->kind == Report::Kind::replica && !reported->streams &&
                           reported->why_incomplete.empty() && view_.is_member(invited_);
   if (reconnects && now < invited_at_ + view_.rules.join_lag) return invited_;
-  for (const auto& [node, report] : view_.cluster.reports)
-    if (view_.is_fit(node)) return node;
-  return reconnects ? invited_ : std::string{};
+  if (next.empty() && reconnects) return invited_;
+  tried_.insert(invited_);
+  return next;
 }
 
 void Admission::on(Time now, const BarrierEnded& ended, SyncEffects& out) {

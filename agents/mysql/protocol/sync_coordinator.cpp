@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agents/mysql/protocol/choice.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
@@ -77,6 +78,23 @@ bool SyncView::is_fit(const std::string& node) const {
   return reported != nullptr && reported->kind == Report::Kind::replica && reported->streams &&
          reported->behind_s == 0 && reported->epoch == record().epoch && node != rules.self && is_member(node) &&
          !is_older(reported->release, server.release);
+}
+
+bool SyncView::is_sound(const std::string& node) const {
+  if (!is_fit(node)) return false;
+  const Report& report = *report_of(node);
+  return !report.fault && !report.disk_nearly_full && report.checks.data.damaged.empty();
+}
+
+std::string SyncView::best_replica(const std::function<bool(const std::string&)>& is_eligible) const {
+  std::string best;
+  const auto is_better = [&](const std::string& node) {
+    if (is_sound(node) != is_sound(best)) return is_sound(node);
+    return advantage_of(*report_of(node), *report_of(best)) != Advantage::none;
+  };
+  for (const auto& [node, report] : cluster.reports)
+    if (is_fit(node) && is_eligible(node) && (best.empty() || is_better(node))) best = node;
+  return best;
 }
 
 void SyncView::write(const Record& wanted, bool own_first, SyncEffects& out) {

@@ -25,6 +25,7 @@ class SyncCoordinator {
   SyncState state() const;
   /// Returns whether the server is writable.
   bool leads() const { return view_.leads(); }
+  bool has_several_replicas() const { return view_.has_several_replicas(); }
   const Record& record() const { return view_.record(); }
   /// By node, as they were last read.
   const std::map<std::string, Report>& reports() const { return view_.cluster.reports; }

@@ -64,6 +64,7 @@ struct SeenServer {
   int pid = 0;
   Tasks tasks = {};
   Age age = {};
+  Merits merits = {};
 };
 
 /// The state of the cluster when it was last read.

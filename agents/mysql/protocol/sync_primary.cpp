@@ -69,6 +69,7 @@ void PrimarySync::describe(Report& report) const {
   // Not for a replica that is only reconnecting: if this node died then, that replica would leave sync.
   report.stalled = stalled_since_ && server.holds_writes;
   report.invites = admission_.invited();
+  report.prefers = admission_.succession().preferred();
   report.locked = server.locked;
   report.blocked = server.blocked;
 }
@@ -168,6 +169,7 @@ void PrimarySync::note_release() {
 
 void PrimarySync::lead_in_sync(Time now, SyncEffects& out) {
   admission_.end(view_.record().in_sync);
+  admission_.succession().review(now, out);
   if (!view_.server.source_on) restore_source(now, out);
   const bool must_leave = proof_.is_invalid() || admission_.is_late(now);
   if (!must_leave && view_.server.clients > 0) {

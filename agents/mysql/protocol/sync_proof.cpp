@@ -47,7 +47,7 @@ void SyncProof::check_readers(Time now, SyncEffects& out) {
     invalidate(now, "another reader of the binary log may have acknowledged writes", out);
   if (!unproven_since_) unproven_since_ = now;
   // A dead connection of a replica is counted for a while. One that stays is another program on its machine.
-  if (is_crowded && verdict.outsiders.empty() && view_.rules.instances < 3 &&
+  if (is_crowded && verdict.outsiders.empty() && !view_.has_several_replicas() &&
       now - *unproven_since_ >= view_.rules.join_lag)
     for (const Reader& reader : view_.server.readers)
       if (!has(verdict.outsiders, reader.host)) verdict.outsiders.push_back(reader.host);

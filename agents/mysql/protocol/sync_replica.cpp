@@ -41,6 +41,7 @@ void ReplicaSync::describe(Report& report, bool was_behind) const {
   if (is_draining() && server.answers)
     report.progress =
         fmt::format("is applying the writes that it has received, which needs {} s or more", std::max(failover_s_, 1U));
+  report.merits = server.merits;
   report.receiving = receiving_;
   report.wants_copy = server.wants_copy;
   report.repairs_itself = server.repairs_itself && (server.fault || !server.why_incomplete.empty());
@@ -50,7 +51,7 @@ void ReplicaSync::decide(Time now, SyncEffects& out) {
   const Record& now_true = view_.record();
   // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
   // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.
-  const bool may_be_replaced = !view_.cluster.shared || (view_.rules.instances > 2 && !view_.is_in_sync_replica());
+  const bool may_be_replaced = !view_.cluster.shared || (view_.has_several_replicas() && !view_.is_in_sync_replica());
   if (view_.server.answers && view_.server.will_acknowledge && (view_.server.acknowledges || may_be_replaced))
     out.push_back(RevokeAckOnReconnect{});
   if (!now_true.exists() || now_true.primary == view_.rules.self || !view_.cluster.shared || !view_.read_at) return;
@@ -96,7 +97,7 @@ void ReplicaSync::acknowledge(Time now, bool wanted, SyncEffects& out) {
   if (!wanted) return out.push_back(Acknowledge{.on = false});
   if (must_flush() && !view_.server.flushes) return;
   // With two instances, no other replica can have been invited meanwhile, so a slow machine gets more time.
-  const Time until = view_.asked_at + (view_.rules.instances > 2 ? 1 : 10) * view_.rules.ack_permit_ttl;
+  const Time until = view_.asked_at + (view_.has_several_replicas() ? 1 : 10) * view_.rules.ack_permit_ttl;
   if (!view_.reading && view_.asked_at > silent_since_ && now <= until)
     return out.push_back(Acknowledge{.on = true, .until = until});
   view_.next_read = std::min(view_.next_read, now);
@@ -109,12 +110,15 @@ void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out
   if (view_.server.streams) acknowledge(now, true, out);
   const bool primary_lives =
       primary != nullptr && primary->kind == Report::Kind::primary && view_.is_member(view_.record().primary);
-  const bool waits = primary_lives && primary->stalled && primary->epoch == view_.record().epoch &&
-                     primary->sequence == view_.record().sequence;
+  const bool is_current =
+      primary_lives && primary->epoch == view_.record().epoch && primary->sequence == view_.record().sequence;
+  const bool waits = is_current && primary->stalled;
   check_whether_heard(waits && !broken_since_ && view_.server.acknowledges, out);
   if (primary_lives && view_.server.delays) return leave_sync("MASTER_DELAY would delay a failover", out);
   if (primary_lives && view_.server.is_below_mark) return leave_sync(fmt::format("it {}", below_mark_words), out);
   if (view_.has_newer_primary()) return leave_sync("the primary runs a newer release series", out);
+  if (is_current && !broken_since_ && view_.is_fit(primary->prefers))
+    return leave_sync(primary->prefers + " takes its place", out);
   if (!primary_lives || !broken_since_) return restarted_at_.reset();
   // A replica stays in sync if its primary is gone, because it is the one to be promoted.
   if (!view_.server.alive) return leave_sync("its server has exited", out);

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,11 +43,39 @@ struct SyncView {
   bool has_newer_primary() const;
   /// Returns whether the node's replica could be brought in sync.
   bool is_fit(const std::string& node) const;
+  /// Returns whether it also reports nothing that would make it a bad primary.
+  bool is_sound(const std::string& node) const;
+  /// Chooses among the fit ones; "": none is eligible.
+  std::string best_replica(const std::function<bool(const std::string&)>& is_eligible) const;
+  /// The reports count, too, because a helper is not restarted when a further node joins.
+  bool has_several_replicas() const { return rules.instances > 2 || cluster.reports.size() > 2; }
 
   /// Does nothing while another write is under way, or while the cluster's record is unknown.
   void write(const Record& wanted, bool own_first, SyncEffects& out);
   void set_source(bool on, SyncEffects& out);
   void hold_writes(bool on, SyncEffects& out);
+};
+
+/// Decides when the in-sync replica should leave sync in favour of another one (ADR 85).
+class Succession {
+ public:
+  explicit Succession(const SyncView& view) : view_(view) {}
+
+  /// See Report::prefers.
+  const std::string& preferred() const { return preferred_; }
+  /// Call this while a replica is in sync.
+  void review(Time now, SyncEffects& out);
+  /// Call this while none is. Returns the preferred one, once.
+  std::string take(Time now);
+
+ private:
+  std::string challenger() const;
+
+  const SyncView& view_;
+  std::string preferred_, challenger_;
+  Time challenged_at_{}, changed_at_{};
+  unsigned changes_ = 0;  // that no request has asked for, since the last day without any
+  std::string served_;    // AdminRequest::by: a request ends the redundancy only once
 };
 
 /// The way of a replica into sync: the primary invites it, commits a barrier, and has it confirm that barrier.
@@ -60,6 +89,9 @@ class Admission {
   bool is_past_barrier() const { return joining_ == Joining::confirm; }
   /// Returns whether a commit has waited too long for the invited replica.
   bool is_late(Time now) const;
+
+  Succession& succession() { return succession_; }
+  const Succession& succession() const { return succession_; }
 
   void note_sample() { confirm_due_ = true; }
   void note_progress(Time now);
@@ -80,11 +112,14 @@ class Admission {
 
  private:
   bool invite(Time now, bool has_outsiders, SyncEffects& out);
-  std::string candidate(Time now) const;
+  std::string candidate(Time now);
 
   SyncView& view_;
   std::string invited_;
   Time invited_at_;
+  Succession succession_{view_};
+  std::optional<Time> turn_ends_;  // of the invited replica, if another one is fit
+  std::set<std::string> tried_;    // these have not got in sync in their turn
   enum class Joining { no, barrier, confirm } joining_ = Joining::no;
   bool confirming_ = false;   // the answer has not come yet
   bool confirm_due_ = false;  // the replica is asked at most once per sample

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/protocol/choice.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/client/stored_attribute.hpp"
@@ -244,7 +245,8 @@ Result<void> ClusterManager::store_admin_request(const std::string& node, Reques
 std::optional<wire::RequestEvent> event_of(const AdminRequest& request) {
   using enum AdminRequest::Stage;
   using Reported = wire::RequestEvent::Stage;
-  const bool changes_nothing = request.stage == filed || request.stage == waiting || request.stage == checking;
+  const bool changes_nothing =
+      request.stage == filed || request.stage == waiting || request.stage == syncing || request.stage == checking;
   if (changes_nothing || request.yields() || request.kind == AdminRequest::Kind::restore) return std::nullopt;
   const Reported stage = request.is_open()       ? Reported::running
                          : request.stage == done ? Reported::done
@@ -336,6 +338,14 @@ Result<void> ClusterManager::set_mark(const std::string& text, Time deadline) co
         reply && reply->exit_code == 0)
       return {};
   return attributes_.set_private(name, text, {}, deadline);
+}
+
+Result<int> ClusterManager::preference(const std::string& node, Time deadline) const {
+  const auto ran = run_program({"cibadmin", "--query", "--xpath", preference_xpath(resource_, node)}, env_, deadline);
+  if (!ran) return ran.error();
+  if (ran->code != 0 && ran->code != no_such)
+    return Error{Errc::io, fmt::format("cibadmin exited with {}: {}", ran->code, trim(ran->err))};
+  return preference_in(ran->out);
 }
 
 Result<void> ClusterManager::set_score(std::optional<int> score, Time deadline) const {

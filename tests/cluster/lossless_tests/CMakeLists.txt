@@ -70,8 +70,8 @@ lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut
   cold-start-ahead)
 # The witness is one of a majority, and the tests with MySQL include Pacemaker with fencing.
 set_tests_properties(lossless_majority lossless_fencing PROPERTIES LABELS all)
-# Three databases: the replica in sync loses its place behind a cut, and comes back.
-lossless_test(three --mode majority --databases 3 --only returning-in-sync)
+# Three databases: the replica in sync loses its place behind a cut, and comes back. An administrator chooses another.
+lossless_test(three --mode majority --databases 3 --only returning-in-sync chosen-in-sync)
 
 # A sample on each release of MySQL. The first release also gets one under Pacemaker, and all scenarios.
 function(lossless_on_mysql name release prefix)

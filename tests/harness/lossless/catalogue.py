@@ -117,6 +117,8 @@ ALL = (
              thirds.third_has_too_much, Promise(KEPT, KEPT), databases=(3,)),
     Scenario("lose-the-in-sync", "the in-sync replica is lost, the third takes its place, then the primary is lost",
              thirds.lose_the_in_sync, Promise(KEPT, KEPT), databases=(3,)),
+    Scenario("chosen-in-sync", "a constraint and a switchover change the in-sync replica; then the primary is lost",
+             thirds.chosen_in_sync, Promise(KEPT, KEPT), databases=(3,)),
     Scenario("returning-in-sync", "the in-sync replica is cut off, replaced, and returns; then the primary is lost",
              thirds.returning_in_sync, Promise(KEPT, KEPT), databases=(3,)),
     Scenario("unheard-in-sync", "the same, but only its replication is cut", thirds.unheard_in_sync,

@@ -175,6 +175,35 @@ def lose_the_in_sync(trial):
     third_takes_over(trial)
 
 
+def chosen_in_sync(trial):
+    """A constraint has the third brought in sync. A switchover then goes to the other replica, which loses power."""
+    def constrain(verb):
+        trial.cluster.at(trial.third, "cibadmin", verb, "--scope", "constraints", "--xml-text",
+                         f'<rsc_location id="chosen" rsc="db-clone" role="Promoted" node="{trial.replica}" '
+                         'score="-INFINITY"/>')
+
+    def switch():
+        return trial.cluster.at(trial.third, "systole", "mysql", "switch", "--to", trial.replica, check=False)
+
+    trial.harm()
+    constrain("--create")
+    try:
+        third_is_brought_in_sync(trial, trial.began)
+        before = trial.cluster.record(trial.primary)
+        if switch().returncode == 0 or trial.cluster.record(trial.primary) != before:
+            trial.wrong(f"a switchover to {trial.replica} has begun, although a constraint forbids it")
+    finally:
+        constrain("--delete")
+    if (done := switch()).returncode != 0:
+        raise Failure(f"no switchover to {trial.replica}: {done.stderr}")
+    trial.note(done.stdout.splitlines()[0])
+    wait_until(lambda: trial.cluster.redundant() == trial.replica, MOVE_LIMIT, f"both to follow {trial.replica}", 0.1)
+    trial.power_off(trial.replica)
+    trial.someone_serves([trial.primary, trial.third])
+    trial.power_on(trial.replica)
+    trial.healed()
+
+
 def one_acknowledges(trial, seconds):
     """Checks that only one of the two replicas acknowledges after the other one has returned."""
     begin = time.monotonic()

@@ -52,6 +52,7 @@ void World::administer() {
     case 15:
       return leave(n);
     case 10:
+      if (databases_ > 2) return submit(victim(databases_), {.skips_checks = dice_.chance(1, 2), .node = node(n).name});
       return file_request(n, mysql::AdminRequest::Kind::switchover);
     case 11:
     case 12:

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "agents/mysql/protocol/choice.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/port_process.hpp"
@@ -145,6 +146,13 @@ Result<std::string> PortProcess::mark(Time deadline) const {
 
 Result<void> PortProcess::set_mark(const std::string& text, Time deadline) const {
   return tell("set_mark", private_attribute(std::string(mark_attribute_prefix) + resource, text), deadline);
+}
+
+Result<int> PortProcess::preference(const std::string& node, Time deadline) const {
+  return call(Port::manager, "preference", deadline, [&]() -> Result<int> {
+    const auto reply = ask(ipc::QueryCib{"", mysql::preference_xpath(resource, node)}, deadline);
+    return reply ? Result<int>(mysql::preference_in(reply->text)) : reply.error();
+  });
 }
 
 Result<void> PortProcess::set_score(std::optional<int> score, Time deadline) const {

@@ -46,8 +46,9 @@ enum class Scenario {
   late_acknowledger,
   late_fencing,
   restored_snapshot,
+  better_replica,
 };
-inline constexpr std::array<std::string_view, 26> scenario_names{"none",
+inline constexpr std::array<std::string_view, 27> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -72,7 +73,8 @@ inline constexpr std::array<std::string_view, 26> scenario_names{"none",
                                                                  "banned-with-old-report",
                                                                  "late-acknowledger",
                                                                  "late-fencing",
-                                                                 "restored-snapshot"};
+                                                                 "restored-snapshot",
+                                                                 "better-replica"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -108,6 +108,7 @@ class PortProcess final : public Process,
   Result<void> publish_history(const mysql::History& history, Time deadline) const override;
   Result<std::string> mark(Time deadline) const override;
   Result<void> set_mark(const std::string& text, Time deadline) const override;
+  Result<int> preference(const std::string& node, Time deadline) const override;
   Result<void> set_score(std::optional<int> score, Time deadline) const override;
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;

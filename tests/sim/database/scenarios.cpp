@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Sequences of faults that are aimed at one moment of the protocol, which a storm hits too rarely. A scenario only
 // causes faults, and a storm follows it; the usual invariants judge both.
+#include <fmt/format.h>
+
 #include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
@@ -15,7 +17,7 @@ void adjust_to_scenario(Plan& plan) {
                        (scenario == mistaken_force && plan.mode == Mode::pair);
   if (scenario != primary_resumes) plan.mode = fences ? Mode::fencing : is_pair ? Mode::pair : Mode::majority;
   if (plan.mode != Mode::majority) plan.nodes = 2;
-  if (scenario == late_acknowledger) plan.nodes = 3;
+  if (scenario == late_acknowledger || scenario == better_replica) plan.nodes = 3;
   if (plan.mode == Mode::pair) plan.loses_stores = false;
   plan.durability = scenario == split_pair ? mysql::Durability::crash_safe : mysql::Durability::lossless;
   plan.cuts = true;
@@ -83,6 +85,8 @@ void World::play_scenario() {
       return play_mistaken_force(n, replica);
     case Scenario::restored_snapshot:
       return play_restored_snapshot(n, replica);
+    case Scenario::better_replica:
+      return play_better_replica(n, replica);
     case Scenario::upgrade:
       return play_upgrade(n, replica);
     case Scenario::leave_without_primary:
@@ -338,6 +342,45 @@ void World::play_damaged_replica(int n, int replica) {
   if (!run_until(90s, [&] { return joiner.server.alive && why_unsettled().empty(); }))
     fail("a damaged replica has not returned", false);
   if (joiner.repairs.request.wants_copy) fail("a server that starts is still to be replaced", false);
+}
+
+/// The third database is preferred, nearer, or the target of a switchover. A fault may interrupt the change.
+void World::play_better_replica(int n, int replica) {
+  const int third = 3 - n - replica;
+  const std::uint64_t cause = dice_.below(3);
+  const bool switches = cause == 0;
+  if (switches) {
+    cluster_.ask(n, wire::ipc::SetAttribute{request_attribute(resource, mysql::RequestSlot::inbox),
+                                            "",
+                                            to_string(mysql::AdminRequest{.by = "root@scenario:1",
+                                                                          .epoch = cluster_.record(n).epoch,
+                                                                          .skips_checks = true,
+                                                                          .node = node(third).name}),
+                                            {},
+                                            true});
+  } else if (cause == 1) {
+    const std::string xml = fmt::format(
+        R"(<constraints><rsc_location id="better" rsc="{}-clone" role="Promoted" node="{}" score="50"/></constraints>)",
+        resource, node(third).name);
+    cluster_.ask(n, wire::ipc::ChangeCib{{.scope = "constraints", .xml = xml, .allow_create = true}});
+  } else {
+    node(replica).distance = 200ms;
+  }
+  const bool has_left = run_until(150s, [&] { return node(replica).own.in_sync.empty(); });
+  node(replica).distance = {};
+  if (!has_left) return fail("the replica in sync does not give way to a better one", false);
+  if (dice_.chance(1, 2)) {
+    run_for(ms(0, 5000));
+    const int struck = victim(databases_);
+    return dice_.chance(1, 3) ? kill_helper(struck) : cluster_.power_off(struck, ms(500, 15'000));
+  }
+  if (!run_until(10s, [&] { return cluster_.record(n).in_sync == node(third).name; }))
+    return fail("the better replica does not get in sync", false);
+  if (!run_until(20s, [&] { return primary() == (switches ? third : n) && why_unsettled().empty(); }))
+    return fail("after a change of the replica in sync, the primary is wrong, or " + why_unsettled(), false);
+  count("scenario: a better replica is in sync");
+  if (run_until(25s, [&, record = cluster_.record(primary())] { return is_newer(cluster_.record(n), record); }))
+    fail("the replica in sync changes again", false);
 }
 
 /// One request upgrades all nodes, unless it is interrupted.

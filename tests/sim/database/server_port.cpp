@@ -163,6 +163,7 @@ Result<Record> PortProcess::stored_record(Time deadline) {
 
 Result<int> PortProcess::connect_to(const std::string& node, Time deadline) const {
   const int other = world_.index_of(node);
+  if (here().distance > 0s) sleep(here().distance);
   for (;; sleep(50ms)) {
     const sim_database::Server& peer = world_.node(other).server;
     const bool linked = world_.replicates(n_, other) && world_.replicates(other, n_);

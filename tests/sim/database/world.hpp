@@ -169,6 +169,7 @@ struct Node {
   std::optional<Record> operator_confirmed;      // the operator's confirmation, valid only for this record
   Time safeguards_unknown_until{};               // the manager does not answer that question
   Time harm_ends{};                              // of the calls that were harmed on this node so far
+  Duration distance{};                           // added to each login of its agent to another node
   Duration disk{};                               // the longest delay of a write
 };
 
@@ -321,6 +322,7 @@ class World {
   void play_mistaken_force(int n, int replica);
   void play_damaged_replica(int n, int replica);
   void play_restored_snapshot(int n, int replica);
+  void play_better_replica(int n, int replica);
   void play_upgrade(int n, int replica);
   void interrupt_request(int n, int replica, std::uint64_t steps);
   bool is_running(int n, std::string_view action) const;
