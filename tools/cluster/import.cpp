@@ -59,9 +59,9 @@ std::vector<std::string> addresses_of(const std::string& name) {
 /// A primary whose replica is off has only an account for it.
 HaMachine::Replication replication() {
   const MysqlClient client({.socket = server_socket});
-  const auto version = client.ask("SELECT VERSION(), @@version_comment", import_timeout);
-  if (!version || version->empty()) return HaMachine::Replication::unknown;
-  const auto dialect = mysql::Dialect::of(version->front().front(), version->front().back());
+  const auto version = client.value(mysql::version_query, import_timeout);
+  if (!version) return HaMachine::Replication::unknown;
+  const auto dialect = mysql::says_mariadb(*version) ? mysql::Dialect::usual() : mysql::Dialect::of(*version);
   if (!dialect) return HaMachine::Replication::unknown;
   for (const std::string& question :
        {std::string((*dialect)[mysql::Phrase::show_connections]),
