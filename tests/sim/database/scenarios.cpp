@@ -347,6 +347,7 @@ void World::play_damaged_replica(int n, int replica) {
 /// The third database is preferred, nearer, or the target of a switchover. A fault may interrupt the change.
 void World::play_better_replica(int n, int replica) {
   const int third = 3 - n - replica;
+  if (!run_until(5s, [&] { return !node(replica).own.in_sync.empty(); })) return;
   const std::uint64_t cause = dice_.below(3);
   const bool switches = cause == 0;
   if (switches) {
