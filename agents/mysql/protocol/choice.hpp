@@ -29,7 +29,7 @@ class AnswerMeter {
 enum class Advantage { none, preference, backlog, distance, capacity };
 /// Returns a clause: "it is nearer to the primary".
 std::string_view to_string(Advantage advantage);
-/// The first respect in which two replicas differ clearly decides. What is unknown of either one is no difference.
+/// The first respect in which two replicas differ clearly decides. Unknown values are ignored.
 Advantage advantage_of(const Report& one, const Report& other);
 
 }  // namespace systole::mysql

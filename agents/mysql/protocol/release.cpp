@@ -13,6 +13,7 @@ namespace systole::mysql {
 
 namespace {
 
+constexpr const char* mysql_suffix = "-MySQL";
 constexpr std::array tested_series{Version{10, 11, 0, Product::mariadb}, Version{11, 8, 0, Product::mariadb},
                                    Version{8, 0, 0, Product::mysql},     Version{8, 4, 0, Product::mysql},
                                    Version{9, 6, 0, Product::mysql},     Version{9, 7, 0, Product::mysql}};
@@ -85,6 +86,16 @@ std::optional<Version> parse_version(std::string_view text) {
     if (!text.starts_with('.')) return std::nullopt;
     text.remove_prefix(1);
   }
+  return version;
+}
+
+std::string version_as_word(const Version& version) {
+  return to_string(version) + (version.product == Product::mysql ? mysql_suffix : "");
+}
+
+std::optional<Version> version_from_word(std::string_view word) {
+  auto version = parse_version(word);
+  if (version && word.ends_with(mysql_suffix)) version->product = Product::mysql;
   return version;
 }
 

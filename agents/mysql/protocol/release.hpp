@@ -38,6 +38,10 @@ bool is_tested(const Version& version);
 /// Parses "8.0.36-28" as 8.0.36; anything may follow the digits. MariaDB's greeting can begin with "5.5.5-".
 std::optional<Version> parse_version(std::string_view text);
 
+/// These convert a version with its product, for a report.
+std::string version_as_word(const Version& version);
+std::optional<Version> version_from_word(std::string_view word);
+
 /// What a node knows about its server's release.
 struct Release {
   std::optional<Version> running = {};

@@ -122,18 +122,6 @@ std::string from_word(std::string_view word) {
   return text;
 }
 
-constexpr const char* mysql_suffix = "-MySQL";
-
-std::string version_as_word(const Version& version) {
-  return to_string(version) + (version.product == Product::mysql ? mysql_suffix : "");
-}
-
-std::optional<Version> version_from_word(std::string_view word) {
-  auto version = parse_version(word);
-  if (version && word.ends_with(mysql_suffix)) version->product = Product::mysql;
-  return version;
-}
-
 bool take_version(Report& report, std::string_view word) {
   const std::size_t dot = word.find('.');
   if (dot == std::string_view::npos) return false;

@@ -44,10 +44,7 @@ void World::play_scenario() {
     case Scenario::primary_resumes:
       return play_primary_resumes(n, replica);
     case Scenario::unknown_safeguards:
-      for (Node& each : nodes_) each.safeguards_unknown_until = now_ + 30s;
-      run_for(16s);
-      cut_for(15s, ways_of(n), false);
-      return run_for(15s);
+      return play_unknown_safeguards(n);
     case Scenario::fenced_node_returns:
       return play_fenced_node_returns(n, replica);
     case Scenario::late_fencing:
@@ -193,6 +190,13 @@ void World::play_restored_snapshot(int n, int replica) {
   }
   if (!run_until(120s, [&] { return why_unsettled().empty(); })) fail("after the snapshot, " + why_unsettled(), false);
   server.is_restored = false;
+}
+
+void World::play_unknown_safeguards(int n) {
+  for (Node& each : nodes_) each.safeguards_unknown_until = now_ + 30s;
+  run_for(16s);
+  cut_for(15s, ways_of(n), false);
+  run_for(15s);
 }
 
 /// The winner of a fencing race changes the record and loses power. The other node then boots before it.

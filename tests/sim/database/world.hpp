@@ -304,6 +304,7 @@ class World {
   void play_outsider_acknowledges(int n, int replica);
   void play_primary_resumes(int n, int replica);
   void play_fenced_node_returns(int n, int replica);
+  void play_unknown_safeguards(int n);
   void play_late_fencing();
   void play_rewind_forgotten(int n, int replica);
   void play_rewind_at_founding(int n, int replica);
