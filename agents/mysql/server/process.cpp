@@ -117,6 +117,10 @@ Usage usage_of(pid_t pid) {
   return usage;
 }
 
+bool signal_unless_ended(const Fd& pidfd, int number) {
+  return ::syscall(SYS_pidfd_send_signal, pidfd.get(), number, nullptr, 0) == 0 || errno == ESRCH;
+}
+
 bool is_zombie(pid_t pid) {
   const auto stat = read_process_stat(pid);
   return stat && stat->has_ended();
@@ -190,8 +194,21 @@ bool ServerProcess::ended_by(Deadline deadline, int wakes) const {
   }
 }
 
+Result<void> ServerProcess::end_wrapper() const {
+  const auto before = read_process_stat(pid_);
+  if (!before || before->parent <= 1) return {};
+  const Fd parent = open_pidfd(before->parent);
+  const auto name = file_of_process(before->parent, "comm");
+  if (!name) return name.error();
+  const auto after = read_process_stat(pid_);  // the pid of a parent that has ended may have been reused
+  if (!is_safe_wrapper(trim(*name)) || !after || after->parent != before->parent) return {};
+  if (signal_unless_ended(parent, SIGKILL)) return {};
+  return errno_error(fmt::format("killing {}, pid {}", trim(*name), before->parent));
+}
+
 Result<void> ServerProcess::signal(int number) const {
-  if (::syscall(SYS_pidfd_send_signal, pidfd_.get(), number, nullptr, 0) == 0 || errno == ESRCH) return {};
+  const auto unwrapped = end_wrapper();
+  if (signal_unless_ended(pidfd_, number)) return unwrapped;
   return errno_error(fmt::format("sending signal {} to the server, pid {}", number, pid_));
 }
 

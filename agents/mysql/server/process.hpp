@@ -41,6 +41,9 @@ class ServerProcess {
   /// Returns whether SIGKILL ended the child. Valid once ended_by() has returned true.
   bool was_killed() const;
   Result<void> signal(int number) const;
+  /// Kills mysqld_safe if that has started the server, which keeps running. The script would restart a dead server
+  /// without the cluster's knowledge, and writable. signal() does this first.
+  Result<void> end_wrapper() const;
   /// Returns why the server cannot answer: SIGSTOP has stopped it, and for longer than a snapshot or a debugger would.
   /// Returns "" immediately if it is not stopped.
   std::string halted() const;

@@ -59,8 +59,10 @@ void find_primary(Facts& facts, LocalInstance& local) {
 }
 
 /// crmd's guardian can only end a server that is in the cgroup of its resource. One that another cluster manager has
-/// started is not.
+/// started is not. A probe leaves mysqld_safe alone, because it also finds servers that the cluster does not manage.
 void take_from_other_manager(Call& call, const ServerProcess& process) {
+  if (const auto ended = call.is_probe() ? Result<void>() : process.end_wrapper(); !ended)
+    call.log().warning("mysqld_safe may restart this server without the cluster: {}", ended.error().what);
   if (!call.is_probe() || !agents::crmd_called(call.environment())) return;
   if (const auto moved = bring_into_own_cgroup(process.pid()); !moved)
     call.log().warning("the guardian cannot end this server if the node loses its lease: {}", moved.error().what);

@@ -204,6 +204,10 @@ Result<void> ServerProcess::signal(int number) const {
   return {};
 }
 
+Result<void> ServerProcess::end_wrapper() const {
+  return {};
+}
+
 std::string ServerProcess::halted() const {
   return {};
 }
