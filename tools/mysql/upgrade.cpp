@@ -7,8 +7,10 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/policy/upgrade_plan.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/paths.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -19,6 +21,7 @@
 #include "services/control/commands.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/request.hpp"
+#include "tools/mysql/setup.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/versions.hpp"
@@ -42,6 +45,34 @@ std::string why_packages_are_busy() {
       return fmt::format("the package {} is not completely installed: run 'apt --fix-broken install', then this again",
                          words(line).back());
   return {};
+}
+
+/// Returns which of the primary's accounts could not log in to the newer series that is installed here; "" if all can.
+/// Such a server would be in sync, and turn the clients away after a switchover that cannot be undone.
+std::string why_accounts_forbid_upgrade(const MysqlView& view, const OwnServer& server) {
+  const std::string& primary = view.record.primary;
+  const auto is_behind = [&](const mysql::Report& report) {
+    return mysql::is_older(report.release, {.running = server.release});
+  };
+  const std::string_view question = server.dialect[mysql::Phrase::native_accounts];
+  if (question.empty() || !is_primary(view) || !view.says(primary, is_behind)) return {};
+  const auto help = mysql::ask_help(server.settings, server.settings.additional, Deadline::in(tool_timeout));
+  if (!help) return help.error().what;
+  const auto option = help->values.find("mysql_native_password");
+  const bool has_plugin = option != help->values.end();
+  if (has_plugin && option->second != "OFF") return {};
+  const auto login =
+      primary == view.self ? control_login(server) : replication_login_at(primary, {view.resource}, server);
+  const auto rows = login ? MysqlClient(*login).ask(question, tool_timeout) : login.error();
+  if (!rows) return fmt::format("cannot check the accounts on {}: {}", primary, rows.error().what);
+  std::vector<std::string> accounts;
+  for (const auto& row : *rows) accounts.push_back(without_controls(row.front()));
+  if (accounts.empty()) return {};
+  return fmt::format(
+      "these accounts use mysql_native_password, and could not log in to {}: {}. On {}, run ALTER USER ... IDENTIFIED "
+      "WITH caching_sha2_password BY ... for each of them{}",
+      server.version, mysql::named(accounts), primary,
+      has_plugin ? ", or add mysql_native_password=ON to the configuration of each upgraded server" : "");
 }
 
 class Upgrade {
@@ -74,6 +105,7 @@ class Upgrade {
     if (!data) return data.error();
     if (const auto why = facts.installed ? data->why_too_new_for(*facts.installed) : ""; !why.empty())
       facts.obstacle = why + (facts.standby.contains(self_) ? ". For a copy, first run 'systole standby --off'" : "");
+    if (facts.obstacle.empty()) facts.obstacle = why_accounts_forbid_upgrade(facts.view, server_);
     return facts;
   }
 

@@ -109,6 +109,12 @@ constexpr std::array dialects{
          "Password = '' AND authentication_string = '' AND plugin IN ('', 'mysql_native_password') AND is_role = 'N'"},
     Line{Phrase::is_open_account, y, any,
          "authentication_string = '' AND plugin LIKE '%password' AND account_locked = 'N'"},
+    Line{Phrase::native_accounts, either, any, ""},
+    Line{Phrase::native_accounts,
+         y,
+         {8, 4, 0},
+         "SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE plugin = 'mysql_native_password' AND account_locked = "
+         "'N'"},
     Line{Phrase::replica_rights, a, any, "BINLOG MONITOR"},
     Line{Phrase::replica_rights, y, any,
          "REPLICATION CLIENT, BACKUP_ADMIN, APPLICATION_PASSWORD_ADMIN, SESSION_VARIABLES_ADMIN"},

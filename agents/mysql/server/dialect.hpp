@@ -103,6 +103,7 @@ enum class Phrase {
   needs_no_password,  // condition on `accounts`: the account logs in by the socket without one
   can_log_in,         // a condition on mysql.user that excludes roles
   is_open_account,    // condition on mysql.user: anybody can log in
+  native_accounts,    // selects those that need the option mysql_native_password; "": the plugin is always on
   replica_rights,     // that the replication account needs beside SELECT, PROCESS and REPLICATION SLAVE
   lasting_password,   // exempts an account from the policies for people's passwords
   // Further statements; "": the server needs none.
