@@ -12,9 +12,11 @@
 #include "common/base/time.hpp"
 #include "common/client/manager.hpp"
 #include "common/client/stored_attribute.hpp"
+#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
+#include "common/os/subprocess.hpp"
 #include "common/wire/codec.hpp"
 #include "health/failures.hpp"
 #include "health/outages.hpp"
@@ -30,6 +32,35 @@ namespace ipc = wire::ipc;
 constexpr std::string_view systole_tool = "systole";
 constexpr Duration check_again = 200ms, report_after = 5s, report_again = 10s;
 constexpr int quiet_checks = 3;
+
+Result<bool> is_controller_idle() {
+  const auto leader = run_tool({"crmadmin", "--dc_lookup", "--output-as=xml"});
+  if (!leader) return leader.error();
+  const auto node = cib::select_first(*leader, "//dc", "node_name");
+  if (!node) return false;
+  const auto state = run_tool({"crmadmin", "--status", *node, "--output-as=xml"});
+  if (!state) return state.error();
+  return cib::select_first(*state, "//crmd", "state") == "S_IDLE";
+}
+
+/// If the first result of a monitor is "degraded", Pacemaker records it as pending for good, and version 3's
+/// crm_resource waits for it. So it is also enough that the controller is idle before and after a wait in vain.
+Result<void> wait_for_pacemaker(Duration limit) {
+  const Deadline deadline = Deadline::in(limit);
+  for (bool was_idle = false;;) {
+    const auto waited =
+        run_child({"crm_resource", "--wait", "--timeout", "3s"}, process_environment(), boot_time() + 30s);
+    if (!waited) return waited.error();
+    if (waited->code == exit_code::ok) return {};
+    if (waited->code != exit_code::timeout) return Error{Errc::io, std::string(trim(waited->err))};
+    const auto is_idle = is_controller_idle();  // fails during an election
+    if (was_idle && is_idle && *is_idle) return {};
+    was_idle = is_idle && *is_idle;
+    if (deadline.over())
+      return Error{Errc::timeout,
+                   fmt::format("Pacemaker is still busy after {} s: {}", to_ms(limit) / 1000, trim(waited->err))};
+  }
+}
 
 /// Returns the reply's exit code, after printing the reason for a failure.
 template <class Reply>
@@ -548,9 +579,7 @@ Result<void> wait_until_idle(bool crmd, Duration limit) {
   const int worst = exit_code_for(health::Health::unknown);  // the cluster is idle, whatever its verdict is
   const auto pause = [](Duration duration) { pause_for(duration, boot_time() + duration); };
   if (crmd) return run_command([&](ToolContext& here) { return wait_until_ready(here, limit, pause); }, worst);
-  const std::string seconds = std::to_string(to_ms(limit) / 1000);
-  const auto waited = run_tool({"crm_resource", "--wait", "--timeout", seconds + "s"}, limit + 20s);
-  return waited ? Result<void>() : waited.error();
+  return wait_for_pacemaker(limit);
 }
 
 Result<health::Situation> gather_situation(DaemonLink& daemon) {
