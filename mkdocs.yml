@@ -29,6 +29,7 @@ nav:
       - Agents without a cluster: standalone.md
       - From Heartbeat: from-heartbeat.md
       - From Pacemaker's shell agents: from-shell-agents.md
+      - From MySQL 8.0 under Pacemaker: from-mysql-8.0.md
       - Growing into Pacemaker: growing-into-pacemaker.md
   - Recipes:
       - Recipes for other services: recipes.md

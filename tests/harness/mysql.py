@@ -66,7 +66,7 @@ def my_cnf(mariadbs):
 def create_database(datadir, statements, log):
     """Creates a database, whose root logs in by the socket, and runs the statements in it."""
     first = datadir.with_suffix(".sql")
-    statements = statements.replace("REPLICATION SLAVE", "REPLICATION SLAVE, SELECT, BACKUP_ADMIN")
+    statements = statements.replace("REPLICATION SLAVE ON", "REPLICATION SLAVE, SELECT, BACKUP_ADMIN ON")
     first.write_text(statements + SEQUENCES + ROOT_SQL)
     options = [prefix() / "bin/mysqld", "--no-defaults", "--user=root", f"--datadir={datadir}",
                "--innodb-redo-log-capacity=16M", f"--init-file={first}"]

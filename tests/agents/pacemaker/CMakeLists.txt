@@ -26,4 +26,7 @@ set_tests_properties(pacemaker_takeover PROPERTIES LABELS all TIMEOUT 900 SKIP_R
 add_test(NAME pacemaker_takeover_mysql
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_mysql_test.py ${product})
 needs_mysql(pacemaker_takeover_mysql 8.0.33)
-set_tests_properties(pacemaker_takeover_mysql PROPERTIES SKIP_RETURN_CODE 77)
+add_test(NAME pacemaker_takeover_mysql_trixie COMMAND ${in_trixie} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_mysql_test.py ${product}
+  --prefix test-t-pcty --logs ${CMAKE_BINARY_DIR}/takeover-mysql-logs-trixie)
+needs_mysql(pacemaker_takeover_mysql_trixie 8.0.33)
+set_tests_properties(pacemaker_takeover_mysql pacemaker_takeover_mysql_trixie PROPERTIES SKIP_RETURN_CODE 77)

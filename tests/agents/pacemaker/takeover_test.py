@@ -28,9 +28,6 @@ class Takeover(story.Story):
     def uses_gtids(self, node):
         return "Using_Gtid: Slave_Pos" in self.cluster.at(node, "mariadb", "-e", "SHOW SLAVE STATUS\\G").stdout
 
-    def prepare_servers(self, primary, replica):
-        """MariaDB needs no preparation."""
-
     def replace_agents(self, primary):
         cluster = self.cluster
         self.set_maintenance("true")
@@ -57,12 +54,15 @@ class Takeover(story.Story):
         cluster.start_writers(rate=100)
         self.wait(cluster.acknowledged, 60, "the first acknowledged write")
         begin = time.monotonic()
-        self.prepare_servers(primary, replica)
         self.replace_agents(primary)
         self.wait(lambda: (cluster.record() or {}).get("s") == replica, 180, "the replica to be in sync")
         self.expect(self.uses_gtids(replica), "the replica still follows by file and position")
         self.expect(cluster.server(primary) == server, "the primary was restarted")
         self.say(f"converted; longest time without a commit {cluster.gap(begin, time.monotonic()):.2f} s")
+        self.lose_primary(primary)
+
+    def lose_primary(self, primary):
+        cluster, replica = self.cluster, self.cluster.other(primary)
         cluster.rig.poweroff(primary)
         lost_at = time.monotonic()
         self.wait(lambda: cluster.primary() == replica and cluster.first_write_after(lost_at + 1), 120, "the failover")
