@@ -46,6 +46,8 @@ systole_find(libnl HEADER netlink/netlink.h FOLDER libnl3 LIBRARIES nl-3 BUNDLED
 if(portable)
   systole_adapter(libfmt STATIC)
   target_compile_options(libfmt PRIVATE -fkeep-inline-functions)
+  # The system's libmariadb comes first. The debs have a spare one for systems that cannot install it (debian/rules).
+  target_link_options(libmariadb INTERFACE LINKER:--enable-new-dtags,-rpath,/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}:/usr/lib/systole/spare)
 else()
   add_library(libfmt ALIAS fmt::fmt)
 endif()

@@ -38,6 +38,7 @@ class Check(unittest.TestCase):
 
     def test_refuses_a_private_search_path(self):
         self.refuses("folders of its own", "getpid", "-Wl,-rpath,/opt")
+        self.refuses("folders of its own", "getpid", "-Wl,-rpath,/usr/lib/systole/spare")
 
     def test_refuses_a_tree_without_programs(self):
         self.refuses("no programs")

@@ -3,6 +3,7 @@
 // complete.
 #include "agents/mysql/server/connection.hpp"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -240,6 +241,17 @@ void shorten_beginning() {
 #endif
 }
 
+/// Uses the plugins beside the loaded library, if there are any. The spare library in the debs would look for those of
+/// the system's, which is not installed.
+void locate_plugins(MYSQL* mysql) {
+  Dl_info library{};
+  if (::dladdr(mysql_get_client_info(), &library) == 0) return;
+  const std::string_view file = library.dli_fname;
+  const std::string folder = fmt::format("{}/libmariadb3/plugin", file.substr(0, file.rfind('/')));
+  if (folder.starts_with('/') && ::access(folder.c_str(), X_OK) == 0)
+    mysql_options(mysql, MYSQL_PLUGIN_DIR, folder.c_str());
+}
+
 /// Limits the authentication plugins to those that are allowed for this server. libmariadb would use any that it finds,
 /// such as mysql_clear_password and dialog, which send the password as it is.
 void limit_plugins(MYSQL* mysql, const Endpoint& endpoint) {
@@ -334,6 +346,7 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   mysql_options(mysql, MYSQL_OPT_NONBLOCK, nullptr);
   const unsigned int no_files = 0;  // a server could ask for any file that this process can read
   mysql_options(mysql, MYSQL_OPT_LOCAL_INFILE, &no_files);
+  locate_plugins(mysql);
   limit_plugins(mysql, endpoint);
   // A session on a Unix socket never has TLS, whose state could not be passed to a child process. Since 3.4, the
   // library verifies certificates by default, which implies TLS.
