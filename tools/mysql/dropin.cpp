@@ -48,6 +48,7 @@ std::string drop_in_text(const DropInFacts& facts) {
   if (!facts.error_log.empty())
     text +=
         fmt::format("# The server's package rotates the logs in this directory.\nlog-error = {}\n", facts.error_log);
+  if (!facts.socket.empty()) text += fmt::format("# Local clients expect this socket.\nsocket = {}\n", facts.socket);
   const mysql::Traits& traits = traits_of(facts.product);
   if (!facts.log_bin_set && !traits.logs_by_default) text += "log-bin = mysql-bin\n";
   text += facts.log_lines;

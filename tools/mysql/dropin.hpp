@@ -16,7 +16,7 @@ struct DropInFacts {
   unsigned server_id = 1;
   bool names_needed = false;                        // an account contains a host name
   bool log_bin_set = false, relay_log_set = false;  // set in the server's own configuration, which is kept
-  std::string error_log = {};                       // "" keeps the configured one
+  std::string error_log = {}, socket = {};          // "" keeps the configured one
   std::vector<std::string> services = {};           // what started the server before, one line each; see own_server.hpp
   mysql::Product product = {};
   std::string log_lines = {};  // further options of the binary log

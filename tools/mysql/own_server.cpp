@@ -11,6 +11,7 @@
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/client/tool.hpp"
@@ -46,6 +47,16 @@ void find_layout(OwnServer& server, agents::Values values, const Environment& en
   server.layout_known = true;
   values.fall_back(mysql::about_mysql(), mysql::fallbacks_from(server.options, values));
   server.settings = mysql::settings_from(values);
+}
+
+/// A packaged server and its clients may rely on the socket that is compiled into them, which is not the agent's
+/// default.
+void find_built_in_socket(OwnServer& server) {
+  if (mysql::sets_option(server.options, "socket") || may_exist(server.settings.socket)) return;
+  const auto help = mysql::ask_help(server.settings, {}, Deadline::in(tool_timeout));
+  if (!help) return server.faults.push_back(help.error().what);
+  if (const auto found = help->values.find("socket"); found != help->values.end())
+    server.settings.socket = found->second;
 }
 
 void find_include_folder(OwnServer& server) {
@@ -129,6 +140,7 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
   }
   take_version(server, env);
   find_layout(server, values, env);
+  if (server.layout_known && parameters.empty()) find_built_in_socket(server);
   find_include_folder(server);
   if (::getpwnam(server.settings.user.c_str()) == nullptr)
     server.faults.push_back(

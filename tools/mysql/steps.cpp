@@ -342,6 +342,7 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
   facts.relay_log_set = mysql::sets_option(server_.options, "relay-log");
   if (!mysql::sets_option(server_.options, "log-error") && has_log_folder())
     facts.error_log = fmt::format("{}/error.log", log_folder);
+  if (!mysql::sets_option(server_.options, "socket")) facts.socket = server_.settings.socket;
   for (const OwnService& each : before) facts.services.push_back(describe(each));
   if (seen.ours)  // it stays as it is, because its options now look like the administrator's
     undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
