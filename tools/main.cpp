@@ -526,14 +526,12 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
       !live)
     return fail(here, "systole", live.error());
   if (founds) return found(verb, command);
+  if (changes_members || verb == "mysql") put_own_tools_into_path();
   if (changes_members) return change_members(*app.get_subcommands().front(), command);
   if (verb == "grow") return grow(own_console(), command.grow);
   if (verb == "import") return import_heartbeat(here, command.import);
   if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
-  if (verb == "mysql") {
-    put_own_tools_into_path();
-    return mysql_command(here, *app.get_subcommands().front(), command.mysql);
-  }
+  if (verb == "mysql") return mysql_command(here, *app.get_subcommands().front(), command.mysql);
   if (verb == "status") return status(here, command.json, command.watch, command.verbose);
   if (verb == "events") return events(here, command.events, epoch_ms());
   if (verb == "report") return report(here, command.report);

@@ -156,7 +156,6 @@ Result<SettingsRequest> request_for_rotation() {
 
 Result<bool> set_words(SocketLink& daemon, const Console& console, const config::Words& words,
                        const std::vector<CibSetting>& in_cib, bool dry_run) {
-  put_own_tools_into_path();
   LiveSettings cluster(daemon, console);
   if (const auto begun = cluster.begin(); !begun) return begun.error();
   const auto own = read_file(std::string(config::default_cluster_conf));
@@ -171,7 +170,6 @@ Result<bool> set_words(SocketLink& daemon, const Console& console, const config:
 }
 
 int rotate_key(SocketLink& daemon, const Console& console) {
-  put_own_tools_into_path();
   LiveSettings cluster(daemon, console);
   const auto begun = cluster.begin();
   const auto request = begun ? request_for_rotation() : begun.error();
@@ -187,7 +185,6 @@ int rotate_key(SocketLink& daemon, const Console& console) {
 }
 
 int resume_request(SocketLink& daemon, const Console& console) {
-  put_own_tools_into_path();
   const Console silent{[](std::string_view) {}, [](std::string_view) {}};
   LiveSettings cluster(daemon, silent);
   const auto turn = cluster.members.take_turn();
