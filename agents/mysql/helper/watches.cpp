@@ -2,6 +2,7 @@
 #include "agents/mysql/helper/watches.hpp"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <utility>
@@ -98,11 +99,22 @@ void ServerGuard::restore_server(const SeenServer& seen) {
     restore_settings(*lock);
   // While commits wait, the helper would wait with them.
   if (seen.longest_wait >= 100ms || !logs_.is_due()) return;
+  reopen_rotated_logs();
   // A log must be missing twice, because the server may just have purged it.
   const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
   if (!deleted_logs_) is_deletion_reported_ = false;
   if (!deleted_logs_ || deleted_logs_ != before) return;
   if (const auto lock = lock_for("forget a deleted binary log")) forget_deleted_logs(*lock);
+}
+
+/// The logrotate rule of Debian's MySQL notifies the server only if its own unit is active. The server would continue
+/// to write to deleted files.
+void ServerGuard::reopen_rotated_logs() {
+  struct stat file {};
+  if (::stat(instance_.settings.log.c_str(), &file) != 0) return;
+  if (std::exchange(error_log_, file.st_ino).value_or(file.st_ino) == file.st_ino) return;
+  const auto done = sampler_.run("FLUSH LOCAL ERROR LOGS, SLOW LOGS, GENERAL LOGS", instance_.settings.ack_timeout);
+  if (!done) log_.say(Level::warning, "the server cannot reopen its logs after their rotation: " + done.error().what);
 }
 
 Result<Lock> ServerGuard::lock_for(std::string_view purpose) {
