@@ -127,6 +127,7 @@ class Cluster(Machines):
         (etc / "mysql/my.cnf").write_text(mysql.my_cnf(settings) if self.is_mysql else settings)
         if self.is_mysql:
             (self.rig.dir / node / "mysql").symlink_to(mysql.prefix())
+            self.rig.disk(node, "var/lib/mysql-files").mkdir(parents=True, exist_ok=True)  # Debian's build needs it
         log = self.rig.disk(node, "var/log/mysql.log")
         log.touch()
         shutil.chown(log, *self.rig.mysql_account(etc))

@@ -2,6 +2,7 @@
 """MariaDB for tests: the client, the settings of a server, and a new database."""
 import os
 import re
+import shutil
 import subprocess
 
 from harness.programs import SOURCES
@@ -22,6 +23,8 @@ GRANT REPLICATION SLAVE ON *.* TO repl@'%';
 def client(socket):
     """Returns the command of a client that logs in by a server's socket. With TLS it would need three times as long
     to start."""
+    if not shutil.which("mariadb"):  # it conflicts with Debian's MySQL
+        return ["mysql", "--no-defaults", "--commands", "-S", str(socket)]
     return ["mariadb", "--no-defaults", "--skip-ssl", "-S", str(socket)]
 
 

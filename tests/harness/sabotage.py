@@ -72,6 +72,6 @@ def drop_replication(cluster, replica, primary):
 
 def hold_applier(cluster, replica, seconds):
     """Keeps the replica from applying received writes for some seconds."""
-    cluster.background(f"hold-{replica}", replica, "mariadb", "--no-defaults", "-S", "/run/mysqld/mysqld.sock", "-e",
+    cluster.background(f"hold-{replica}", replica, *MARIADB, "-e",
                        f"LOCK TABLES demo.ledger WRITE; DO SLEEP({seconds})")
 

@@ -68,6 +68,11 @@ endforeach()
 add_test(NAME shop_mysql COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mysql_test.py ${product})
 set_tests_properties(shop_mysql PROPERTIES COST 600 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77)
 
+add_test(NAME shop_mysql_sid COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mysql_package_test.py ${product})
+add_test(NAME packages_companions_sid COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/companions_test.py ${product})
+set_tests_properties(shop_mysql_sid packages_companions_sid PROPERTIES ENVIRONMENT SYSTOLE_RELEASE=sid COST 600 LABELS all TIMEOUT 7200
+  SKIP_RETURN_CODE 77)
+
 # Each of these compiles everything again, in another Debian. That has no MySQL, which the variable CI would demand.
 set(in_debian ${CMAKE_SOURCE_DIR}/system/in_debian)
 add_test(NAME build_trixie COMMAND ${in_debian} trixie run env -u CI sh -c

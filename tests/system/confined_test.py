@@ -43,7 +43,6 @@ LABEL = "system_u:object_r:mysqld_db_t:s0"
 PRETEND_SELINUX = """mkdir /run/fs && mount -t tmpfs tmpfs /run/fs && mkdir /run/fs/cgroup /run/fs/selinux &&
 touch /run/fs/selinux/enforce && mount --rbind /sys/fs/cgroup /run/fs/cgroup && mount --rbind /run/fs /sys/fs"""
 RESTORECON = '#!/bin/sh\ntest -e "$1" && echo "$1" >>/var/restored\n'
-DROP_IN = "etc/apparmor.d/abstractions/mysql.d/systole"
 
 
 class Confined(ShopCase, Scenarios):
@@ -87,7 +86,7 @@ class Confined(ShopCase, Scenarios):
         for name in NODES:
             machine = self.shop.machine(name)
             self.at(name, f"{INSTALL} --no-install-recommends strace attr /packages/*.deb")
-            accesses.begin(machine)
+            accesses.begin(machine, accesses.MARIADB)
             self.at(name, "systemctl restart mariadb && systemctl stop mariadb")
             starts, used = accesses.take(machine)
             self.stock |= used
@@ -177,24 +176,16 @@ class Confined(ShopCase, Scenarios):
                 granted = self.unit_capabilities if "--extra-port" in start.arguments else 0
                 self.assertEqual((start.user != 0, start.capabilities), (True, granted), start)
 
-    def of_server(self):
-        # A server that cannot use its inherited input gets /dev/null instead; this one is empty.
-        return {each for each in self.used if each.program == "mariadbd" and each[1:] != ("inherit", "memfd")}
-
     def forbidden(self, allows):
-        return sorted({each.what for each in self.of_server() if not allows(each)})
+        return accesses.forbidden(self.used, "mariadbd", allows)
 
     @given("accesses are recorded")
     def test_apparmor_allows_what_the_server_does(self):
-        def forbidden():
-            profile = AppArmor(root)
-            return self.forbidden(lambda each: profile.allows(each, is_owner=not re.search(of_root, each.what)))
-        root = unpack_from_sid(self.scratch / "sid", *AppArmor.PACKAGES)
-        of_root = r"^/(etc|usr|sys|dev)/|/peer-"
-        self.assertIn("/run/resource-agents/systole-mysql-db.tls/server", forbidden())
-        (root / DROP_IN).parent.mkdir(exist_ok=True)
-        (root / DROP_IN).write_text(self.at("db1", f"cat /{DROP_IN}"))
-        self.assertEqual(forbidden(), [])
+        root = unpack_from_sid(self.scratch / "sid", "mariadb-server", *AppArmor.PACKAGES)
+        stock = AppArmor(root, "mariadb-server")
+        self.assertIn("/run/resource-agents/systole-mysql-db.tls/server", self.forbidden(stock.allows))
+        profile = AppArmor(root, "mariadb-server", self.at("db1", f"cat /{AppArmor.DROP_IN}"))
+        self.assertEqual(self.forbidden(profile.allows), [])
 
     def selinux_of(self, name, state):
         folder = self.scratch / state

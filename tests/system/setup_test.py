@@ -18,33 +18,12 @@ from harness.programs import SOURCES, build_folder
 from harness.scenarios import NEW, Scenarios, given
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop import ADDRESS, ROUTER
-from harness.system.shop_case import DEADTIME_MS, PATIENCE, ShopCase
+from harness.system.shop_case import DEADTIME_MS, MEMBERS, PATIENCE, ShopCase, commands_in
 
 BUILD = build_folder("build/release")
-MEMBERS = ("db1", "db2", "mon")
-
-
-def commands_in(page, heading):
-    """Returns (machine, line) for each command below the heading, with the shop's address."""
-    section = (SOURCES / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return re.findall(r"^    (\w+)# (.+?)(?:\s+# .*)?$", section.replace("192.0.2.100", ADDRESS), flags=re.M)
 
 
 class Case(ShopCase):
-    def install(self):
-        for name in MEMBERS:
-            self.at(name, f"{INSTALL} {'--no-install-recommends' * (name == 'mon')} /packages/*.deb")
-
-    def three_commands(self):
-        """Types the commands of the README, and returns what they print."""
-        said = ""
-        for name, line in commands_in("README.md", "Install it"):
-            if line.startswith("systole init"):
-                said += self.at(name, f"{line} --deadtime {DEADTIME_MS}")
-            elif line.startswith("systole join"):
-                said += self.at(name, re.search(re.escape(line).replace("TOKEN", r"\d\S+"), said)[0])
-        return said
-
     def survives_a_power_off(self):
         primary, other = self.until_well()
         self.until_ordered()

@@ -94,6 +94,16 @@ lossless_on_mysql(damaged 8.4.2 dmg ${damaged})
 set_tests_properties(lossless_mysql_all PROPERTIES COST 1500)
 set_tests_properties(lossless_mysql_8.4.2 lossless_mysql_pacemaker PROPERTIES LABELS full)
 
+# With the MySQL and the Pacemaker of Debian unstable.
+function(lossless_on_sid name)
+  add_test(NAME lossless_${name}_sid COMMAND ${CMAKE_SOURCE_DIR}/tests/system/in_release sid ${lossless} ${product} --server mysql --rate 100
+    --prefix test-s-${name} --logs ${CMAKE_BINARY_DIR}/lossless-${name}-sid --page ${CMAKE_BINARY_DIR}/lossless-${name}-sid.md ${ARGN})
+  set_tests_properties(lossless_${name}_sid PROPERTIES COST 900 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77
+    FAIL_REGULAR_EXPRESSION "\n  skipped: not installed")
+endfunction()
+lossless_on_sid(witness --mode witness)
+lossless_on_sid(fencing --manager pacemaker --mode fencing --only power-primary cut-all switch-over)
+
 add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unknown_test.py ${product})
 set_tests_properties(lossless_unknown PROPERTIES COST 450 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_server_faults COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/server_faults_test.py ${product})

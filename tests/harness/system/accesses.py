@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Records with strace what MariaDB's programs access on a machine, so that it can be compared with security policies
+"""Records with strace what a server's programs access on a machine, so that it can be compared with security policies
 on a kernel that does not enforce them."""
 import os
 import re
 import typing
 
-PROGRAMS = ("/usr/sbin/mariadbd", "/usr/bin/mariadb-backup")
+MARIADB, MYSQL = ("/usr/sbin/mariadbd", "/usr/bin/mariadb-backup"), ("/usr/sbin/mysqld",)
 CALLS = ("open,openat,creat,mkdir,mkdirat,rmdir,unlink,unlinkat,rename,renameat,renameat2,link,linkat,symlink,"
          "symlinkat,truncate,chmod,fchmodat,chown,fchownat,execve,chdir,flock,fcntl,bind,connect,kill,ptrace,"
          "pidfd_send_signal")
-# Takes the program's place. With -D, the program keeps the process that its caller has started.
+# Takes the program's place. With -D, the program keeps the process that its caller has started. MySQL finds its
+# files relative to its program, which therefore stays in a folder directly below /usr.
 WRAPPER = f"""#!/bin/sh
 name=$(basename "$(readlink -f "$0")")
 trace=/var/traces/$name.$$
@@ -18,7 +19,7 @@ wait
 (ls -l /proc/$$/fd >>"$trace.start") &
 wait
 exec strace -D -f --seccomp-bpf -qq -y -e signal=none -e status=successful,failed -e trace={CALLS} -o "$trace" \\
-  "/usr/lib/traced/$name" "$@"
+  "/usr/traced/$name" "$@"
 """
 
 
@@ -38,11 +39,11 @@ class Start(typing.NamedTuple):
     no_new_privileges: bool
 
 
-def begin(machine):
+def begin(machine, programs):
     """Traces all later starts of the programs. The machine needs strace."""
-    machine.run("install", "-d", "-m", "1777", "/var/traces", "/usr/lib/traced")
-    for program in PROGRAMS:
-        machine.run("mv", program, "/usr/lib/traced/")
+    machine.run("install", "-d", "-m", "1777", "/var/traces", "/usr/traced")
+    for program in programs:
+        machine.run("mv", program, "/usr/traced/")
         machine.write(program, WRAPPER, "755")
 
 
@@ -82,7 +83,7 @@ def of_call(call, arguments, result, folder, own):
         if "ENOENT" not in result:
             yield from of_socket(call, arguments)
     elif call in ("kill", "ptrace", "pidfd_send_signal"):
-        if not arguments.startswith(f"{own},"):
+        if not arguments.startswith(f"{own},") and "ESRCH" not in result:  # MySQL probes the pid in a lock file
             yield "ptrace" if call == "ptrace" else "signal", "other process"
     elif result.startswith("-1") or call == "chdir":
         return
@@ -92,7 +93,7 @@ def of_call(call, arguments, result, folder, own):
         if re.search("LOCK_|SETLK", arguments):
             yield "lock", re.search("<(.*?)>", arguments)[1]
     elif call == "execve":
-        if not paths[0].startswith("/usr/lib/traced/"):
+        if not paths[0].startswith("/usr/traced/"):
             yield "execute", paths[0]
     elif call.startswith("rename"):
         yield from (("remove", paths[0]), ("create", paths[1]))
@@ -112,13 +113,13 @@ def of_trace(text, own):
 def of_descriptors(listing):
     for target in re.findall(r" \d+ -> (.*)", listing):
         kind = re.match(r"/?(memfd|pipe|socket):", target)
-        if target not in PROGRAMS:  # the shell's own script
+        if target not in MARIADB + MYSQL:  # the shell's own script
             yield "inherit", kind[1] if kind else target
 
 
 def take(machine):
     """Returns the starts and the accesses since the last call. Of a program that still runs, later ones are lost."""
-    text = machine.run("sh", "-c", "cd /var/traces && tail -v -n +1 -- * && rm -- *", timeout=600).stdout
+    text = machine.run("sh", "-c", "cd /var/traces && tail -vn +1 -- * && rm -- * && sync .", timeout=600).stdout
     starts, accesses = [], set()
     for name, own, is_start, content in re.findall(r"^==> ([\w-]+)\.(\d+)(\.start)? <==\n(.*?)(?=^==> |\Z)", text,
                                                     re.M | re.S):
@@ -130,3 +131,10 @@ def take(machine):
     # A folder can be opened without O_DIRECTORY.
     folders = {os.path.dirname(each.what) for each in accesses} - {"/"}
     return starts, {each._replace(what=each.what + "/" * (each.what in folders)) for each in accesses}
+
+
+def forbidden(used, program, allows):
+    """Returns what the program has accessed although a policy does not allow it."""
+    # A server that cannot use its inherited input gets /dev/null instead; this one is empty.
+    return sorted({each.what for each in used
+                   if each.program == program and each[1:] != ("inherit", "memfd") and not allows(each)})

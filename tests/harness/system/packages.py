@@ -16,7 +16,7 @@ import urllib.request
 
 from harness.programs import SOURCES
 
-RELEASES = ("bookworm", "trixie")  # the oldest first
+RELEASES = ("bookworm", "trixie", "sid")  # the oldest first
 # All clones share the trees. A tree never changes, because machines may run on it: other packages give another folder.
 # The folder can be deleted while no test runs.
 TREES = pathlib.Path("/var/tmp/systole-trees")
@@ -71,9 +71,9 @@ def need_portable(build):
 
 
 def host_release():
-    """Returns the release of this machine, or the newest one if it has another system."""
+    """Returns the release of this machine, or the stable one if it has another system."""
     name = platform.freedesktop_os_release().get("VERSION_CODENAME")
-    return name if name in RELEASES else RELEASES[-1]
+    return name if name in RELEASES else RELEASES[-2]
 
 
 def chosen_release():
@@ -106,17 +106,19 @@ def bare_debian(release, more=()):
     if not has_mirror():
         print("none of the servers in apt's sources answers")
         sys.exit(77)
-    inside = ",".join(sorted({*BASE, *more}))
+    inside = ",".join(sorted({*BASE, *more, *["mount"] * (release == "sid")}))  # earlier ones get it with systemd
     tree = TREES / f"{release}-{hashlib.sha256(inside.encode()).hexdigest()[:12]}"
     with alone(tree):
         if not tree.exists():
             unfinished = tree.with_suffix(".new")
             shutil.rmtree(unfinished, ignore_errors=True)
+            # The list of sid's packages expires after a week, but an old copy will do for tests.
+            options = ['--aptopt=Acquire::Check-Valid-Until "false"'] if release == "sid" else []
             # With its own mount namespace, a killed mmdebstrap leaves no mounts in the folder. The lists of packages
             # stay, so that `apt update` has little to do on each machine.
             done = subprocess.run(["setpriv", "--pdeathsig", "KILL", "unshare", "--mount", "--pid", "--fork",
                                    "--kill-child", "--mount-proc", "mmdebstrap", "--mode=root", "--variant=apt",
-                                   "--skip=cleanup/apt/lists", f"--include={inside}", release, unfinished],
+                                   "--skip=cleanup/apt/lists", f"--include={inside}", *options, release, unfinished],
                                   capture_output=True, text=True)
             if done.returncode != 0:
                 sys.exit(f"mmdebstrap could not install {release}:\n{(done.stdout + done.stderr).strip()[-2000:]}")

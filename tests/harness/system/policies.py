@@ -33,30 +33,37 @@ def unpack_from_sid(folder, *packages):
 
 
 class AppArmor:
-    """The profile of mariadbd, as apparmor_parser translates it: patterns of paths, and their permissions."""
-    PACKAGES = ("mariadb-server", "apparmor", "libapparmor1", "libc6", "libstdc++6", "libgcc-s1", "libzstd1")
+    """The profile of a server, as apparmor_parser translates it: patterns of paths, and their permissions."""
+    PACKAGES = ("apparmor", "libapparmor1", "libc6", "libstdc++6", "libgcc-s1", "libzstd1")
+    PROFILES = {"mariadb-server": "mariadbd", "mysql-server": "usr.sbin.mysqld"}
+    DROP_IN = "etc/apparmor.d/abstractions/mysql.d/systole"
+    OF_ROOT = r"^/(etc|usr|sys|dev)/|/peer-"
     WRITE, READ, LOCK, OTHERS = 0x2, 0x4, 0x20, 14  # the bits for files of other users are shifted
 
-    def __init__(self, root):
-        """root has the unpacked PACKAGES."""
+    def __init__(self, root, server, drop_in=""):
+        """root has the unpacked PACKAGES and the package `server`. drop_in: Systole's rules."""
         base, loader = root / "etc/apparmor.d", next(root.glob("usr/lib/*-linux-gnu/ld-linux*"))
+        name = self.PROFILES[server]
+        for path, text in ((root / self.DROP_IN, drop_in), (base / "local" / name, "")):
+            path.parent.mkdir(exist_ok=True)
+            path.write_text(text)
         # The rules of child profiles do not apply to the server.
-        profile = re.sub(r"^  profile .*?^  }$", "", (base / "mariadbd").read_text(), flags=re.M | re.S)
+        profile = re.sub(r"^  profile .*?^  }$", "", (base / name).read_text(), flags=re.M | re.S)
         dump = output(loader, "--library-path", loader.parent, root / "usr/sbin/apparmor_parser", "--skip-kernel-load",
                       "--skip-cache", "--config-file=/dev/null", f"--base={base}", f"--Include={base}",
                       f"--kernel-features={base}/abi/4.0", "--dump=rule-exprs", input=profile, errors="replace")
         self.rules = [(re.compile(pattern), "deny" in kind, int(bits, 16)) for pattern, kind, bits
-                      in re.findall(r"^rule: (\S*/\S*)  ->  \S+(.*?)\((0x\w+)/", dump, re.M)]
+                      in re.findall(r"^rule: ([(|]*/\S*)  ->  \S+(.*?)\((0x\w+)/", dump, re.M)]
         self.has_tcp = re.search(r"^\s*network (tcp|inet stream),", profile, re.M) is not None
 
-    def allows(self, access, is_owner):
+    def allows(self, access):
         if access.what.startswith("tcp:"):
             return self.has_tcp
         if access.what == "pipe":  # not mediated
             return True
         path = access.what.removeprefix("unix:")
         wanted = {"read": self.READ, "lock": self.LOCK, "execute": 0x1, "connect": self.READ | self.WRITE}
-        wanted = wanted.get(access.how, self.WRITE) << (0 if is_owner else self.OTHERS)
+        wanted = wanted.get(access.how, self.WRITE) << (self.OTHERS if re.search(self.OF_ROOT, path) else 0)
         granted = {False: 0, True: 0}
         for pattern, denies, bits in self.rules:
             if pattern.fullmatch(path):

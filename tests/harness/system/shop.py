@@ -2,7 +2,7 @@
 """shop - a small shop's machines on this one: each boots Debian with systemd and has its own disk.
 
 usage: shop [--folder F] COMMAND      (F: the folder with the disks, default /srv/shop)
-  up --packages DIR [--machines db1,db2,mon,web] [--release bookworm|trixie]
+  up --packages DIR [--machines db1,db2,mon,web] [--release bookworm|trixie|sid]
                             create and boot the machines; they see DIR as /packages and can install from it;
                             the default release is that of this machine
   status                    show which machines are on, and their addresses
@@ -17,8 +17,9 @@ usage: shop [--folder F] COMMAND      (F: the folder with the disks, default /sr
   down                      stop everything and delete the disks, also after `up` was killed
 
 The machines have the addresses 10.20.0.11, .12 and so on. The router 10.20.0.1 has no way out, but `apt update` and
-`apt install` work. MariaDB runs on machines whose name begins with `db`, as after its installation. `web` has clients
-and tools; all others are bare. `reboot` and `poweroff` work inside. Needs root, overlayfs and cgroup2."""
+`apt install` work. MariaDB (in sid: MySQL) runs on machines whose name begins with `db`, as after its installation.
+`web` has clients and tools; all others are bare. `reboot` and `poweroff` work inside.
+Needs root, overlayfs and cgroup2."""
 import argparse
 import concurrent.futures
 import fcntl
@@ -107,6 +108,7 @@ class Machine(boot.System):
         self.folder, self.image = self.home / "disk", self.home / "disk.img"
         self.cgroup, self.holders = shop.cgroup / name, shop.cgroup / f"{name}.holder"
         self.address = shop.addresses[name]
+        self.client = "mysql" if pathlib.Path(self.tree, "etc/mysql/mysql.cnf").exists() else "mariadb"
         self.shares = {str(shop.packages): ("/packages", "ro")}
         if shop.shared:
             self.shares[shop.shared] = (shop.shared, "ro")
@@ -252,8 +254,9 @@ class Shop:
         if self.plan.exists() or self.cgroup.exists():
             raise ShopError(f"there is a shop in {self.folder} already: shop down")
         release = release or chosen_release()
+        server = ("mysql-server",) if release == "sid" else MARIADB
         trees = {name: str(bare_debian(host_release(), CLIENT) if name == "web" else
-                           bare_debian(release, (*MARIADB, *more) if name.startswith("db") and not shared else ()))
+                           bare_debian(release, (*server, *more) if name.startswith("db") and not shared else ()))
                  for name in names}
         self.client.mkdir(parents=True)
         (self.client / "ledger").touch()
@@ -341,7 +344,7 @@ class Shop:
     # -- customers -------------------------------------------------------------------------------------------------
     def write(self, machine=None, address=ADDRESS):
         if machine:
-            self.machine(machine).run("mariadb", data=shop_ledger.TABLE_SQL)
+            self.machine(machine).run(self.machine(machine).client, data=shop_ledger.TABLE_SQL)
         shutil.copy(shop_ledger.__file__, self.client)
         self.stop_writing()
         self.machine("web").run("systemd-run", "--unit=writer", "--collect", "--quiet", "/usr/bin/python3",
@@ -353,12 +356,12 @@ class Shop:
     def compare(self, machine=None, address=ADDRESS):
         """Compares the ledger with the table, read at the address or on a machine."""
         account = shop_ledger.Account(self.client / "ledger")  # before the table, which may have newer rows
-        query = ["mariadb", "--batch", "--skip-column-names", "--execute", shop_ledger.COUNT_SQL]
+        query = ["--batch", "--skip-column-names", "--execute", shop_ledger.COUNT_SQL]
         if machine:
-            rows = self.machine(machine).run(*query, timeout=300).stdout
+            rows = self.machine(machine).run(self.machine(machine).client, *query, timeout=300).stdout
         else:
             login = [f"--host={address}", "--user=shop", "--password=shop", "--connect-timeout=10"]
-            rows = self.machine("web").run(query[0], *login, *query[1:], timeout=300).stdout
+            rows = self.machine("web").run("mariadb", *login, *query, timeout=300).stdout
         return account.compare(dict(map(int, line.split()) for line in rows.splitlines()))
 
     def status(self):

@@ -8,6 +8,7 @@ import tempfile
 import time
 import unittest
 
+from harness.programs import SOURCES
 from harness.system import shop_ledger
 from harness.system.packages import INSTALL
 from harness.system.shop import ADDRESS, Shop
@@ -15,6 +16,13 @@ from harness.waiting import wait_until
 
 PATIENCE = 600  # s for each state: the machine may be busy
 DEADTIME_MS = 3000  # so that a busy machine is not mistaken for a failure
+MEMBERS = ("db1", "db2", "mon")
+
+
+def commands_in(page, heading):
+    """Returns (machine, line) for each command below the heading, with the shop's address."""
+    section = (SOURCES / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return re.findall(r"^    (\w+)# (.+?)(?:\s+# .*)?$", section.replace("192.0.2.100", ADDRESS), flags=re.M)
 
 
 class ShopCase(unittest.TestCase):
@@ -35,7 +43,8 @@ class ShopCase(unittest.TestCase):
         return done.stdout
 
     def sql(self, name, statement):
-        return self.shop.machine(name).run("mariadb", "-BN", data=statement, timeout=PATIENCE).stdout.strip()
+        machine = self.shop.machine(name)
+        return machine.run(machine.client, "-BN", data=statement, timeout=PATIENCE).stdout.strip()
 
     def join_cluster(self, inviting, options, name):
         """Runs `systole invite` on one machine, and what it prints on another one."""
@@ -99,6 +108,20 @@ class ShopCase(unittest.TestCase):
         self.assertTrue(found.sound(), str(found))
 
     # -- the beginning of every story ------------------------------------------------------------------------------
+    def install(self):
+        for name in MEMBERS:
+            self.at(name, f"{INSTALL} {'--no-install-recommends' * (name == 'mon')} /packages/*.deb")
+
+    def three_commands(self):
+        """Types the commands of the README, and returns what they print."""
+        said = ""
+        for name, line in commands_in("README.md", "Install it"):
+            if line.startswith("systole init"):
+                said += self.at(name, f"{line} --deadtime {DEADTIME_MS}")
+            elif line.startswith("systole join"):
+                said += self.at(name, re.search(re.escape(line).replace("TOKEN", r"\d\S+"), said)[0])
+        return said
+
     def make_pair(self):
         """Two machines become a pair, and the customer begins to order."""
         for name in ("db1", "db2"):

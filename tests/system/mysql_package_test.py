@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A pair on the package mysql-server of Debian unstable, with its own unit and configuration, while a customer orders.
+Meanwhile strace records what the servers access, for a comparison with the package's AppArmor profile.
+
+usage: mysql_package_test.py BUILD_FOLDER [unittest's arguments]; exits with 77 if there is no mirror."""
+import pathlib
+import re
+import tempfile
+import unittest
+
+from harness.programs import build_folder
+from harness.scenarios import NEW, SPENT, Scenarios, given
+from harness.system import accesses
+from harness.system.packages import INSTALL, make_packages, need_portable
+from harness.system.policies import AppArmor, unpack_from_sid
+from harness.system.shop_case import PATIENCE, ShopCase
+from harness.waiting import wait_until
+
+BUILD = build_folder("build/release")
+NODES = ("db1", "db2")
+
+
+class OnDebiansMysql(ShopCase, Scenarios):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.stock, cls.used = set(), set()  # accesses under mysql.service; under Systole
+        cls.open_shop(make_packages("deb", BUILD), "sid")
+
+    def accesses_of(self, name):
+        return accesses.take(self.shop.machine(name))[1]
+
+    @given(NEW, leaves="installed")
+    def test_the_packages_are_installed_beside_the_server(self):
+        self.install()
+        self.at("web", f"{INSTALL} python3-cryptography")  # for caching_sha2_password
+        for name in NODES:
+            self.at(name, "systemctl is-active mysql && test ! -e /usr/sbin/mariadbd")
+            self.at(name, f"{INSTALL} strace")
+            accesses.begin(self.shop.machine(name), accesses.MYSQL)
+            self.at(name, "systemctl restart mysql")
+            self.stock |= self.accesses_of(name)
+
+    @given("installed")
+    def test_the_systems_client_library_is_preferred(self):
+        loaded = "ldd /usr/lib/systole/systole-database-agents | grep libmariadb"
+        self.assertIn("/spare/", self.at("db1", loaded))
+        self.assertIn("-linux-gnu/", self.at("mon", loaded))
+
+    @given("installed", leaves="a pair")
+    def test_three_commands_make_a_lossless_pair(self):
+        self.assertNotIn("WARNING", self.three_commands())
+        self.until_status("db1", 0, "All is well", "mode witness", "durability lossless")
+        self.shop.write("db1")
+        self.until_ordered()
+
+    @given("a pair")
+    def test_logs_are_rotated(self):
+        """The package's rule has the server reopen its logs only if mysql.service is active."""
+        writes_to_it = ("sh", "-c", "test /var/log/mysql/error.log -ef /proc/$(cat /run/mysql/mysqld.pid)/fd/2")
+        for name in self.until_well():
+            self.at(name, "logrotate --force /etc/logrotate.d/mysql-server && test -s /var/log/mysql/error.log.1.gz")
+            wait_until(lambda: self.shop.machine(name).run(*writes_to_it, check=False).returncode == 0, PATIENCE,
+                       "the server to open the new log", every=1)
+        self.until_well()
+
+    @given("a pair", leaves="failed over")
+    def test_a_primary_with_waiting_commits_rejoins_without_a_copy(self):
+        primary, other = self.until_well()
+        identity = "grep identity /var/lib/mysql/systole_manifest; stat -c '%i %W' /var/lib/mysql/shop/orders.ibd"
+        before = self.at(primary, identity)
+        for name in ("mon", other):
+            self.shop.cut(primary, name)
+        self.until_status(other, 1, f"primary on {other}")
+        self.used |= self.accesses_of(primary)
+        self.shop.machine(primary).pull_plug()
+        self.until_ordered()
+        self.shop.join(primary)
+        self.shop.plug_in([primary])
+        self.until_rejoined(primary, other)
+        self.at(primary, "ls /var/lib/systole/rejoin/*/*")  # the archive of the commits that waited
+        self.assertEqual(self.at(primary, identity), before)
+        self.nothing_lost()
+
+    @given("failed over", leaves="restarted")
+    def test_a_variable_is_changed_that_needs_a_restart(self):
+        self.at("db1", "systole config set db.server.max_digest_length=2048 --yes")
+        for name in self.until_well():
+            self.assertEqual(self.sql(name, "SELECT @@max_digest_length"), "2048")
+        self.nothing_lost()
+
+    @given("restarted", leaves="restored")
+    def test_a_backup_is_restored(self):
+        """Deletes rows by mistake, and gets them back: first as another table, and then with the whole database."""
+        primary, other = self.until_well()
+        self.sql(primary, "CREATE TABLE shop.prices (id INT PRIMARY KEY); INSERT INTO shop.prices VALUES (1)")
+        self.at(primary, "systole config set backup.to=/var/backups/db --yes")
+        self.until_status(primary, 0, "last proven")
+        backup = ("systole", "mysql", "backup")  # refused while the node takes its first one
+        wait_until(lambda: self.shop.machine(other).run(*backup, check=False, timeout=PATIENCE).returncode == 0,
+                   PATIENCE, "a second backup", every=5)
+        self.shop.stop_writing()
+        self.sql(primary, "INSERT INTO shop.prices VALUES (2); TRUNCATE shop.prices")
+
+        def archived():
+            listed = self.shop.machine(other).run("systole", "mysql", "restore", "--list", timeout=PATIENCE).stdout
+            return re.search(r"(\S{36}:\d+).*TRUNCATE", listed)
+        mistake = wait_until(archived, PATIENCE, "the mistake to be archived", every=2)[1]
+        self.at(other, f"systole mysql restore --until {mistake} --table shop.prices --as shop.earlier")
+        self.assertEqual(self.sql(primary, "SELECT SUM(id) FROM shop.earlier"), "3")
+        self.at(other, f"systole mysql restore --until {mistake} --yes")
+        for name in self.until_well():
+            self.assertEqual(self.sql(name, "SELECT SUM(id) FROM shop.prices"), "3")
+            self.nothing_lost(name)
+        for name in NODES:
+            self.used |= self.accesses_of(name)
+
+    @given("restored")
+    def test_apparmor_allows_what_the_server_does(self):
+        def forbidden(rules):
+            return accesses.forbidden(self.used - self.stock, "mysqld", AppArmor(root, "mysql-server", rules).allows)
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")))
+        root = unpack_from_sid(scratch, "mysql-server", *AppArmor.PACKAGES)
+        without_ours = " ".join(forbidden(""))
+        for part in (".systole-incoming/", ".systole-restore/", "/var/backups/", "/run/systole-mysql"):
+            self.assertIn(part, without_ours)
+        self.assertEqual(forbidden(self.at("db1", f"cat /{AppArmor.DROP_IN}")), [])
+
+    @given("restored", leaves=SPENT)
+    def test_both_servers_return_to_their_unit(self):
+        for name in reversed(self.until_well()):
+            self.at(name, "systole mysql leave --yes && systemctl is-active mysql")
+            self.nothing_lost(name)
+
+
+if __name__ == "__main__":
+    need_portable(BUILD)
+    unittest.main(verbosity=2, failfast=True)
