@@ -43,6 +43,20 @@ std::optional<Report> report_of_primary(const Manager& manager, const Record& re
   return primary == reports->end() ? std::nullopt : std::optional(primary->second);
 }
 
+/// A primary may record an invited replica as in sync at any moment, and its commits would then wait for a stopped
+/// server. Returns the record once it has done so, or has withdrawn the invitation.
+Result<Record> decline_invitation(const Instance& instance, Time deadline) {
+  const Time end = instance.within(std::min<Duration>(2s, instance.left_until(deadline) / 2));
+  for (bool has_declined = false;; has_declined = true) {
+    const auto record = instance.manager.record(deadline);
+    if (!record || !record->exists() || !record->in_sync.empty() || record->primary == instance.self()) return record;
+    const auto primary = report_of_primary(instance.manager, *record, deadline);
+    if (!primary || primary->invites != instance.self()) return record;
+    if (!has_declined) publish_down(instance, deadline);
+    if (!instance.host.pause(50ms, end)) return record;
+  }
+}
+
 /// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
 /// record, or if the database is a new copy, the record in the database shows which rewinds it has seen.
 bool may_have_missed_rewind(const Instance& instance, const Record& record) {
@@ -253,7 +267,8 @@ void publish_down(const Instance& instance, Time deadline) {
 
 void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
                 const std::function<bool(const std::string& primary)>& confirms) {
-  const auto record = instance.manager.record(deadline);
+  const auto record =
+      when == WhenToLeave::primary_serves ? decline_invitation(instance, deadline) : instance.manager.record(deadline);
   if (!record || record->in_sync != instance.self()) return;
   const auto primary = report_of_primary(instance.manager, *record, deadline);
   if (!primary) return;

@@ -196,6 +196,15 @@ TEST_F(Action, stop_records_leaving_sync_locally_before_telling_the_cluster) {
   EXPECT_NE(after.find("\ne=3 q=8 p=n2 s=-\n"), std::string::npos) << "the disk had it first: " << after;
 }
 
+TEST_F(Action, stop_leaves_a_sync_that_is_recorded_meanwhile) {
+  keep("e=3 q=6 p=n2 s=-");
+  notices_are("replica 3.6 streams", "primary 3.6 invites=n1");
+  fake("crm_attribute", "grep -q 'down 3.6' $LOG && echo 'e=3 q=7 p=n2 s=n1' || echo 'e=3 q=6 p=n2 s=-'");
+  fake("cibadmin", "");
+  leave(WhenToLeave::primary_serves);
+  EXPECT_EQ(to_string(own().read().value()), "e=3 q=8 p=n2 s=-") << calls();
+}
+
 TEST_F(Action, stop_stays_in_sync_while_the_primary_is_gone) {
   keep("e=3 q=7 p=n2 s=n1");
   for (const char* const members : {"echo n1", "exit 102"}) {
