@@ -23,6 +23,26 @@ namespace xml {
 
 namespace {
 
+/// Pacemaker 3.0.3 has new names for these options, which win over the old ones. The model has only the old ones.
+std::vector<AttributeSet> with_old_names(std::vector<AttributeSet> sets) {
+  constexpr std::pair<const char*, const char*> renamed[]{{"fencing-enabled", "stonith-enabled"},
+                                                          {"fencing-action", "stonith-action"},
+                                                          {"fencing-reaction", "fence-reaction"},
+                                                          {"fencing-timeout", "stonith-timeout"},
+                                                          {"fencing-watchdog-timeout", "stonith-watchdog-timeout"},
+                                                          {"fencing-max-attempts", "stonith-max-attempts"},
+                                                          {"stop-removed-resources", "stop-orphan-resources"},
+                                                          {"cancel-removed-actions", "stop-orphan-actions"}};
+  for (const auto& [name, old_name] : renamed) {
+    const bool overrules = value_of(sets, name).has_value();
+    for (AttributeSet& set : sets) {
+      if (overrules) set.pairs.erase(old_name);
+      if (auto pair = set.pairs.extract(name)) set.pairs[old_name] = std::move(pair.mapped());
+    }
+  }
+  return sets;
+}
+
 Score score_of(const xmlNode* element, Score fallback = {}) {
   const auto text = attribute(element, "score");
   return text ? parse_score(*text).value_or(fallback) : fallback;
@@ -141,7 +161,7 @@ class Reader {
     out_.version = version_of(cib);
     out_.last_change = last_change_of(cib);
     const xmlNode* configuration = child(cib, "configuration");
-    out_.cluster_properties = sets(child(configuration, "crm_config"), "cluster_property_set");
+    out_.cluster_properties = with_old_names(sets(child(configuration, "crm_config"), "cluster_property_set"));
     for (const char* port : {"remote-tls-port", "remote-clear-port"})
       if (attribute(cib, port)) unsupported(cib, port);
     out_.resource_defaults = sets(child(configuration, "rsc_defaults"), "meta_attributes");

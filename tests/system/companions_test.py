@@ -14,6 +14,7 @@ from harness.waiting import wait_until
 
 BUILD = build_folder("build/release")
 PATIENCE = 900
+FENCING = "fencing-enabled" if chosen_release() == "sid" else "stonith-enabled"  # else crm_verify warns
 TOOLS = ("crm_mon -1", "crm_resource --list", "crm_verify --live-check", "crm_simulate -LS", "crm_node --list",
          "cibadmin --query", "crm_attribute --query --name stonith-enabled", "crm_resource --locate --resource probe",
          "crm status", "crm configure show", "crm configure verify", "crm ra info ocf:systole:mysql",
@@ -54,7 +55,7 @@ class Companions(Scenarios):
             ip link add eth0 up type veth peer name peer; ip link set peer up; ip address add 192.0.2.1/24 dev eth0
             systole init --name shop --address 192.0.2.1 --deadtime 3000; systemctl start systole; systole wait
             PATH=/usr/lib/systole/bin:$PATH
-            crm_attribute --type crm_config --name stonith-enabled --update false
+            crm_attribute --type crm_config --name {FENCING} --update false
             cibadmin --create --scope resources --xml-text '<primitive id="probe" class="ocf" provider="systole"
                 type="Dummy"/>'""")
 

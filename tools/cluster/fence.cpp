@@ -81,7 +81,10 @@ int enable(ToolContext& here, const health::Situation& now) {
   if (!test_all(here, now))
     return fail(here, fence_tool, {Errc::refused, "nothing was changed, because not every node can be fenced"});
   const StoredAttribute property{StoredAttribute::Where::crm_config, "stonith-enabled", {}, {}, {}};
-  const auto done = store(*here.daemon, property, "true", "systole fence enable");
+  const StoredAttribute overruling{StoredAttribute::Where::crm_config, "fencing-enabled", {}, {}, {}};
+  const auto found = find_stored(*here.daemon, overruling);
+  if (!found) return fail(here, fence_tool, found.error());
+  const auto done = store(*here.daemon, found->empty() ? property : overruling, "true", "systole fence enable");
   if (!done || done->exit_code != 0)
     return fail(here, fence_tool, done ? Error{Errc::refused, done->text} : done.error());
   here.out += "Fencing is enabled. Try it on each node before you need it: systole fence reboot NODE\n";

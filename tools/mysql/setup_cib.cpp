@@ -210,7 +210,8 @@ CibFacts read_cib(std::string_view cib, const SetupNames& names) {
     if (!facts.resource && has(ids, id)) facts.taken.push_back(id);
   facts.foreign_constraints = foreign_constraints(cib, names);
   facts.companions = companions(cib, names);
-  facts.fencing_expected = parse_bool(value_in(cib, "//crm_config", "stonith-enabled", "true")).value_or(true);
+  const std::string by_old_name = value_in(cib, "//crm_config", "stonith-enabled", "true");
+  facts.fencing_expected = parse_bool(value_in(cib, "//crm_config", "fencing-enabled", by_old_name)).value_or(true);
   facts.fencing = !cib::select(cib, "//primitive[@class='stonith']").empty();
   return facts;
 }

@@ -274,9 +274,12 @@ Result<Safeguards> ClusterManager::safeguards(Time deadline) const {
 
 Result<Safeguards> ClusterManager::ask_safeguards(Time deadline) const {
   if (!agents::crmd_called(env_)) {
-    const auto text = attributes_.property("stonith-enabled", {}, deadline);
-    if (!text && text.error().code != Errc::not_found) return text.error();
-    return Safeguards{.fencing = !text || parse_bool(*text).value_or(true)};  // Pacemaker's default is true
+    for (const char* const name : {"fencing-enabled", "stonith-enabled"}) {  // the name of Pacemaker 3.0.3 wins
+      const auto text = attributes_.property(name, {}, deadline);
+      if (!text && text.error().code != Errc::not_found) return text.error();
+      if (const auto is_on = text ? parse_bool(*text) : std::nullopt) return Safeguards{.fencing = *is_on};
+    }
+    return Safeguards{.fencing = true};  // Pacemaker's default
   }
   if (const auto given = value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return safeguards_of_mode(given);
   const auto ran = run_program({"systole", "status", "--json"}, env_, deadline);

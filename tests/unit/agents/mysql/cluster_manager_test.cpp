@@ -192,6 +192,13 @@ TEST_F(AfterALoss, fencing_is_enabled_unless_it_is_disabled) {
   EXPECT_FALSE(shared().safeguards(soon()));
 }
 
+TEST_F(AfterALoss, the_new_name_of_the_fencing_option_wins) {
+  fake("crm_attribute", "case $* in *fencing-enabled*) echo false;; *) exit 105;; esac");
+  EXPECT_FALSE(shared().safeguards(soon()).value().fencing);
+  fake("crm_attribute", "case $* in *fencing-enabled*) echo true;; *) echo false;; esac");
+  EXPECT_TRUE(shared().safeguards(soon()).value().fencing);
+}
+
 TEST_F(AfterALoss, fencing_that_was_enabled_later_counts_at_the_next_loss) {
   const ClusterManager lasting = shared();
   const OwnCopy own(agents::paths_from(env_), "db");

@@ -137,7 +137,8 @@ TEST(Options, the_manual_is_made_from_the_table) {
       "These are the options of Pacemaker 2.1. One with **no effect** is accepted, and `systole status` and\n"
       "`systole verify` list it unless it has its default value. A resource with one that is **refused** does not "
       "run,\n"
-      "and both commands say why. This page is made from `cib/model/options.cpp`.\n";
+      "and both commands say why. This page is made from `cib/model/options.cpp`.\n"
+      "The new names of Pacemaker 3.0.3, such as `fencing-enabled`, work too, and win over the old ones.\n";
   for (const auto& [scope, title] :
        {std::pair{Scope::cluster, "Cluster options"}, std::pair{Scope::resource, "Meta attributes of resources"},
         std::pair{Scope::agent, "Agents"}, std::pair{Scope::operation, "Operations"},

@@ -14,6 +14,14 @@ Configuration read(const Parts& parts) {
   return good(parse_configuration(cib_of(parts)));
 }
 
+TEST(Configuration, prefers_the_new_name_of_an_option) {
+  const Configuration read_back =
+      read({.properties = R"(<cluster_property_set id="other"><nvpair id="o1" name="fencing-enabled" value="true"/>
+                        </cluster_property_set><cluster_property_set id="cib-bootstrap-options">
+                        <nvpair id="b1" name="stonith-enabled" value="false"/></cluster_property_set>)"});
+  EXPECT_EQ(property(read_back, "stonith-enabled"), "true");
+}
+
 TEST(Configuration, holds_versions_properties_and_nodes) {
   const Configuration read_back = read(
       {.properties =
