@@ -68,7 +68,7 @@ enum class WhenToLeave {
 void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
                 const std::function<bool(const std::string& primary)>& confirms = {});
 
-/// Returns false if the members are unknown. The answer may save a wait, but is no evidence that the node is off.
+/// Returns false if the members are unknown. The answer may save a wait, but does not prove that the node is off.
 bool has_left_cluster(const Instance& instance, const std::string& node, Time deadline);
 
 }  // namespace systole::mysql

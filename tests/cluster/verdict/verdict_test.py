@@ -99,7 +99,7 @@ class Cases:
         with self.session("BEGIN", "SELECT id INTO @id FROM systole.canary LOCK IN SHARE MODE"):
             self.without_outage(lambda: time.sleep(NOTICED))
 
-    def test_a_lock_on_the_canarys_table_is_no_outage(self):
+    def test_a_locked_canary_is_only_a_warning(self):
         with self.session("LOCK TABLES systole.canary READ"):
             self.without_outage(lambda: self.until("cannot check whether clients can write.*systole.canary"))
         self.until("All is well")
