@@ -320,6 +320,8 @@ Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, S
   if (status.by_gtid && seen.why_incomplete.empty() && lacks_the_first(seen.logged.set, status.primary_uuid))
     seen.why_incomplete = "it has forgotten which transactions it has applied, as after RESET BINARY LOGS AND GTIDS";
   if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; it is removed after the next monitor"};
+  if (!status.by_gtid && status.io == IoThread::running && !fault_)
+    fault_ = Fault{.text = "it follows by file and position, and is converted to GTIDs after the next monitor"};
   if (!status.by_gtid) applier_.is_traceable = false;
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();

@@ -81,6 +81,7 @@ class Guide(Takeover):
         self.output = done.stdout + done.stderr
         with open(self.cluster.logs / "terminal.log", "a") as log:
             print(f"{time.strftime('%T')} {node}# {command}\n{self.output}", end="", file=log)
+        self.expect("mysql reseed" not in self.output, f"a copy is advised without need: {self.output}")
         return done.returncode, " ".join(self.output.split())
 
     def expect_refusal(self, node, name):
