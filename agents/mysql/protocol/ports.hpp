@@ -97,7 +97,7 @@ class Server {
   /// Ends the server, and kills it if it takes too long. Succeeds if none is running. A clean shutdown would complete
   /// the commits that wait for a replica; `kills` prevents that.
   virtual Result<void> shut_down(bool kills, Time deadline) = 0;
-  /// Returns whether a clean shutdown also tells the clients of those commits that they have succeeded.
+  /// Returns whether a clean shutdown may also tell the clients of those commits that they have succeeded.
   virtual bool acknowledges_at_shutdown() const = 0;
   /// Sends SIGKILL, and does not wait.
   virtual Result<void> kill() = 0;

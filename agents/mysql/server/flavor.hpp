@@ -39,7 +39,7 @@ class Flavor {
                                       Deadline deadline) const = 0;
   /// Does what makes a clean shutdown of a running server shorter.
   virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const = 0;
-  /// Returns whether SIGTERM acknowledges commits that wait for a replica.
+  /// Returns whether SIGTERM may acknowledge commits that wait for a replica.
   virtual bool acknowledges_at_shutdown() const = 0;
 
   /// See Server::history().
