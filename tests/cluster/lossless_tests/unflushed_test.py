@@ -93,8 +93,13 @@ class OnMariadb(unittest.TestCase):
         """Returns how many acknowledged writes the replica lacks when it has taken over."""
         logs = "\n".join(self.pair.log_of(node)[-3000:] for node in (self.primary, self.replica))  # they are lost, too
         disk = os.open(f"/proc/{self.pair.rig.pid(self.replica)}/root/var", os.O_RDONLY)
+        # A flush that overlaps ext4's shutdown can report success without being stored, so no process may see it end.
+        # Cutting the cable first would take so long that even a flush after the acknowledgement would complete.
+        freezer = self.pair.rig.cgroup(self.replica) / "cgroup.freeze"
+        freezer.write_text("1")
         fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSHING_THE_JOURNAL))
         self.pair.rig.cut(self.replica)
+        freezer.write_text("0")
         os.close(disk)
         for node in (self.primary, self.replica):
             self.pair.rig.poweroff(node)
