@@ -49,7 +49,7 @@ bool LongStart::is_unfinished() const {
 
 bool LongStart::runs() const {
   const auto status = jobs_.status(Job::start);
-  return !status || status->kind == JobStatus::Kind::runs;
+  return status && status->kind == JobStatus::Kind::runs;
 }
 
 Result<void> LongStart::end() const {
@@ -71,9 +71,11 @@ Reply LongStart::launch(LocalInstance& local, const Attempt& attempt) const {
   return {};
 }
 
-std::optional<OcfCode> LongStart::monitor() const {
-  if (runs()) return call_.is_probe() ? OcfCode::ok : call_.fail(OcfCode::degraded, "the start is not complete yet");
-  if (!is_unfinished()) return std::nullopt;
+std::optional<OcfCode> LongStart::monitor(const Result<JobStatus>& job, bool has_server) const {
+  if (!job && !has_server) return call_.explain(OcfCode::error, "a start may be under way: " + job.error().what);
+  if (job && job->kind == JobStatus::Kind::runs)
+    return call_.is_probe() ? OcfCode::ok : call_.fail(OcfCode::degraded, "the start is not complete yet");
+  if (!job || !has_server || job->kind == JobStatus::Kind::none) return std::nullopt;
   const std::string why = state_file(call_).read_or_empty().failure;
   return call_.explain(OcfCode::error, why.empty() ? "the start was interrupted" : why);
 }

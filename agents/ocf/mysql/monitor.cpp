@@ -250,7 +250,7 @@ class RoutineMonitor : public MysqlAgent {
     std::optional<LocalServer> server;
     Facts facts{gather(settings, Deadline(call.deadline()), &server)};
     LocalInstance local(call, settings, program_);
-    if (server && !LongStart(call).monitor()) result = routine_result(local, *process, *server, std::move(facts));
+    if (server && !LongStart(call).is_unfinished()) result = routine_result(local, *process, *server, std::move(facts));
     return OcfCode::ok;
   }
   std::optional<OcfCode> result;
@@ -272,13 +272,13 @@ OcfCode MysqlAgent::monitor(Call& call) {
   LocalInstance local(call, settings, program_);
   Cluster& cluster = local.cluster;
   const Deadline deadline(call.deadline());
-  const bool is_starting = LongStart(call).runs();  // asked first: it may launch the server at any moment
+  const auto start = local.jobs.status(Job::start);
   const auto process = find_server(settings, program_);
-  if (is_absent(process) && is_starting) return LongStart(call).monitor().value_or(OcfCode::ok);
+  if (const auto code = is_absent(process) ? LongStart(call).monitor(start, false) : std::nullopt) return *code;
   if (!process) return is_absent(process) ? no_server(local) : without_server(call, process);
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
-  if (const auto code = LongStart(call).monitor()) return *code;
+  if (const auto code = LongStart(call).monitor(start, true)) return *code;
   if (is_restart_due(call, cluster))
     return call.explain(OcfCode::error, "the server must be restarted for its new parameters");
   std::optional<LocalServer> server;

@@ -291,5 +291,15 @@ TEST(EachCall, of_sql_may_fail_in_a_rejoin) {
   expect_rejoined_without_a_copy(rig);
 }
 
+TEST(MysqlErrors, an_unreadable_start_job_does_not_hide_an_absent_server) {
+  Rig rig({"n1"});
+  const std::string job = StateFile(agents::paths_from(rig.environment("n1", "")), "db").beside("start.pid");
+  std::filesystem::create_directories(job);
+  EXPECT_EQ(rig.call("n1", "monitor").code, 1);
+  ASSERT_EQ(rig.call("n1", "demote").code, 7);
+  EXPECT_EQ(rig.call("n1", "watch").code, 7);
+  std::filesystem::remove(job);
+}
+
 }  // namespace
 }  // namespace systole::mysql
