@@ -277,7 +277,7 @@ Result<Safeguards> ClusterManager::ask_safeguards(Time deadline) const {
     for (const char* const name : {"fencing-enabled", "stonith-enabled"}) {  // the name of Pacemaker 3.0.3 wins
       const auto text = attributes_.property(name, {}, deadline);
       if (!text && text.error().code != Errc::not_found) return text.error();
-      if (const auto is_on = text ? parse_bool(*text) : std::nullopt) return Safeguards{.fencing = *is_on};
+      if (text) return Safeguards{.fencing = parse_bool(*text).value_or(true)};
     }
     return Safeguards{.fencing = true};  // Pacemaker's default
   }
