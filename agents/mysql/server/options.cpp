@@ -186,7 +186,8 @@ bool skips_flushes(const std::vector<std::string>& options, std::string_view nam
 
 }  // namespace
 
-Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options) {
+Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options,
+                                                  bool replicates) {
   auto all = nlohmann::ordered_json::parse(persisted, nullptr, false);
   if (!all.is_object()) return Error{Errc::corrupt, "it is not valid JSON"};
   const auto is_set = [&](std::string name) {
@@ -195,12 +196,18 @@ Result<std::vector<std::string>> remove_persisted(std::string& persisted, const 
       if (const std::size_t at = name.find(before); at != std::string::npos) name.replace(at, before.size(), now);
     return sets_option(options, name);
   };
+  const auto is_unsafe = [](const std::string& name, const nlohmann::ordered_json& entry) {
+    const auto value = entry.find("Value");
+    return value != entry.end() && value->is_string() &&
+           !unsafe_options({name + "=" + value->get<std::string>()}).empty();
+  };
   std::vector<std::string> removed;
   // The variables are in sections, which the first version of the format has at two levels.
   const auto clean = [&](nlohmann::ordered_json& section) {
     for (auto each = section.begin(); section.is_object() && each != section.end();) {
-      if (is_set(each.key())) removed.push_back(each.key());
-      each = is_set(each.key()) ? section.erase(each) : std::next(each);
+      const bool is_unwanted = is_set(each.key()) || (replicates && is_unsafe(each.key(), each.value()));
+      if (is_unwanted) removed.push_back(each.key());
+      each = is_unwanted ? section.erase(each) : std::next(each);
     }
   };
   for (auto& section : all) {

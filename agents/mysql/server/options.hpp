@@ -53,8 +53,10 @@ inline constexpr std::string_view old_plugins_advice =
 /// Returns the part of MySQL's command line that the cluster depends on.
 std::vector<std::string> fixed_options_of_mysql(const ServerOptions& options);
 /// MySQL reads what SET PERSIST has written after its command line. This removes the variables that `options` set from
-/// `persisted`, the text of mysqld-auto.cnf, and returns their names.
-Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options);
+/// `persisted`, the text of mysqld-auto.cnf, and returns their names. If the server `replicates`, it also removes the
+/// unsafe_options(): they cannot be refused, because RESET PERSIST needs a running server.
+Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options,
+                                                  bool replicates = false);
 
 /// Whether the server's configuration turns the event scheduler on.
 bool wants_events(const std::vector<std::string>& options, Product product = Product::mariadb);

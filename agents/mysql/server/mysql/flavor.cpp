@@ -49,7 +49,7 @@ Result<void> clean_persisted(const Preparation& what, Log& log) {
   if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
   std::vector<std::string> options = fixed_options_of_mysql(what.options);
   for (const auto& [name, value] : usable_variables(what.settings.variables)) options.push_back(name);
-  const auto removed = remove_persisted(*text, options);
+  const auto removed = remove_persisted(*text, options, what.options.replicates);
   if (!removed) return Error{Errc::corrupt, fmt::format("'{}': {}", path, removed.error().what)};
   if (removed->empty()) return {};
   log.warning("SET PERSIST would overrule the cluster's settings; removed from '{}': {}", path, join(*removed, ", "));

@@ -49,6 +49,14 @@ TEST(Persisted, settings_of_the_agent_are_removed_under_any_name) {
   EXPECT_FALSE(remove_persisted(text, fixed));
 }
 
+TEST(Persisted, unsafe_values_are_removed_and_safe_ones_stay) {
+  std::string text = R"({"Version":2,"mysql_static_variables":{"innodb_flush_method":{"Value":"nosync"},"a":7,)"
+                     R"("group_replication_group_name":{"Value":"x"},"server_id":{"Value":"3"},"b":{"Value":1}}})";
+  EXPECT_TRUE(remove_persisted(text, {}).value().empty());
+  EXPECT_EQ(remove_persisted(text, {}, true).value(),
+            (std::vector<std::string>{"innodb_flush_method", "group_replication_group_name"}));
+}
+
 TEST(CommandLine, names_the_configuration_file_first) {
   EXPECT_EQ(command_line(plain()).at(1), "--defaults-file=/etc/my.cnf");
 }
