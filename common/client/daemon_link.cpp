@@ -101,7 +101,14 @@ Result<void> SocketLink::connect() {
   ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     const int why = errno;
-    if ((why == ENOENT || why == ECONNREFUSED) && is_in_no_cluster())
+    const bool has_no_cluster = (why == ENOENT || why == ECONNREFUSED) && is_in_no_cluster();
+    if (has_no_cluster && ::access("/usr/sbin/pacemakerd", F_OK) == 0 &&
+        ::access("/var/lib/pacemaker/cib/cib.xml", F_OK) == 0)
+      return Error{
+          Errc::not_connected,
+          "this command needs crmd, but this machine belongs to a cluster of Pacemaker: use its tools, such as "
+          "crm_mon, crm_resource --why, crm_resource --cleanup and crm_standby"};
+    if (has_no_cluster)
       return Error{Errc::not_connected,
                    "this machine does not belong to a cluster yet: run 'systole init' to create one, or 'systole join' "
                    "to join one"};
