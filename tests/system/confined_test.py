@@ -179,6 +179,26 @@ class Confined(ShopCase, Scenarios):
     def forbidden(self, allows):
         return accesses.forbidden(self.used, "mariadbd", allows)
 
+    def accesses_of_backups(self):
+        """SELinux needs a rule of the administrator for these, so they are not among the others."""
+        primary = self.until_well()[0]
+        self.at(primary, "mariadb -e 'CREATE TABLE shop.prices (id INT PRIMARY KEY)'")
+        self.at(primary, "systole config set backup.to=/var/backups/db --yes")
+        self.until_status(primary, 0, "last proven")
+        self.at(primary, "mariadb -e 'INSERT INTO shop.prices VALUES (1); TRUNCATE shop.prices'")
+
+        def archived():
+            for name in NODES:
+                listed = self.shop.machine(name).run("systole", "mysql", "restore", "--list", check=False).stdout
+                if found := re.search(r"\b(0-\d+-\d+).*TRUNCATE", listed):
+                    return name, found[1]
+            return None
+        node, mistake = wait_until(archived, PATIENCE, "the mistake to be archived", every=2)
+        self.at(node, f"systole mysql restore --until {mistake} --table shop.prices --as shop.earlier")
+        self.at(node, f"systole mysql restore --until {mistake} --yes")
+        self.until_well()
+        return set().union(*(accesses.take(self.shop.machine(name))[1] for name in NODES)) - self.stock
+
     @given("accesses are recorded")
     def test_apparmor_allows_what_the_server_does(self):
         root = unpack_from_sid(self.scratch / "sid", "mariadb-server", *AppArmor.PACKAGES)
@@ -186,6 +206,9 @@ class Confined(ShopCase, Scenarios):
         self.assertIn("/run/resource-agents/systole-mysql-db.tls/server", self.forbidden(stock.allows))
         profile = AppArmor(root, "mariadb-server", self.at("db1", f"cat /{AppArmor.DROP_IN}"))
         self.assertEqual(self.forbidden(profile.allows), [])
+        backups = self.accesses_of_backups()
+        self.assertIn("/var/backups/", " ".join(accesses.forbidden(backups, "mariadbd", stock.allows)))
+        self.assertEqual(accesses.forbidden(backups, "mariadbd", profile.allows), [])
 
     def selinux_of(self, name, state):
         folder = self.scratch / state
