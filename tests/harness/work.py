@@ -18,7 +18,15 @@ from harness.waiting import Failure, wait_until
 DEADTIME = 1000  # ms
 SETTINGS = "innodb-buffer-pool-size = 1G\nmax-connections = 2500\nmax-prepared-stmt-count = 1000000\n"
 LOG_SIZE = {"mariadb": "innodb-log-file-size = 256M\n", "mysql": "innodb-redo-log-capacity = 256M\n"}
-DATABASE_SQL = mariadb.DATABASE_SQL + "CREATE DATABASE sbtest;\nGRANT ALL ON sbtest.* TO app@'%';\n"
+# Without the rights that `systole mysql create` grants, the comparison and the canary would not run, and cost nothing.
+DATABASE_SQL = mariadb.DATABASE_SQL + """CREATE DATABASE sbtest;
+GRANT ALL ON sbtest.* TO app@'%';
+GRANT SELECT, PROCESS, REPLICATION CLIENT ON *.* TO repl@'%';
+CREATE DATABASE systole;
+CREATE TABLE systole.canary (id INT PRIMARY KEY, written DATETIME(6));
+INSERT INTO systole.canary (id) VALUES (1);
+GRANT UPDATE ON systole.* TO repl@'%';
+"""
 CPU_CGROUPS = pathlib.Path("/sys/fs/cgroup/cpu")  # version 1; with version 2, the node's own cgroup has the controller
 
 
