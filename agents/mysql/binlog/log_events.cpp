@@ -130,6 +130,26 @@ Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(
   return at;
 }
 
+std::size_t last_of_rows(std::span<const std::byte> bytes) {
+  static constexpr std::array types{event_xid,           event_table_map,      event_write_rows,
+                                    event_update_rows,   event_delete_rows,    event_rows_query,
+                                    event_write_rows_v2, event_update_rows_v2, event_delete_rows_v2,
+                                    event_mysql_gtid,    event_annotate_rows,  event_gtid};
+  constexpr std::string_view begin = "BEGIN";
+  constexpr std::size_t checksum_bytes = 4;
+  const LogFile file{.path = {}, .bytes = bytes};
+  std::size_t last = 0;
+  for (std::size_t at = 0; const std::size_t length = length_of_event(file, at); at += length) {
+    const LogEvent event{.type = std::to_integer<std::uint8_t>(bytes[at + 4]),
+                         .body = bytes.subspan(at + header_bytes, length - header_bytes)};
+    const std::string_view text = event.type == event_query ? statement_of(event).text : "";
+    const bool begins = text.starts_with(begin) && text.size() <= begin.size() + checksum_bytes;
+    if (!begins && std::ranges::find(types, event.type) == types.end()) break;
+    last = at;
+  }
+  return last;
+}
+
 std::string four_bytes(std::uint64_t number) {
   std::string bytes;
   for (; bytes.size() < 4; number >>= 8) bytes += static_cast<char>(number);

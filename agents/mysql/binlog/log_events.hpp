@@ -48,6 +48,10 @@ enum LogEventType : std::uint8_t {
   event_update_rows = 24,
   event_delete_rows = 25,
   event_heartbeat = 27,
+  event_rows_query = 29,
+  event_write_rows_v2 = 30,
+  event_update_rows_v2 = 31,
+  event_delete_rows_v2 = 32,
   event_mysql_gtid = 33,
   event_anonymous_gtid = 34,
   event_previous_gtids = 35,
@@ -114,6 +118,10 @@ std::vector<std::uint64_t> event_offsets(const LogFile& file);
 /// file.bytes.size() if all events were complete and taken, 0 if nothing was written yet. Errors: corrupt if the file
 /// is not a log; invalid if it is encrypted.
 Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(const LogEvent&)>& take);
+
+/// `bytes` begin at an event of a log that is not encrypted. Returns the offset of the last one in the run of complete
+/// events that only carry or frame rows; 0 if there is none. An event of an unknown type ends the run.
+std::size_t last_of_rows(std::span<const std::byte> bytes);
 
 /// Returns a number as an event stores it.
 std::string four_bytes(std::uint64_t number);

@@ -26,7 +26,7 @@ struct RelayScan {
   std::optional<RelayGap> gap = {};     // applying from `resume` on would leave out transactions
 };
 
-/// A row of SHOW RELAYLOG EVENTS.
+/// A row of SHOW RELAYLOG EVENTS or SHOW BINLOG EVENTS.
 struct ListedEvent {
   std::uint64_t offset = 0;
   std::string type, info;
@@ -37,6 +37,10 @@ using ListEvents = std::function<Result<std::vector<ListedEvent>>(const LogFile&
 /// `files` must be in order, oldest first. Error: a file is not a relay log, or is encrypted and `list` does not return
 /// all its complete events.
 Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied, const ListEvents& list = {});
+
+/// Returns MariaDB's position before these events, from a position at or after them. Only its sequence numbers are
+/// exact. `reach_end`: no later event had been written. nullopt: the events do not tell.
+std::optional<GtidList> position_before(std::span<const ListedEvent> events, bool reach_end, GtidList later);
 
 /// Returns the relay log's name without its number, from the text of relay-log.info; "mysql-relay-bin" if the text has
 /// no name.

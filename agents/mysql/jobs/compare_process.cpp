@@ -18,6 +18,7 @@
 #include "agents/mysql/protocol/takeover.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/definitions.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/text.hpp"
@@ -546,12 +547,34 @@ class Comparer {
     const auto position =
         begun ? server.query(std::string(here_->dialect()[Phrase::snapshot_position]), deadline) : begun;
     if (!position) return position.error();
-    return first.empty() || before->value() == position->value() ? std::optional(position->value()) : std::nullopt;
+    if (first.empty())
+      return position_at(server,
+                         {position->text(0, "Value"), parse_int<std::uint64_t>(position->text(1, "Value")).value_or(0)},
+                         deadline);
+    return before->value() == position->value() ? std::optional(position->value()) : std::nullopt;
+  }
+
+  /// Looks at the few events after the place. state_at() reads all of the file before it.
+  Result<std::optional<std::string>> position_at(sql::Connection& server, const Coordinates& place, Deadline deadline) {
+    const auto logged = server.query(logged_question(), deadline);
+    if (!logged) return logged.error();
+    const auto later = parse_gtids(logged->value());
+    if (!later || place.position == 0) return Error{Errc::invalid, "the server does not report a snapshot's position"};
+    const std::size_t limit = later->size() > 1 ? 500 : 2;
+    const auto events = listed_events(server, "BINLOG", place, limit, deadline);
+    if (!events) {  // an account that was made by hand may lack BINLOG MONITOR
+      const auto state = server.is_broken() ? events.error() : state_at(server, place, deadline);
+      if (!state) return state.error();
+      return std::optional(to_string(position_of(state->list)));
+    }
+    const auto position = position_before(*events, events->size() < limit, *later);
+    return position ? std::optional(to_string(*position)) : std::nullopt;
   }
 
   /// Takes a snapshot on each server. True: both contain the same transactions.
   Result<bool> meet(Deadline deadline) {
     for (unsigned i = 0; i < attempts; ++i) {
+      is_busy_ = i > 0;
       const auto position = take_snapshot(*there_, deadline);
       if (!position) return position.error();
       if (!*position) continue;
@@ -613,6 +636,7 @@ class Comparer {
 
     if (!ended) return ended.error();
     ended->work = boot_time() - begin;
+    ended->is_busy = std::exchange(is_busy_, false);
     comparison.ended(now(), *ended);
     return {};
   }
@@ -679,6 +703,7 @@ class Comparer {
       next_applied_{};
   ComparisonState kept_;
   bool is_stored_ = true;
+  bool is_busy_ = false;  // see RangeEnded
   std::int64_t kept_at_ = 0;
   std::optional<LocalServer> here_;
   std::optional<sql::Connection> there_;

@@ -30,7 +30,7 @@ namespace {
 // Only root can listen on these ports. Else any user could take the place of a proxy that has ended.
 constexpr std::uint16_t first_port = 700, last_port = 799;
 constexpr int connections_max = 64;
-constexpr Duration primary_timeout = 10s, launch_timeout = 2s, idle_flush_every = 100ms;
+constexpr Duration primary_timeout = 10s, launch_timeout = 2s, idle_flush_every = 100ms, route_lasts = 100ms;
 constexpr std::size_t piece_bytes = 64 << 10, unflushed_max = 1 << 20;
 
 /// The files BASE.000001 and so on. The server appends to the last one, and deletes applied ones from the beginning.
@@ -124,10 +124,14 @@ class Connection {
   /// It also flushes while a large transaction arrives, so that its end is acknowledged without a long silence.
   void pass_acknowledgements() {
     std::vector<char> piece(piece_bytes);
-    for (;;) {
+    ProxyRoute route;
+    for (Time route_expires{};;) {
       const bool has_sent = net::wait_for(receiver_.get(), POLLIN, Deadline::in(idle_flush_every)).has_value();
       if (!has_sent && unflushed_ < unflushed_max) continue;
-      const ProxyRoute route = routes_.at(route_.own_port).value_or(ProxyRoute{});
+      if (!route.flushes || boot_time() >= route_expires) {  // an old route must never save a flush
+        route = routes_.at(route_.own_port).value_or(ProxyRoute{});
+        route_expires = boot_time() + route_lasts;
+      }
       if (boot_time() < route.delay_until) pause_for(route.delay, never);
       // In this order, because the flush covers only what was written before it began.
       const ssize_t size = has_sent ? ::recv(receiver_.get(), piece.data(), piece.size(), 0) : 0;

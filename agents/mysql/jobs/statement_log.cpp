@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/jobs/statement_log.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/inotify.h>
@@ -22,6 +23,8 @@ namespace {
 
 // MariaDB cannot write to a log while it lists events, and each can have the text of a large statement.
 constexpr std::size_t events_per_page = 200;
+constexpr std::size_t log_head_bytes = 4 << 10, scanned_at_once = 256 << 10;
+constexpr std::size_t skip_bytes_min = 4 << 10;  // less is not worth a second query
 
 struct ParsedStatements {
   std::string tables = {};
@@ -97,8 +100,15 @@ sql::Reply StatementLog::list(LocalServer& server, const LogCursor& from, std::s
 // Each page begins with the last event of the one before. That shows a log that was reset and has grown again.
 Result<StatementLog::Page> StatementLog::read(LocalServer& server, const TableSet& unproven, Deadline deadline) {
   if (cursor_.file.empty()) return skip_gap(server, deadline);
-  if (const auto watched = is_relay_ ? watch(server, deadline) : Result<void>(); !watched) return watched.error();
-  const auto events = list(server, cursor_, events_per_page, deadline);
+  if (const auto found = find_folder(server, deadline); !found) return found.error();
+  if (is_relay_) watch();
+  const std::uint64_t after_rows = tracked_.empty() ? skip_rows() : cursor_.position;
+  const bool skips = after_rows > cursor_.position + skip_bytes_min;
+  auto events = list(server, cursor_, skips ? 1 : events_per_page, deadline);
+  if (skips && events && (cursor_.event == 0 || cursor_.event == event_fingerprint(*events, 0))) {
+    cursor_ = {cursor_.file, after_rows};
+    events = list(server, cursor_, events_per_page, deadline);
+  }
   if (!events && !is_gap(events)) return events.error();
   if (!events || (cursor_.event != 0 && cursor_.event != event_fingerprint(*events, 0)))
     return skip_gap(server, deadline);
@@ -190,20 +200,39 @@ Result<StatementEffects> StatementLog::effects_of(LocalServer& server, const std
   return parse_statements(settings_, statements, unproven, indirect, deadline);
 }
 
-/// If the kernel refuses the watch, the log is only read whenever await_growth() has timed out.
-Result<void> StatementLog::watch(LocalServer& server, Deadline deadline) {
-  if (std::array<char, 256> changes; watched_ == cursor_.file) {
-    while (growth_ && ::read(growth_.get(), changes.data(), changes.size()) > 0) continue;
-    return {};
-  }
-  const auto base = server.ask("SELECT @@global.relay_log_basename", deadline);
+Result<void> StatementLog::find_folder(LocalServer& server, Deadline deadline) {
+  if (folder_) return {};
+  const auto base =
+      server.ask(fmt::format("SELECT @@global.{}_basename", is_relay_ ? "relay_log" : "log_bin"), deadline);
   if (!base) return base.error();
-  const std::string path = base->value().substr(0, base->value().rfind('/') + 1) + cursor_.file;
-  watched_ = cursor_.file;
-  growth_ = Fd(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
-  if (const auto rights = Owner(settings_).rights(); rights && growth_)
-    ::inotify_add_watch(growth_.get(), path.c_str(), IN_MODIFY);
+  folder_ = base->value().substr(0, base->value().rfind('/') + 1);
   return {};
+}
+
+/// Returns how far the cursor can move without passing a statement. What cannot be read here is left to the server.
+std::uint64_t StatementLog::skip_rows() {
+  const auto rights = Owner(settings_).rights();
+  const Fd file(rights ? ::open((*folder_ + cursor_.file).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1);
+  std::uint64_t position = cursor_.position;
+  if (!file) return position;
+  buffer_.resize(scanned_at_once);
+  const auto bytes_at = [&](std::uint64_t offset, std::size_t size) {
+    const ssize_t got = ::pread(file.get(), buffer_.data(), size, static_cast<off_t>(offset));
+    return std::span(buffer_).first(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  };
+  const auto plain = read_events({cursor_.file, bytes_at(0, log_head_bytes)}, [](const LogEvent&) { return true; });
+  if (!plain || *plain == 0) return position;
+  while (const std::size_t last = last_of_rows(bytes_at(position, scanned_at_once))) position += last;
+  return position;
+}
+
+/// The kernel reports only the first write, because each report costs the receiver time. If it refuses the watch, the
+/// log is only read whenever await_growth() has timed out.
+void StatementLog::watch() {
+  if (std::exchange(watched_, cursor_.file) != cursor_.file) growth_ = Fd(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
+  for (std::array<char, 256> changes; growth_ && ::read(growth_.get(), changes.data(), changes.size()) > 0;) continue;
+  if (const auto rights = Owner(settings_).rights(); rights && growth_)
+    ::inotify_add_watch(growth_.get(), (*folder_ + cursor_.file).c_str(), IN_MODIFY | IN_ONESHOT);
 }
 
 bool StatementLog::await_growth(Time deadline) const {

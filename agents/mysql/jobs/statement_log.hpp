@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Finds the statements that a replica runs by itself. Its relay log has all of them, and has them first, but a file may
 // be deleted before its end was read. Its binary log lasts, but has only DDL, because it logs other writes as rows. The
-// server lists the events, because they may be encrypted or compressed.
+// server lists the events, because they may be encrypted or compressed. That is slow, so runs of rows are skipped by
+// their headers.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,7 +30,7 @@ class StatementLog {
     StatementEffects effects = {};
     bool is_last = true;
   };
-  /// Reads the next events. A gap in the binary log gives unread_log. After an error, the cursor has not moved.
+  /// Reads the next events. A gap in the binary log gives unread_log. After an error, no statement was passed.
   Result<Page> read(LocalServer& server, const TableSet& unproven, Deadline deadline);
   /// Waits until the relay log grows. Returns false if it has not by the deadline, or if that is unknown.
   bool await_growth(Time deadline) const;
@@ -41,7 +43,9 @@ class StatementLog {
   sql::Reply list(LocalServer& server, const LogCursor& from, std::size_t limit, Deadline deadline) const;
   Result<Page> skip_gap(LocalServer& server, Deadline deadline);
   Result<Page> turn_to_next_file(LocalServer& server, Deadline deadline);
-  Result<void> watch(LocalServer& server, Deadline deadline);
+  Result<void> find_folder(LocalServer& server, Deadline deadline);
+  std::uint64_t skip_rows();
+  void watch();
   Result<StatementEffects> effects_of(LocalServer& server, const std::vector<std::string>& statements,
                                       const TableSet& unproven, Deadline deadline) const;
 
@@ -53,6 +57,8 @@ class StatementLog {
   std::string watched_;     // the file whose changes `growth_` reports
   std::string tracked_;     // how an event names the table; empty after a change
   Fd growth_;
+  std::optional<std::string> folder_;  // of the log, with a final slash
+  std::vector<std::byte> buffer_;
 };
 
 }  // namespace systole::mysql

@@ -14,7 +14,7 @@ constexpr Duration check_again_after = 1s;
 constexpr Duration range_target = 50ms;
 // Reading fewer than rows_usual takes no less time. So a range is smaller only after the server aborted a larger one.
 constexpr unsigned rows_min = 16, rows_usual = 1000, rows_max = 100'000;
-constexpr int rest_per_work = 9;
+constexpr int rest_per_work = 9, rest_per_work_if_busy = 30;
 constexpr Duration pause_max = 5s, obstacle_pause = 10s;
 constexpr unsigned apart_max = 60, changed_max = 5, failed_max = 2;
 // The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
@@ -202,8 +202,8 @@ void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, 
 
 void Comparison::ended(std::int64_t now, const RangeEnded& range) {
   state_.obstacle.clear();
-  const Duration rest = range.took * (only_.empty() ? rest_per_work : 1);
-  pause_ = std::min(rest, pause_max);
+  const Duration rest = range.is_busy ? range.work * rest_per_work_if_busy : range.took * rest_per_work;
+  pause_ = std::min(only_.empty() ? rest : range.took, pause_max);
   state_.work_ms += to_ms(range.work);
   using Match = RangeEnded::Match;
   if (range.match != Match::apart) apart_ = 0;
@@ -221,7 +221,7 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
     case Match::different:
       return suspect(fmt::format("table {} differs", state_.table->words()));
     case Match::apart:
-      pause_ = check_again_after;
+      pause_ = std::max(pause_, check_again_after);
       state_.rows = std::min(state_.rows, rows_usual);  // a short query is more likely to run between two writes
       if (++apart_ >= apart_max) leave_out(now, "it is written to too often");
       return;

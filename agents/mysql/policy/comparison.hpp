@@ -157,6 +157,7 @@ struct RangeEnded {
   Duration work = {};                  // duration of all queries for this range, on both servers
   bool whole = false;                  // the table was read at once, because it has no usable key
   std::string why = {};                // it has failed
+  bool is_busy = false;                // commits came between the two snapshots, so that these took several attempts
 };
 
 /// Returns what an error of the server means for the table that was being read.

@@ -185,10 +185,7 @@ constexpr std::array dialects{
     Line{Phrase::is_sealed, y, any, "@@global.super_read_only"},
     Line{Phrase::before_snapshot, a, any, ""},
     Line{Phrase::before_snapshot, y, any, "SELECT @@global.gtid_executed"},
-    Line{Phrase::snapshot_position, a, any,
-         "SELECT BINLOG_GTID_POS((SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = "
-         "'BINLOG_SNAPSHOT_FILE'), (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = "
-         "'BINLOG_SNAPSHOT_POSITION'))"},
+    Line{Phrase::snapshot_position, a, any, "SHOW SESSION STATUS LIKE 'binlog_snapshot_%'"},
     // A transaction is visible before its GTID moves from the first set to the second.
     Line{Phrase::snapshot_position, y, any, "SELECT CONCAT(@@global.gtid_owned, @@global.gtid_executed)"},
     Line{Phrase::mark_epoch, a, any, ""},

@@ -108,7 +108,7 @@ enum class Phrase {
   lasting_password,   // exempts an account from the policies for people's passwords
   // Further statements; "": the server needs none.
   before_snapshot,    // selects the position of a snapshot that begins now, if snapshot_position confirms it
-  snapshot_position,  // selects that of the session's snapshot
+  snapshot_position,  // selects that of the session's snapshot; without before_snapshot, as a file and an offset
   mark_epoch,         // gives the next transaction a GTID that only the epoch {} has
   reload_tls,         // is not logged
   show_log,           // waits for blocked commits

@@ -110,6 +110,20 @@ Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress&
                                             peer.host, place.position, place.file)};
 }
 
+Result<std::vector<ListedEvent>> listed_events(sql::Connection& server, std::string_view log, const Coordinates& from,
+                                               std::size_t count, Deadline deadline) {
+  const auto rows = server.query(
+      fmt::format("SHOW {} EVENTS IN {} FROM {} LIMIT {}", log, server.quoted(from.file), from.position, count),
+      deadline);
+  if (!rows) return Error{rows.error().code == Errc::not_found ? Errc::io : rows.error().code, rows.error().what};
+  std::vector<ListedEvent> events;
+  for (std::size_t row = 0; row < rows->rows.size(); ++row)
+    events.push_back({.offset = parse_int<std::uint64_t>(rows->text(row, "Pos")).value_or(0),
+                      .type = rows->text(row, "Event_type"),
+                      .info = rows->text(row, "Info")});
+  return events;
+}
+
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
   if (!index) return index.error();

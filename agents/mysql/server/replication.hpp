@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "agents/mysql/binlog/relay_log.hpp"
 #include "agents/mysql/protocol/follow.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/server/archive_folder.hpp"
@@ -48,6 +49,9 @@ Result<MappedLogs> map_logs(const std::string& index_path, const Settings& setti
 /// Errc::not_found: the server has none.
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
+/// Has the server list up to `count` events of one file. `log` is BINLOG or RELAYLOG.
+Result<std::vector<ListedEvent>> listed_events(sql::Connection& server, std::string_view log, const Coordinates& from,
+                                               std::size_t count, Deadline deadline);
 
 /// Returns the name of a table that the server wants rebuilt or repaired, with the reason; "" if there is none. `types`
 /// is an SQL list of values of TABLE_TYPE.

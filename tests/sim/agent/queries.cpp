@@ -137,7 +137,6 @@ std::optional<std::string> Session::evaluate(Text expression) {
   if (expression == "VERSION()") return version();
   if (expression.starts_with("PASSWORD(")) return between(expression, "'", "'");
   if (mentions(expression, "expire_logs_days")) return "864000";
-  if (mentions(expression, "BINLOG_SNAPSHOT_FILE")) return position_at(snapshot_);
   if (mentions(expression, "PLUGIN_TYPE_VERSION"))
     return number(server_.version.major * 10000 + server_.version.minor * 100 + server_.version.patch);
   return std::nullopt;
@@ -310,6 +309,11 @@ std::optional<sql::Reply> Session::read_data(Text query) {
   if (query.starts_with("SELECT BINLOG_GTID_POS('")) {
     const std::size_t index = parse_int<std::size_t>(between(query, ", ", ")").value()).value();
     return index > server_.log_begin && index <= log.size() ? one_value(position_at(index)) : sql::Table{};
+  }
+  if (query.starts_with("SHOW SESSION STATUS LIKE 'binlog_snapshot")) {
+    sql::Table place = one_row({{"Value", "mysql-bin.000001"}});
+    add_row(place, {{"", number(snapshot_)}});
+    return place;
   }
   if (query.starts_with("SHOW BINLOG EVENTS")) {
     sql::Table events;

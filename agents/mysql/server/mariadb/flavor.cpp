@@ -38,18 +38,8 @@ class SqlDrainSteps final : public DrainSteps {
   Result<RelayScan> scan(const Variables& variables, const GtidList& applied) override {
     const auto logs = map_relay_logs(variables, settings_);
     if (!logs) return logs.error();
-    const auto list = [&](const LogFile& file, std::uint64_t from,
-                          std::size_t count) -> Result<std::vector<ListedEvent>> {
-      const std::string name = server_.quoted(std::filesystem::path(file.path).filename().string());
-      const auto rows =
-          server_.ask(fmt::format("SHOW RELAYLOG EVENTS IN {} FROM {} LIMIT {}", name, from, count), deadline_);
-      if (!rows) return Error{rows.error().code == Errc::not_found ? Errc::io : rows.error().code, rows.error().what};
-      std::vector<ListedEvent> events;
-      for (std::size_t row = 0; row < rows->rows.size(); ++row)
-        events.push_back({.offset = parse_int<std::uint64_t>(rows->text(row, "Pos")).value_or(0),
-                          .type = rows->text(row, "Event_type"),
-                          .info = rows->text(row, "Info")});
-      return events;
+    const auto list = [&](const LogFile& file, std::uint64_t from, std::size_t count) {
+      return listed_events(server_.connection(), "RELAYLOG", {last_part(file.path), from}, count, deadline_);
     };
     return scan_relay_log(logs->files, applied, list);
   }

@@ -177,6 +177,15 @@ TEST(Comparison, keeps_both_servers_busy_for_a_tenth_of_the_time) {
   EXPECT_EQ(range_of(comparison, 1000).rows, usual / 4);
 }
 
+TEST(Comparison, rests_longer_on_a_busy_server_also_without_result) {
+  for (const Match match : {Match::equal, Match::apart}) {
+    Comparison comparison({});
+    range_of(comparison, 1000);
+    comparison.ended(1000, {.match = match, .upto = {"7"}, .work = 100ms, .is_busy = true});
+    EXPECT_EQ(comparison.pause(), 3s);
+  }
+}
+
 TEST(Comparison, leaves_out_what_cannot_be_read_and_says_so) {
   Comparison comparison({});
   range_of(comparison, 1000);

@@ -37,5 +37,28 @@ TEST_F(SplitTransaction, is_followed_by_a_file_of_the_replica) {
   EXPECT_EQ(types, (std::vector<int>{event_format, event_rotate}));
 }
 
+struct RunOfRows : SplitTransaction {
+  static std::string query(const std::string& text) { return event(event_query, std::string(14, '\0') + text); }
+  static std::size_t last_in(const std::string& text) { return last_of_rows(file_of(text).bytes); }
+
+  const std::string open = begin + query("BEGIN") + event(event_table_map, "t") + rows;
+};
+
+TEST_F(RunOfRows, ends_before_every_other_event) {
+  EXPECT_EQ(last_in(open + commit + open + commit), (open + commit + open).size());
+  for (const std::string& other : {query("DO f()"), query("BEGIN NOT ATOMIC DELETE FROM t; END"),
+                                   event(event_query, ""), event(event_query_compressed, "BEGIN"),
+                                   event(event_rotate, "x"), event(event_payload, "x"), event(LogEventType{99}, "")}) {
+    EXPECT_EQ(last_in(open + commit + other + open), open.size());
+    EXPECT_EQ(last_in(other + open), 0U);
+  }
+}
+
+TEST_F(RunOfRows, excludes_an_incomplete_event) {
+  for (std::size_t size = 0; size < rows.size(); ++size)
+    EXPECT_EQ(last_in(open + commit + rows.substr(0, size)), open.size());
+  EXPECT_EQ(last_in(open + commit + std::string(100, '\0')), open.size());
+}
+
 }  // namespace
 }  // namespace systole::mysql
