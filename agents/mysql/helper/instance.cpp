@@ -86,14 +86,15 @@ LocalInstance::LocalInstance(agents::Call& own_call, const Settings& own_setting
 
 const Instance& LocalInstance::ports() {
   if (ports_) return *ports_;
-  const SyncRules rules{.self = cluster.self(),
-                        .durability = settings.durability,
-                        .ack_timeout = settings.ack_timeout,
-                        .apply_lag_max = settings.apply_lag_max,
-                        .lost_after = lost_after(call),
-                        .failover_time_max = settings.failover_time_max,
-                        .instances = static_cast<unsigned>(call.meta().clone_max()),
-                        .flushes = settings.sync_relay_log};
+  SyncRules rules{.self = cluster.self(),
+                  .durability = settings.durability,
+                  .ack_timeout = settings.ack_timeout,
+                  .apply_lag_max = settings.apply_lag_max,
+                  .lost_after = lost_after(call),
+                  .failover_time_max = settings.failover_time_max,
+                  .instances = static_cast<unsigned>(call.meta().clone_max()),
+                  .flushes = settings.sync_relay_log};
+  if (!settings.rejoin || settings.reseed != CopyPolicy::automatic) rules.lazy_from.reset();  // a crash needs a copy
   return ports_.emplace(
       Instance{server, manager, state_, manifest_, *this, rules, settings.sql_timeout, settings.rejoin});
 }

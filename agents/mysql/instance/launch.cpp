@@ -16,6 +16,7 @@
 #include "agents/mysql/jobs/proxy.hpp"
 #include "agents/mysql/policy/init_script.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -256,6 +257,7 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     if (!outdated) return {.code = OcfCode::not_installed, .reason = outdated.error().what};
     old_tables_ = *outdated;
   }
+  if (const auto checked = LazyFlushing(settings_).note_crash(); !checked) return failure(checked.error().what);
   if (record.exists()) {
     const auto lost = mark_lost_definitions(settings_, record.primary != cluster_.self());
     if (!lost) return failure(lost.error().what);
@@ -379,10 +381,12 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
   for (auto process = find_server(settings_, program_); !is_absent(process);
        process = find_server(settings_, program_)) {
     if (!process) return process.error();
+    const auto id = identify(process->pid());
     if (const auto ended = end_process(call_, settings_, *process, kills ? SIGKILL : SIGTERM, Deadline(deadline));
         !ended)
       return ended;
     call_.log().info("the server, pid {}, has exited", process->pid());
+    if (const auto noted = LazyFlushing(settings_).note_exit(id); !noted) call_.log().info("{}", noted.error().what);
   }
   // The server is off, even if the cluster manager does not answer what follows.
   if (call_.action() == "stop")

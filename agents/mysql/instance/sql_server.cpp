@@ -8,6 +8,7 @@
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
 #include "agents/mysql/server/events.hpp"
+#include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/rejoin.hpp"
 
@@ -157,6 +158,18 @@ Result<void> SqlServer::flush_relay_log(const Lock&, bool on, Time deadline) {
       return server.run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), end);
     return ProxyRoutes(settings_.state_folder).change((*status)->proxy_port, [&](auto& route) { route.flushes = on; });
   });
+}
+
+Result<void> SqlServer::flush_lazily(const Lock&, bool on, Time deadline) {
+  const LazyFlushing flushing(settings_);
+  if (!on && !flushing.may_be_on()) return {};
+  const auto done = with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    return on ? flushing.begin(server, end) : flushing.end(server, end);
+  });
+  if (done)
+    call_.log().notice("{}", on ? "this replica is far behind, and flushes lazily until it has caught up"
+                                : "this server flushes each commit again");
+  return done;
 }
 
 Result<void> SqlServer::end_replication(const Lock&, Time deadline) {

@@ -93,6 +93,7 @@ class SqlServer : public Server {
   Result<Abandoned> abandon_received(const Lock& lock, Time deadline) override;
   Result<void> acknowledge(const Lock& lock, bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(const Lock& lock, Time deadline) override;
+  Result<void> flush_lazily(const Lock& lock, bool on, Time deadline) override;
   Result<void> flush_relay_log(const Lock& lock, bool on, Time deadline) override;
   Result<void> end_replication(const Lock& lock, Time deadline) override;
 

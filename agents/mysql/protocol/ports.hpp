@@ -142,6 +142,8 @@ class Server {
   virtual Result<void> acknowledge(const Lock& lock, bool on, Time deadline) = 0;
   virtual Result<void> revoke_acknowledgement_on_reconnect(const Lock& lock, Time deadline) = 0;
   virtual Result<void> flush_relay_log(const Lock& lock, bool on, Time deadline) = 0;
+  /// See FlushLazily. Turning it off costs nothing if it is not on.
+  virtual Result<void> flush_lazily(const Lock& lock, bool on, Time deadline) = 0;
   /// Deletes the settings of replication and the relay log.
   virtual Result<void> end_replication(const Lock& lock, Time deadline) = 0;
 

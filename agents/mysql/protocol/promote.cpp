@@ -351,6 +351,7 @@ class Promotion {
     Server& server = instance_.server;
     const bool commits_wait = !record.in_sync.empty();
     if (const auto ended = server.end_replication(lock, deadline_); !ended) return ended;
+    if (const auto flushed = server.flush_lazily(lock, false, deadline_); !flushed) return flushed;
     if (const auto renewed = server.renew_server_id(lock, deadline_); !renewed) return renewed;
     // Before commits wait: no client was told of these tables, and no helper runs that could end a wait.
     if (const auto dropped = server.drop_lost_tables(lock, deadline_); !dropped) return dropped;

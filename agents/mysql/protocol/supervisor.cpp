@@ -233,6 +233,11 @@ Supervisor::Answer Supervisor::act(const Flush& flush) {
                    [&](const Lock& lock) { return instance_.server.flush_relay_log(lock, flush.on, soon()); });
 }
 
+Supervisor::Answer Supervisor::act(const FlushLazily& flush) {
+  return with_lock("the flushing of commits",
+                   [&](const Lock& lock) { return instance_.server.flush_lazily(lock, flush.on, soon()); });
+}
+
 Supervisor::Answer Supervisor::act(const HoldWrites& hold) {
   return done(instance_.server.hold_writes(hold.on, quickly()), "the lock");
 }

@@ -53,6 +53,7 @@ class Supervisor {
   Answer act(const EndStreams&);
   Answer act(const StopFollowing&);
   Answer act(const Flush& flush);
+  Answer act(const FlushLazily& flush);
   Answer act(const HoldWrites& hold);
   Answer act(const RepairHistory& repair);
   Answer act(const AskStopped& ask);

@@ -47,6 +47,8 @@ struct SeenServer {
   Duration longest_statement = {};   // of those that are running
   bool receiver_is_stopped = false;  // it neither receives nor tries to connect
   bool is_below_mark = false;        // see high_water.hpp
+  std::uint64_t unapplied = 0;       // as a replica: the number of transactions that wait for the applier
+  bool flushes_lazily = false;       // see FlushLazily
   // These are only passed on in the report.
   std::string uncovered = {};
   CheckReport checks = {};
@@ -157,6 +159,11 @@ struct StopFollowing {};
 struct Flush {
   bool on;
 };
+/// Lets a replica commit without flushing, or flushes all that it has committed so. In between, a crash makes its
+/// database incomplete, so it must not acknowledge, be in sync, or be writable (ADR 86).
+struct FlushLazily {
+  bool on;
+};
 /// Has the cluster manager probe the stopped instance on that node. If commits wait for it, the probe takes it
 /// out of sync.
 struct AskStopped {
@@ -176,7 +183,7 @@ struct Say {
 };
 using SyncEffect = std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge,
                                 EndStreams, StopFollowing, Flush, AskStopped, RevokeAckOnReconnect, KillServer, Publish,
-                                Say, HoldWrites, RepairHistory>;
+                                Say, HoldWrites, RepairHistory, FlushLazily>;
 
 struct SyncRules {
   std::string self;
@@ -194,7 +201,8 @@ struct SyncRules {
   Duration back_off_first = 1s, back_off_last = 5min;  // between attempts to bring a replica in sync
   Duration back_off_unasked = 8s;  // longest pause after attempts that failed because the replica could not be asked
   unsigned instances = 0;          // how many the cluster wants (clone-max)
-  std::optional<bool> flushes = false;  // see flushes_relay_log()
+  std::optional<bool> flushes = false;              // see flushes_relay_log()
+  std::optional<std::uint64_t> lazy_from = 10'000;  // unapplied transactions that justify FlushLazily; nullopt: never
 };
 
 /// The state of this node in the protocol. From solo on, these are states of a primary.

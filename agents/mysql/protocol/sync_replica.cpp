@@ -54,6 +54,10 @@ void ReplicaSync::decide(Time now, SyncEffects& out) {
   const bool may_be_replaced = !view_.cluster.shared || (view_.has_several_replicas() && !view_.is_in_sync_replica());
   if (view_.server.answers && view_.server.will_acknowledge && (view_.server.acknowledges || may_be_replaced))
     out.push_back(RevokeAckOnReconnect{});
+  if (view_.server.answers && view_.server.flushes_lazily != may_flush_lazily()) {
+    out.push_back(FlushLazily{!view_.server.flushes_lazily});
+    view_.server.flushes_lazily = true;  // until a sample shows otherwise
+  }
   if (!now_true.exists() || now_true.primary == view_.rules.self || !view_.cluster.shared || !view_.read_at) return;
   const bool in_sync = is_in_sync(now_true, view_.rules.self, view_.rules.identity);
   const Report* const primary = view_.report_of(now_true.primary);
@@ -90,12 +94,25 @@ void ReplicaSync::flush(bool may_acknowledge, SyncEffects& out) {
   has_flushed_ = on && view_.server.flushes;
 }
 
+/// A primary invites a replica for as long as it may still record it as in sync.
+bool ReplicaSync::may_flush_lazily() const {
+  const SeenServer& server = view_.server;
+  const Record& record = view_.record();
+  const Report* const primary = view_.report_of(record.primary);
+  if (!view_.rules.lazy_from || server.unapplied < *view_.rules.lazy_from / (server.flushes_lazily ? 10 : 1))
+    return false;
+  if (!server.streams) return false;
+  if (server.acknowledges || server.will_acknowledge || record.in_sync == view_.rules.self) return false;
+  return view_.cluster.shared && primary != nullptr && primary->kind == Report::Kind::primary &&
+         primary->epoch == record.epoch && primary->sequence == record.sequence && primary->invites != view_.rules.self;
+}
+
 /// A replica starts to acknowledge only if a sample shows that it flushes, and if the cluster was asked after the
 /// replica last stopped acknowledging.
 void ReplicaSync::acknowledge(Time now, bool wanted, SyncEffects& out) {
   if (!view_.server.alive || !view_.server.answers || view_.server.acknowledges == wanted) return;
   if (!wanted) return out.push_back(Acknowledge{.on = false});
-  if (must_flush() && !view_.server.flushes) return;
+  if (view_.server.flushes_lazily || (must_flush() && !view_.server.flushes)) return;
   // With two instances, no other replica can have been invited meanwhile, so a slow machine gets more time.
   const Time until = view_.asked_at + (view_.has_several_replicas() ? 1 : 10) * view_.rules.ack_permit_ttl;
   if (!view_.reading && view_.asked_at > silent_since_ && now <= until)

@@ -252,6 +252,7 @@ class ReplicaSync {
  private:
   bool must_flush() const;
   void flush(bool may_acknowledge, SyncEffects& out);
+  bool may_flush_lazily() const;
   void acknowledge(Time now, bool wanted, SyncEffects& out);
   void stay_in_sync(Time now, const Report* primary, SyncEffects& out);
   void check_whether_heard(bool waits_in_vain, SyncEffects& out);

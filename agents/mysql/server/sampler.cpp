@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 #include "agents/mysql/binlog/log_events.hpp"
+#include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
@@ -275,6 +276,9 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   seen.blocked = number("blocked").value_or(0) >= static_cast<std::uint64_t>(to_ms(long_block));
   has_clients_ = number("remote").value_or(0) > 0;
   changes_ = changes_in(text, server.dialect().product());
+  seen.flushes_lazily = !seen.writable && LazyFlushing(settings_).is_on();
+  if (seen.flushes_lazily)
+    std::erase_if(changes_, [](const Change& each) { return LazyFlushing::changes(each.variable); });
   check_seal(text, seen);
   if (!seen.writable)
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
@@ -286,7 +290,8 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
 void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& seen) {
   const History received = status.all_received(), applied = merged(seen.logged, History(status.replicated));
   lag_ = std::max(seen.behind, lag_meter_.step(now, received, applied));
-  seen.apply_time = estimate_.step(now, {status.applied_to, status.unapplied_bytes(), missing(applied, received)});
+  seen.unapplied = missing(applied, received);
+  seen.apply_time = estimate_.step(now, {status.applied_to, status.unapplied_bytes(), seen.unapplied});
   seen.applies = status.sql_running && !contains(applied, received);
   const Coordinates& end = status.received_to;
   if (std::exchange(whole_, received) != received || end.file != whole_to_.file) whole_to_ = end;

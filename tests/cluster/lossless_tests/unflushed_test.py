@@ -27,6 +27,11 @@ LOCK = "(echo 'LOCK TABLES demo.ledger READ;'; exec sleep 600) | mariadb --no-de
 LARGE_FILES = "find /var/lib/mysql -name '*relay*.0*' -size +200k | wc -l"
 FLUSH_MIDWAY = (f"(until [ $({LARGE_FILES}) -gt $0 ]; do :; done; echo 'FLUSH LOCAL RELAY LOGS;') | "
                 "mariadb --no-defaults -S /run/mysqld/mysqld.sock")
+LAZY, STRICT, BACKLOG = [["1000", "2"]], [["1", "1"]], 14_000
+SLOW_ON_REPLICA = "INSERT INTO demo.slow (n) VALUES (SLEEP(@@global.read_only AND @@global.max_error_count <> 77));"
+HURRY = "SET GLOBAL max_error_count = 77"
+WRITE_BACKLOG = (f"(echo 'SET binlog_format = STATEMENT;'; yes '{SLOW_ON_REPLICA}' | head -n {BACKLOG}) | "
+                 "mariadb --no-defaults -S /run/mysqld/mysqld.sock")
 DIAGNOSIS = """systole mysql status; ls -l /var/lib/mysql/*relay*; mariadb --no-defaults -S /run/mysqld/mysqld.sock \\
     -Ee 'SHOW PROCESSLIST; SHOW REPLICA STATUS; XA RECOVER; SELECT * FROM information_schema.INNODB_TRX'"""
 
@@ -89,9 +94,7 @@ class OnMariadb(unittest.TestCase):
         self.write(200)
         return self.cut_power()
 
-    def cut_power(self):
-        """Returns how many acknowledged writes the replica lacks when it has taken over."""
-        logs = "\n".join(self.pair.log_of(node)[-3000:] for node in (self.primary, self.replica))  # they are lost, too
+    def drop_unflushed(self):
         disk = os.open(f"/proc/{self.pair.rig.pid(self.replica)}/root/var", os.O_RDONLY)
         # A flush that overlaps ext4's shutdown can report success without being stored, so no process may see it end.
         # Cutting the cable first would take so long that even a flush after the acknowledgement would complete.
@@ -101,6 +104,11 @@ class OnMariadb(unittest.TestCase):
         self.pair.rig.cut(self.replica)
         freezer.write_text("0")
         os.close(disk)
+
+    def cut_power(self):
+        """Returns how many acknowledged writes the replica lacks when it has taken over."""
+        logs = "\n".join(self.pair.log_of(node)[-3000:] for node in (self.primary, self.replica))  # they are lost, too
+        self.drop_unflushed()
         for node in (self.primary, self.replica):
             self.pair.rig.poweroff(node)
         if "writers" in self.pair.children:
@@ -177,6 +185,54 @@ class OnMariadb(unittest.TestCase):
         self.write(200)
         self.await_sync()
         self.assertEqual(self.lost_by_power_failure(), 0)
+
+    def fall_behind(self):
+        """Leaves a replica that flushes lazily, and applies slowly until catch_up()."""
+        self.build(apply_lag_max="2s", ack_timeout="1s")
+        self.await_sync()
+        self.pair.rig.poweroff(self.replica)
+        self.assertIsNotNone(self.pair.sql(self.primary, "CREATE TABLE demo.slow (id SERIAL, n INT)", PATIENCE))
+        self.assertEqual(self.pair.background("backlog", self.primary, "sh", "-c", WRITE_BACKLOG).wait(PATIENCE), 0)
+        self.pair.rig.poweron(self.replica)
+        self.wait(lambda: self.flushing() == LAZY, "lazy flushing")
+
+    def flushing(self):
+        return self.pair.sql(self.replica, "SELECT @@sync_binlog, @@innodb_flush_log_at_trx_commit")
+
+    def identity(self):
+        manifest = self.pair.at(self.replica, "cat", "/var/lib/mysql/systole_manifest").stdout
+        return json.loads(manifest)["marks"]["identity"]
+
+    def catch_up(self):
+        self.wait(lambda: self.pair.sql(self.replica, HURRY) is not None and self.pair.redundant(), "a replica in sync")
+        self.assertEqual(self.flushing(), STRICT)
+        self.assertEqual(self.pair.sql(self.replica, "SELECT COUNT(*) FROM demo.slow"), [[str(BACKLOG)]])
+
+    def test_lazy_flushing_survives_a_stop_and_ends_before_sync(self):
+        self.fall_behind()
+        identity = self.identity()
+        self.pair.at(self.primary, "crm_standby", "--node", self.replica, "--update", "on")
+        self.wait(lambda: not self.pair.server(self.replica), "the stop")
+        self.pair.at(self.primary, "crm_standby", "--node", self.replica, "--update", "off")
+        self.wait(lambda: self.flushing() == LAZY, "lazy flushing")
+        self.catch_up()
+        self.await_sync()
+        self.pair.start_writers()
+        self.assertEqual(self.lost_by_power_failure(files=0), 0)
+        self.assertEqual(self.pair.sql(self.replica, "SELECT COUNT(*) FROM demo.slow"), [[str(BACKLOG)]])
+        self.assertEqual(self.identity(), identity)
+
+    def test_power_loss_during_lazy_flushing_leads_to_a_copy(self):
+        self.fall_behind()
+        identity = self.identity()
+        count = "SELECT COUNT(*) FROM demo.slow"
+        before = self.wait(lambda: self.pair.sql(self.replica, count), "the table")
+        self.wait(lambda: (self.pair.sql(self.replica, count) or before) != before, "commits without a flush")
+        self.drop_unflushed()
+        self.pair.rig.poweroff(self.replica)
+        self.pair.rig.poweron(self.replica)
+        self.catch_up()
+        self.assertNotEqual(self.identity(), identity)
 
     def test_writes_are_lost_without_the_flush(self):
         self.begin(sync_relay_log="off")

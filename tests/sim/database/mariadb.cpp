@@ -85,6 +85,7 @@ void World::become_writable(int n) {
   Server& server = node(n).server;
   const Record& record = node(n).own;
   server.read_only = server.is_opened = server.is_locked = false;
+  if (server.flushes_lazily) fail("a primary does not flush", false);
   server.has_lost_rows = false;  // its tables are now the true ones
   server.epoch = record.epoch;
   report_.promotions += 1;
@@ -259,6 +260,7 @@ void World::connect(int n) {
   for (auto& [id, conn] : conns_)
     if (conn.replica == n && conn.source == source) conn.source_open = false;
   receiver.acks = server.slave_enabled;
+  if (receiver.acks && server.flushes_lazily) fail("a replica acknowledges although it flushes lazily", false);
   receiver.heard = now_;
   receiver.conn = ++last_conn_;
   conns_[last_conn_] = Conn{.replica = n,

@@ -47,8 +47,9 @@ enum class Scenario {
   late_fencing,
   restored_snapshot,
   better_replica,
+  far_behind,
 };
-inline constexpr std::array<std::string_view, 27> scenario_names{"none",
+inline constexpr std::array<std::string_view, 28> scenario_names{"none",
                                                                  "release-not-stored",
                                                                  "outsider-acknowledges",
                                                                  "primary-resumes",
@@ -74,7 +75,8 @@ inline constexpr std::array<std::string_view, 27> scenario_names{"none",
                                                                  "late-acknowledger",
                                                                  "late-fencing",
                                                                  "restored-snapshot",
-                                                                 "better-replica"};
+                                                                 "better-replica",
+                                                                 "far-behind"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -76,6 +76,8 @@ void World::play_scenario() {
       return play_primary_on_standby(n);
     case Scenario::return_after_move:
       return play_return_after_move(n);
+    case Scenario::far_behind:
+      return play_far_behind(n, replica);
     case Scenario::forced_release:
       return play_forced_release(n, replica);
     case Scenario::mistaken_force:
@@ -513,6 +515,24 @@ void World::play_late_connection(int replica) {
   run_for(1s);
   if (is_running(replica, "start") && server.slave_enabled) fail("a permission to acknowledge does not expire", false);
   run_for(10s);
+}
+
+/// A replica returns with a long backlog. It catches up, loses power meanwhile, or is promoted by force.
+void World::play_far_behind(int n, int replica) {
+  Server& server = node(replica).server;
+  cluster_.power_off(replica, 15s);
+  server.apply_time = 500ms;
+  const bool is_lazy = run_until(45s, [&] { return server.flushes_lazily; });
+  run_for(ms(0, 2000));
+  if (is_lazy && dice_.chance(1, 3)) {
+    cluster_.power_off(replica, 500ms);
+  } else if (is_lazy && databases_ == 2 && dice_.chance(1, 2)) {
+    cluster_.power_off(n, 20s);
+    run_for(5s);
+    force(replica);
+  }
+  server.apply_time = ms(1, 5);
+  run_for(20s);
 }
 
 /// Without a safeguard, commits wait for a lost replica until an administrator confirms that it is off.

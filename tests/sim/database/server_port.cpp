@@ -49,7 +49,12 @@ bool PortProcess::is_working(Time deadline) {
 }
 
 mysql::Reply PortProcess::prepare(const Lock&, const Record&, Time deadline) {
-  const auto done = perform(Port::host, "prepare", deadline, [&] { world_.adopt_copy(n_); });
+  const auto done = perform(Port::host, "prepare", deadline, [&] {
+    world_.adopt_copy(n_);
+    if (!std::exchange(database().flushes_lazily, false) || !database().has_crashed) return;
+    world_.count("crash while flushing lazily");
+    database().why_incomplete = "it has crashed while flushing lazily";
+  });
   return done ? Reply{} : mysql::failure(done.error().what);
 }
 
@@ -137,6 +142,8 @@ mysql::SeenServer PortProcess::sample(Time deadline) {
           .received = std::move(received),
           .delays = server.delays,
           .receiver_is_stopped = !server.receiver.running,
+          .unapplied = server.relay.size(),
+          .flushes_lazily = server.flushes_lazily,
           .locked = server.is_locked};
 }
 
@@ -237,6 +244,12 @@ Result<void> PortProcess::end_replication(const Lock&, Time deadline) {
 
 Result<void> PortProcess::flush_relay_log(const Lock&, bool on, Time deadline) {
   return perform(Port::server, "flush_relay_log", deadline, [&] { database().set_flushing(on); });
+}
+
+Result<void> PortProcess::flush_lazily(const Lock&, bool on, Time deadline) {
+  if (!on && !database().flushes_lazily) return {};
+  if (on) world_.count("a replica flushes lazily");
+  return perform(Port::server, "flush_lazily", deadline, [&] { database().flushes_lazily = on; });
 }
 
 Result<void> PortProcess::drop_lost_tables(const Lock&, Time deadline) {

@@ -300,6 +300,10 @@ void World::check_waits() {
 /// Checks that a replica which the status shows as able to take over has the last acknowledged write, can apply it, and
 /// has a promotion score. What the nodes publish may be some seconds old, or older while their calls hang.
 void World::check_redundancy() {
+  for (int n = 0; n < databases_ && !lost_something_; ++n)
+    if (const int other = index_of(node(n).own.in_sync); node(n).server.alive && node(n).is_promoted && other >= 0)
+      if (node(other).server.flushes_lazily && !is_newer(node(other).own, node(n).own))
+        fail("the replica in sync flushes lazily", false);
   std::string untrue;
   Time harm_ends{};
   for (int n = 0; n < databases_ && !lost_something_; ++n) {

@@ -59,6 +59,7 @@ struct Server {
   std::uint32_t rewound_id = 0;  // the server_id at the last RESET MASTER, which uses its GTIDs again
   bool is_unused = false;        // a copy whose first start is not complete
   bool has_crashed = false;
+  bool flushes_lazily = false;
   bool is_damaged = false;     // no server starts with it
   bool has_lost_rows = false;  // of MyISAM tables, by a crash; its log does not show that
   std::size_t committed = 0;   // transactions after these are prepared: their commits wait for an acknowledgement
@@ -319,6 +320,7 @@ class World {
   void play_copy_without_primary(int n);
   void play_primary_on_standby(int n);
   void play_return_after_move(int n);
+  void play_far_behind(int n, int replica);
   void play_forced_release(int n, int replica);
   void play_mistaken_force(int n, int replica);
   void play_damaged_replica(int n, int replica);

@@ -346,6 +346,31 @@ TEST_F(Story, a_replica_flushes_before_and_while_it_acknowledges) {
   EXPECT_FALSE(find<Flush>(out)->on);
 }
 
+TEST_F(Story, a_replica_flushes_lazily_only_while_it_is_uninvited) {
+  begin("e=1 q=0 p=n2 s=-");
+  make_replica();
+  server_.acknowledges = server_.will_acknowledge = false;
+  server_.unapplied = 9'999;
+  cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 1, .sequence = 0};
+  const auto change = [&] {
+    for (int i = 0; i < 20; ++i) look();
+    const Effects out = look();
+    EXPECT_FALSE(server_.flushes_lazily && find<Acknowledge>(out) != nullptr);
+    return find<FlushLazily>(out) == nullptr ? std::nullopt : std::optional(find<FlushLazily>(out)->on);
+  };
+  EXPECT_EQ(change(), std::nullopt);
+  server_.unapplied = 10'000;
+  EXPECT_EQ(change(), true);
+  server_.flushes_lazily = true;
+  server_.unapplied = 1'000;
+  EXPECT_EQ(change(), std::nullopt);
+  cluster_.reports["n2"].invites = "n1";
+  EXPECT_EQ(change(), false);
+  cluster_.reports["n2"].invites = "";
+  server_.streams = false;
+  EXPECT_EQ(change(), false);
+}
+
 TEST_F(Story, repeatedly_late_barriers_suspend_the_invitation) {
   begin("e=1 q=0 p=n1 s=-");
   make_primary();

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A replica that is far behind commits without flushing (ADR 86). After a power loss, its tables and its binary log
+// could end at different transactions. So the manifest names the server's process meanwhile, and the database is
+// incomplete unless that same process is seen to flush everything.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/server.hpp"
+#include "common/os/child.hpp"
+
+namespace systole::mysql {
+
+class LazyFlushing {
+ public:
+  /// `settings` must outlive this object.
+  explicit LazyFlushing(const Settings& settings) : settings_(settings), mark_(settings, "unflushed") {}
+
+  /// These differ if the manifest cannot be read.
+  bool is_on() const { return mark_.is_set(); }
+  bool may_be_on() const { return mark_.may_be_set(); }
+  /// Returns whether begin() changes this system variable.
+  static bool changes(std::string_view variable);
+
+  /// Both can be interrupted and repeated.
+  Result<void> begin(LocalServer& server, Deadline deadline) const;
+  Result<void> end(LocalServer& server, Deadline deadline) const;
+
+  /// Call this after a stop has ended the process. A clean shutdown flushes everything.
+  Result<void> note_exit(const std::optional<ProcessId>& process) const;
+  /// Call this before each launch.
+  Result<void> note_crash() const { return conclude(std::nullopt); }
+
+ private:
+  Result<ProcessId> server_process() const;
+  /// Removes the mark. If it names another process than the one that has flushed, the database becomes incomplete.
+  Result<void> conclude(const std::optional<ProcessId>& flushed) const;
+
+  const Settings& settings_;
+  DatadirMark mark_;
+};
+
+}  // namespace systole::mysql
