@@ -149,18 +149,12 @@ Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList&
   return std::move(scanner).finish();
 }
 
-std::optional<GtidList> position_before(std::span<const ListedEvent> events, bool reach_end, GtidList later) {
-  GtidList position;
-  for (const ListedEvent& event : events) {
-    if (event.type == "Rotate") reach_end = false;
-    if (event.type != "Gtid") continue;
-    const auto begun = gtid_of(event);
-    if (!begun) return std::nullopt;
-    const Gtid& next = begun->gtid;
-    if (std::erase_if(later, [&](const Gtid& each) { return each.domain == next.domain; }) > 0 && next.sequence > 1)
-      position.push_back({.domain = next.domain, .server = next.server, .sequence = next.sequence - 1});
-  }
-  return later.empty() || reach_end ? std::optional(merged(position, later)) : std::nullopt;
+std::optional<GtidList> position_before(const ListedEvent& event, const GtidList& later) {
+  auto next = event.type == "Gtid" ? gtid_of(event) : std::nullopt;
+  if (!next || later.size() != 1 || later.front().domain != next->gtid.domain || next->gtid.sequence < 2)
+    return std::nullopt;
+  next->gtid.sequence -= 1;
+  return GtidList{next->gtid};
 }
 
 std::string relay_log_name(std::string_view info) {

@@ -38,9 +38,9 @@ using ListEvents = std::function<Result<std::vector<ListedEvent>>(const LogFile&
 /// all its complete events.
 Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied, const ListEvents& list = {});
 
-/// Returns MariaDB's position before these events, from a position at or after them. Only its sequence numbers are
-/// exact. `reach_end`: no later event had been written. nullopt: the events do not tell.
-std::optional<GtidList> position_before(std::span<const ListedEvent> events, bool reach_end, GtidList later);
+/// Returns MariaDB's position before this event, given a position at or after it. Only its sequence number is exact.
+/// nullopt: the event does not tell, as with several domains.
+std::optional<GtidList> position_before(const ListedEvent& event, const GtidList& later);
 
 /// Returns the relay log's name without its number, from the text of relay-log.info; "mysql-relay-bin" if the text has
 /// no name.

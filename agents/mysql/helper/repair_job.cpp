@@ -59,12 +59,7 @@ CopyFacts LocalRepairPort::copy_facts() {
 }
 
 Result<void> LocalRepairPort::check_room() {
-  if (auto possible = CopyPlaces(settings_).check_replaceable(); !possible) return possible;
-  if (!is_folder(settings_.datadir))
-    return Error{Errc::not_found, fmt::format("'{}' does not exist: mount it, or create it for the user {}",
-                                              settings_.datadir, settings_.user)};
-  const auto bytes = size_of_database(settings_);
-  return bytes ? mysql::check_room(*bytes, settings_.datadir) : bytes.error();
+  return check_room_for_copy(settings_);
 }
 
 Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progress& progress,

@@ -257,7 +257,7 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
     if (!outdated) return {.code = OcfCode::not_installed, .reason = outdated.error().what};
     old_tables_ = *outdated;
   }
-  if (const auto checked = LazyFlushing(settings_).note_crash(); !checked) return failure(checked.error().what);
+  if (const auto checked = LazyFlushing(settings_).note_exit(); !checked) return failure(checked.error().what);
   if (record.exists()) {
     const auto lost = mark_lost_definitions(settings_, record.primary != cluster_.self());
     if (!lost) return failure(lost.error().what);
@@ -373,6 +373,8 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
     const auto server = sampler_.connect(soon);
     if (const auto noted = server ? note_read_only_id(**server, settings_, soon) : server.error(); !noted)
       call_.log().info("the server's id was not noted: {}", noted.error().what);
+    if (const auto flushed = end_lazy_flushing(Deadline::in(Deadline(deadline).left() / 4).at()); !flushed)
+      call_.log().warning("this replica may need a new copy: {}", flushed.error().what);
     if (const auto ready = flavor_.prepare_shutdown(settings_, Deadline(deadline).within(2s), call_.log()); !ready)
       call_.log().info("the shutdown may take longer: {}", ready.error().what);
   }
@@ -381,12 +383,10 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
   for (auto process = find_server(settings_, program_); !is_absent(process);
        process = find_server(settings_, program_)) {
     if (!process) return process.error();
-    const auto id = identify(process->pid());
     if (const auto ended = end_process(call_, settings_, *process, kills ? SIGKILL : SIGTERM, Deadline(deadline));
         !ended)
       return ended;
     call_.log().info("the server, pid {}, has exited", process->pid());
-    if (const auto noted = LazyFlushing(settings_).note_exit(id); !noted) call_.log().info("{}", noted.error().what);
   }
   // The server is off, even if the cluster manager does not answer what follows.
   if (call_.action() == "stop")

@@ -7,6 +7,7 @@
 
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
+#include "agents/mysql/jobs/reseed.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
@@ -15,7 +16,12 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration events_timeout = 2s;
+constexpr Duration events_timeout = 2s, lazy_attempt_every = 5min;
+
+Result<void> check_copy_is_possible(const Settings& settings, const Environment& env, Deadline deadline) {
+  const auto options = options_for_copy(settings, env, deadline);
+  return options ? check_room_for_copy(settings) : options.error();
+}
 
 Duration time_until(Time deadline) {
   return Deadline(deadline).left();
@@ -161,15 +167,28 @@ Result<void> SqlServer::flush_relay_log(const Lock&, bool on, Time deadline) {
 }
 
 Result<void> SqlServer::flush_lazily(const Lock&, bool on, Time deadline) {
-  const LazyFlushing flushing(settings_);
-  if (!on && !flushing.may_be_on()) return {};
-  const auto done = with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    return on ? flushing.begin(server, end) : flushing.end(server, end);
+  if (!on) return end_lazy_flushing(deadline);
+  if (boot_time() < next_lazy_attempt_) return {};
+  const auto begun = with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    const auto possible = check_copy_is_possible(settings_, call_.environment(), end);
+    return possible ? LazyFlushing(settings_).begin(server, end) : possible;
   });
-  if (done)
-    call_.log().notice("{}", on ? "this replica is far behind, and flushes lazily until it has caught up"
-                                : "this server flushes each commit again");
-  return done;
+  if (begun) {
+    call_.log().notice("this replica is far behind, and flushes lazily until it has caught up");
+  } else {
+    call_.log().notice("this replica is far behind, but keeps flushing each commit: {}", begun.error().what);
+    next_lazy_attempt_ = boot_time() + lazy_attempt_every;
+  }
+  return {};
+}
+
+Result<void> SqlServer::end_lazy_flushing(Time deadline) {
+  const LazyFlushing flushing(settings_);
+  if (!flushing.may_be_on()) return {};
+  const auto ended =
+      with_connection(deadline, [&](LocalServer& server, Deadline end) { return flushing.end(server, end); });
+  if (ended) call_.log().notice("this server flushes each commit again");
+  return ended;
 }
 
 Result<void> SqlServer::end_replication(const Lock&, Time deadline) {

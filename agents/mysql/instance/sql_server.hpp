@@ -115,6 +115,7 @@ class SqlServer : public Server {
   void hand_over_events(Time deadline) override;
 
  private:
+  Result<void> end_lazy_flushing(Time deadline);
   /// Calls `work` with the connection and the deadline.
   template <class Work>
   std::invoke_result_t<Work, LocalServer&, Deadline> with_connection(Time deadline, Work work) {
@@ -134,6 +135,7 @@ class SqlServer : public Server {
   std::optional<SessionGuard> guard_;
   std::optional<Precedence> precedence_;
   std::map<std::string, Result<std::string>> hosts_;  // by node, since locate()
+  Time next_lazy_attempt_{};
   bool disk_hung_ = false;
   bool was_refused_ = false;           // by a peer, which may have a new certificate
   std::optional<Version> old_tables_;  // the system tables that the launched server must upgrade

@@ -554,21 +554,20 @@ class Comparer {
     return before->value() == position->value() ? std::optional(position->value()) : std::nullopt;
   }
 
-  /// Looks at the few events after the place. state_at() reads all of the file before it.
+  /// Looks at the event after the place, because state_at() reads all of the file before it. Never list more: a second
+  /// one can be large, and all commits would wait while the server sends it to a replica that has just been lost.
   Result<std::optional<std::string>> position_at(sql::Connection& server, const Coordinates& place, Deadline deadline) {
     const auto logged = server.query(logged_question(), deadline);
     if (!logged) return logged.error();
     const auto later = parse_gtids(logged->value());
     if (!later || place.position == 0) return Error{Errc::invalid, "the server does not report a snapshot's position"};
-    const std::size_t limit = later->size() > 1 ? 500 : 2;
-    const auto events = listed_events(server, "BINLOG", place, limit, deadline);
-    if (!events) {  // an account that was made by hand may lack BINLOG MONITOR
-      const auto state = server.is_broken() ? events.error() : state_at(server, place, deadline);
-      if (!state) return state.error();
-      return std::optional(to_string(position_of(state->list)));
-    }
-    const auto position = position_before(*events, events->size() < limit, *later);
-    return position ? std::optional(to_string(*position)) : std::nullopt;
+    const auto next = listed_events(server, "BINLOG", place, 1, deadline);  // needs BINLOG MONITOR
+    if (next)
+      if (const auto position = next->empty() ? later : position_before(next->front(), *later))
+        return std::optional(to_string(*position));
+    const auto state = state_at(server, place, deadline);
+    if (!state) return state.error();
+    return std::optional(to_string(position_of(state->list)));
   }
 
   /// Takes a snapshot on each server. True: both contain the same transactions.

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -13,6 +14,7 @@
 #include "agents/mysql/server/sessions.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::mysql {
@@ -22,6 +24,23 @@ namespace {
 constexpr Duration lock_timeout = 60s;
 
 }  // namespace
+
+Result<std::vector<std::string>> options_for_copy(const Settings& settings, const Environment& env, Deadline deadline) {
+  auto options = configured_options(settings, env, deadline);
+  if (!options) return options;
+  options->insert(options->end(), settings.additional.begin(), settings.additional.end());
+  const auto contained = check_self_contained(settings.datadir, *options);
+  return contained ? options : contained.error();
+}
+
+Result<void> check_room_for_copy(const Settings& settings) {
+  if (auto possible = CopyPlaces(settings).check_replaceable(); !possible) return possible;
+  if (!is_folder(settings.datadir))
+    return Error{Errc::not_found, fmt::format("'{}' does not exist: mount it, or create it for the user {}",
+                                              settings.datadir, settings.user)};
+  const auto bytes = size_of_database(settings);
+  return bytes ? check_room(*bytes, settings.datadir) : bytes.error();
+}
 
 /// read_only does not stop accounts with all privileges, but a global read lock does.
 Result<void> Reseed::shut_writers_out(const Lock&, Deadline deadline) {
@@ -107,11 +126,10 @@ Result<void> Reseed::check_program(Deadline deadline) {
   const auto program = ask_program(settings_, process_environment(), deadline.within(settings_.sql_timeout));
   if (!program) return program.error();
   series_ = series_of(program->version());
-  auto options = configured_options(settings_, process_environment(), deadline.within(settings_.sql_timeout));
+  auto options = options_for_copy(settings_, process_environment(), deadline.within(settings_.sql_timeout));
   if (!options) return options.error();
   options_ = std::move(*options);
-  options_.insert(options_.end(), settings_.additional.begin(), settings_.additional.end());
-  return check_self_contained(settings_.datadir, options_);
+  return {};
 }
 
 Result<void> Reseed::fetch(Deadline deadline) {

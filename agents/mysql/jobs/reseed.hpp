@@ -17,6 +17,11 @@
 
 namespace systole::mysql {
 
+/// Returns the server's options. Errc::refused: see check_self_contained().
+Result<std::vector<std::string>> options_for_copy(const Settings& settings, const Environment& env, Deadline deadline);
+/// Fails if this node has no place for a copy that is as large as its present database.
+Result<void> check_room_for_copy(const Settings& settings);
+
 class Reseed {
  public:
   Reseed(const Settings& settings, CopySource source, ArchivePlace archives, Log& log)

@@ -94,17 +94,18 @@ void ReplicaSync::flush(bool may_acknowledge, SyncEffects& out) {
   has_flushed_ = on && view_.server.flushes;
 }
 
-/// A primary invites a replica for as long as it may still record it as in sync.
+/// A primary invites a replica for as long as it may still record it as in sync. One of an older series could not
+/// give it a new copy after a crash.
 bool ReplicaSync::may_flush_lazily() const {
   const SeenServer& server = view_.server;
   const Record& record = view_.record();
   const Report* const primary = view_.report_of(record.primary);
   if (!view_.rules.lazy_from || server.unapplied < *view_.rules.lazy_from / (server.flushes_lazily ? 10 : 1))
     return false;
-  if (!server.streams) return false;
+  if (!server.streams || primary == nullptr || is_older(primary->release, server.release)) return false;
   if (server.acknowledges || server.will_acknowledge || record.in_sync == view_.rules.self) return false;
-  return view_.cluster.shared && primary != nullptr && primary->kind == Report::Kind::primary &&
-         primary->epoch == record.epoch && primary->sequence == record.sequence && primary->invites != view_.rules.self;
+  return view_.cluster.shared && primary->kind == Report::Kind::primary && primary->epoch == record.epoch &&
+         primary->sequence == record.sequence && primary->invites != view_.rules.self;
 }
 
 /// A replica starts to acknowledge only if a sample shows that it flushes, and if the cluster was asked after the

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/replication.hpp"
 
@@ -53,18 +52,12 @@ Result<void> LazyFlushing::end(LocalServer& server, Deadline deadline) const {
   return process ? conclude(*process) : process.error();
 }
 
-Result<void> LazyFlushing::note_exit(const std::optional<ProcessId>& process) const {
-  if (!is_on()) return {};
-  const auto crashed = has_crashed(settings_);
-  return crashed ? conclude(*crashed ? std::nullopt : process) : crashed.error();
-}
-
 Result<void> LazyFlushing::conclude(const std::optional<ProcessId>& flushed) const {
   const auto text = mark_.text();
   if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
   if (!flushed || parse_process_id(*text) != flushed)
     if (const auto set =
-            IncompleteMark(settings_).set_once("its server crashed while it was catching up without flushing");
+            IncompleteMark(settings_).set_once("its server ended while it was catching up without flushing");
         !set)
       return set;
   return mark_.remove();

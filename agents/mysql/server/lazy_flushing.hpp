@@ -28,10 +28,8 @@ class LazyFlushing {
   Result<void> begin(LocalServer& server, Deadline deadline) const;
   Result<void> end(LocalServer& server, Deadline deadline) const;
 
-  /// Call this after a stop has ended the process. A clean shutdown flushes everything.
-  Result<void> note_exit(const std::optional<ProcessId>& process) const;
   /// Call this before each launch.
-  Result<void> note_crash() const { return conclude(std::nullopt); }
+  Result<void> note_exit() const { return conclude(std::nullopt); }
 
  private:
   Result<ProcessId> server_process() const;

@@ -83,6 +83,13 @@ Result<std::vector<std::filesystem::path>> files_of_databases(const Settings& se
   return all;
 }
 
+Result<bool> has_crashed(const Settings& settings) {
+  // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
+  if (!may_exist(settings.datadir + "/ddl_recovery.log") && !may_exist(settings.datadir + "/ibtmp1")) return false;
+  const auto copied = copied_at(settings);
+  return copied ? Result<bool>(!*copied) : copied.error();
+}
+
 /// Files from before the last start do not count, if its time is known: a copy has an empty db.opt in each empty
 /// folder.
 Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
@@ -110,13 +117,6 @@ Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
 }
 
 }  // namespace
-
-Result<bool> has_crashed(const Settings& settings) {
-  // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
-  if (!may_exist(settings.datadir + "/ddl_recovery.log") && !may_exist(settings.datadir + "/ibtmp1")) return false;
-  const auto copied = copied_at(settings);
-  return copied ? Result<bool>(!*copied) : copied.error();
-}
 
 Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
   const auto logs = map_binary_logs(server, settings, deadline);

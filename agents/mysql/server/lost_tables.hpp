@@ -21,9 +21,6 @@ class LostTables : public DatadirMark {
   explicit LostTables(const Settings& settings) : DatadirMark(settings, "lost_tables") {}
 };
 
-/// Returns whether the last server has ended without a clean shutdown. None may be running.
-Result<bool> has_crashed(const Settings& settings);
-
 /// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of
 /// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
 /// database must not be promoted.

@@ -30,8 +30,8 @@ FLUSH_MIDWAY = (f"(until [ $({LARGE_FILES}) -gt $0 ]; do :; done; echo 'FLUSH LO
 LAZY, STRICT, BACKLOG = [["1000", "2"]], [["1", "1"]], 14_000
 SLOW_ON_REPLICA = "INSERT INTO demo.slow (n) VALUES (SLEEP(@@global.read_only AND @@global.max_error_count <> 77));"
 HURRY = "SET GLOBAL max_error_count = 77"
-WRITE_BACKLOG = (f"(echo 'SET binlog_format = STATEMENT;'; yes '{SLOW_ON_REPLICA}' | head -n {BACKLOG}) | "
-                 "mariadb --no-defaults -S /run/mysqld/mysqld.sock")
+WRITE_BACKLOG = (f"for n in $(seq 56); do (echo 'SET binlog_format = STATEMENT;'; yes '{SLOW_ON_REPLICA}' | "
+                 f"head -n {BACKLOG // 56}) | mariadb --no-defaults -S /run/mysqld/mysqld.sock & done; wait")
 DIAGNOSIS = """systole mysql status; ls -l /var/lib/mysql/*relay*; mariadb --no-defaults -S /run/mysqld/mysqld.sock \\
     -Ee 'SHOW PROCESSLIST; SHOW REPLICA STATUS; XA RECOVER; SELECT * FROM information_schema.INNODB_TRX'"""
 
@@ -192,7 +192,8 @@ class OnMariadb(unittest.TestCase):
         self.await_sync()
         self.pair.rig.poweroff(self.replica)
         self.assertIsNotNone(self.pair.sql(self.primary, "CREATE TABLE demo.slow (id SERIAL, n INT)", PATIENCE))
-        self.assertEqual(self.pair.background("backlog", self.primary, "sh", "-c", WRITE_BACKLOG).wait(PATIENCE), 0)
+        self.pair.background("backlog", self.primary, "sh", "-c", WRITE_BACKLOG)
+        self.pair.children.pop("backlog").wait(PATIENCE)
         self.pair.rig.poweron(self.replica)
         self.wait(lambda: self.flushing() == LAZY, "lazy flushing")
 

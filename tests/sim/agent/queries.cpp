@@ -306,6 +306,8 @@ std::optional<sql::Reply> Session::read_data(Text query) {
   if (query.ends_with("TABLE_NAME = 'rejoin'")) return one_value(number(machine_.data.rejoin_row.has_value()));
   if (query == "SELECT COUNT(*) FROM systole.rejoin") return one_value(number(machine_.data.rejoin_row != ""));
   if (query == "SELECT state FROM systole.rejoin") return one_value(machine_.data.rejoin_row.value());
+  if (query.starts_with("SELECT IFNULL(BINLOG_GTID_POS("))
+    return one_row({{"position", position_at(snapshot_)}, {"known", to_string(state_of(server_))}});
   if (query.starts_with("SELECT BINLOG_GTID_POS('")) {
     const std::size_t index = parse_int<std::size_t>(between(query, ", ", ")").value()).value();
     return index > server_.log_begin && index <= log.size() ? one_value(position_at(index)) : sql::Table{};
@@ -316,6 +318,8 @@ std::optional<sql::Reply> Session::read_data(Text query) {
     return place;
   }
   if (query.starts_with("SHOW BINLOG EVENTS")) {
+    if (&process_.here() != &world_.node(n_) && !query.ends_with(" LIMIT 1"))
+      world_.fail("commits would wait while another node reads a long list of events", false);
     sql::Table events;
     for (auto at = parse_int<std::size_t>(between(query, " FROM ", " ").value()).value(); at < log.size(); ++at) {
       add_row(events, {{"Pos", number(at)},

@@ -204,19 +204,13 @@ TEST(RelayLog, of_random_bytes_never_leads_outside_the_file) {
   }
 }
 
-TEST(PositionBefore, needs_the_next_transaction_of_each_domain_or_none) {
-  const auto before = [](const std::vector<ListedEvent>& events, bool reach_end, const char* later) {
-    const auto position = position_before(events, reach_end, parse_gtids(later).value());
-    return position ? to_string(*position) : "unknown";
-  };
-  const ListedEvent fifth{0, "Gtid", "BEGIN GTID 0-1-5 cid=3"}, sixth{0, "Gtid", "GTID 0-1-6"};
-  EXPECT_EQ(before({}, true, "0-1-9,1-1-3"), "0-1-9,1-1-3");
-  EXPECT_EQ(before({fifth}, false, "0-1-9"), "0-1-4");
-  EXPECT_EQ(before({fifth, {0, "Query", "GTID 1-1-2"}, sixth}, true, "0-1-6,1-1-3"), "0-1-4,1-1-3");
-  EXPECT_EQ(before({{0, "Gtid", "GTID 1-1-1"}}, true, "0-1-9,1-1-1"), "0-1-9");
-  EXPECT_EQ(before({fifth}, false, "0-1-9,1-1-3"), "unknown");
-  EXPECT_EQ(before({{0, "Rotate", ""}}, true, "0-1-9"), "unknown");
-  EXPECT_EQ(before({{0, "Gtid", "?"}}, true, "0-1-9"), "unknown");
+TEST(PositionBefore, needs_the_next_transaction_of_the_only_domain) {
+  const ListedEvent fifth{0, "Gtid", "BEGIN GTID 0-1-5 cid=3"};
+  EXPECT_EQ(position_before(fifth, *parse_gtids("0-1-9")), parse_gtids("0-1-4"));
+  for (const char* const later : {"0-1-9,1-1-3", "1-1-3", ""})
+    EXPECT_FALSE(position_before(fifth, parse_gtids(later).value()));
+  for (const ListedEvent& other : {ListedEvent{0, "Query", "GTID 0-1-5"}, {0, "Gtid", "?"}, {0, "Gtid", "GTID 0-1-1"}})
+    EXPECT_FALSE(position_before(other, *parse_gtids("0-1-9")));
 }
 
 TEST(RelayIndex, names_are_below_the_datadir_unless_absolute) {
