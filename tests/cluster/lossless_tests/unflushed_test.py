@@ -28,7 +28,8 @@ LARGE_FILES = "find /var/lib/mysql -name '*relay*.0*' -size +200k | wc -l"
 FLUSH_MIDWAY = (f"(until [ $({LARGE_FILES}) -gt $0 ]; do :; done; echo 'FLUSH LOCAL RELAY LOGS;') | "
                 "mariadb --no-defaults -S /run/mysqld/mysqld.sock")
 LAZY, STRICT, BACKLOG = [["1000", "2"]], [["1", "1"]], 14_000
-SLOW_ON_REPLICA = "INSERT INTO demo.slow (n) VALUES (SLEEP(@@global.read_only AND @@global.max_error_count <> 77));"
+# On MySQL, a SLEEP() that a stop interrupts returns 1.
+SLOW_ON_REPLICA = "INSERT INTO demo.slow (n) VALUES (0 * SLEEP(@@read_only AND @@global.max_error_count <> 77));"
 HURRY = "SET GLOBAL max_error_count = 77"
 WRITE_BACKLOG = (f"for n in $(seq 56); do (echo 'SET binlog_format = STATEMENT;'; yes '{SLOW_ON_REPLICA}' | "
                  f"head -n {BACKLOG // 56}) | mariadb --no-defaults -S /run/mysqld/mysqld.sock & done; wait")
