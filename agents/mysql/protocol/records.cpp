@@ -66,6 +66,8 @@ bool may_have_missed_rewind(const Instance& instance, const Record& record) {
   if (!is_used || *is_used) {
     if (!own || missed_rewind(*own, record, instance.self())) return true;
     if (is_used && own->exists()) return false;
+    // A replica that has followed across a rewind has received its count, too. Only its admission rules that out.
+    if (!own->exists() && record.in_sync != instance.self()) return true;
   } else {
     if (const auto runs = instance.server.is_running(); runs && !*runs) return false;  // its first start checks it
     // If the primary has failed to store the count in its database, no copy would be accepted without this.

@@ -53,6 +53,7 @@ void World::play_scenario() {
       cluster_.power_off(replica, 500ms);
       return run_for(15s);
     case Scenario::rewind_forgotten:
+      if (dice_.chance(1, 4)) return play_rewind_followed(n, replica);
       return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
     case Scenario::banned_with_newer_record:
       return play_banned_with_newer_record(n, replica);
@@ -267,6 +268,24 @@ void World::play_rewind_at_founding(int n, int replica) {
   run_for(6s);
   if (node(replica).helper_life == life) node(replica).helper->set_frozen(false);
   run_for(10s);
+}
+
+/// An empty replica follows across a RESET MASTER, and loses its record before that has the count.
+void World::play_rewind_followed(int n, int replica) {
+  Node& follower = node(replica);
+  cluster_.power_off(replica, 6s);
+  install_empty_database(replica);
+  if (!run_until(20s, [&] { return follower.server.receiver.running; }) || !follower.server.log.empty()) return;
+  reset_master(n);
+  const auto has_count = [&] {
+    if (follower.helper) follower.helper->set_frozen(true);
+    return std::ranges::any_of(follower.server.log,
+                               [&](const Trx& each) { return rows_.contains(each.id) && rows_[each.id].rewinds > 0; });
+  };
+  if (run_until(5s, has_count)) count("scenario: a replica follows across a rewind");
+  cluster_.power_off(replica, 1s);
+  follower.own = {};
+  run_for(15s);
 }
 
 /// The replica's node stores the count of a rewind after it has received a copy, and before it starts with that copy.
