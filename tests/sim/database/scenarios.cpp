@@ -53,8 +53,7 @@ void World::play_scenario() {
       cluster_.power_off(replica, 500ms);
       return run_for(15s);
     case Scenario::rewind_forgotten:
-      if (dice_.chance(1, 4)) return play_rewind_followed(n, replica);
-      return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
+      return play_early_rewind(n, replica);
     case Scenario::banned_with_newer_record:
       return play_banned_with_newer_record(n, replica);
     case Scenario::banned_with_old_report:
@@ -234,6 +233,11 @@ void World::play_late_fencing() {
     if (!run_until(20s, [&] { return primary() == 0; })) fail("the failover waits for the fenced node", false);
   }
   cluster_.on_fencing = {};
+}
+
+void World::play_early_rewind(int n, int replica) {
+  if (dice_.chance(1, 4)) return play_rewind_followed(n, replica);
+  return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
 }
 
 /// The primary uses the replica's last GTID again before its helper notices the RESET MASTER, so no position shows what

@@ -308,6 +308,7 @@ class World {
   void play_unknown_safeguards(int n);
   void play_late_fencing();
   void play_rewind_forgotten(int n, int replica);
+  void play_early_rewind(int n, int replica);
   void play_rewind_followed(int n, int replica);
   void play_rewind_at_founding(int n, int replica);
   void play_banned_with_newer_record(int n, int replica);

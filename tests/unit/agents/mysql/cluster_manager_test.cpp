@@ -138,7 +138,8 @@ class AfterALoss : public InTheCluster {
  protected:
   void SetUp() override {
     InTheCluster::SetUp();
-    fake("crm_attribute", "case $* in *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
+    fake("crm_attribute",
+         "case $* in *fencing-enabled*) exit 105;; *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
     fake("crm_node", "echo n1 n2");
     fake("attrd_updater",
          "echo 'name=\"db-report\" host=\"n1\" value=\"primary 3.7\"'\n"
@@ -197,15 +198,19 @@ TEST_F(AfterALoss, the_new_name_of_the_fencing_option_wins) {
   EXPECT_FALSE(shared().safeguards(soon()).value().fencing);
   fake("crm_attribute", "case $* in *fencing-enabled*) echo true;; *) echo false;; esac");
   EXPECT_TRUE(shared().safeguards(soon()).value().fencing);
+  fake("crm_attribute", "case $* in *fencing-enabled*) echo garbled;; *) echo false;; esac");
+  EXPECT_TRUE(shared().safeguards(soon()).value().fencing);
 }
 
 TEST_F(AfterALoss, fencing_that_was_enabled_later_counts_at_the_next_loss) {
   const ClusterManager lasting = shared();
   const OwnCopy own(agents::paths_from(env_), "db");
-  fake("crm_attribute", "case $* in *stonith-enabled*) echo false;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
+  fake("crm_attribute",
+       "case $* in *fencing-enabled*) exit 105;; *stonith-enabled*) echo false;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
   fake("crm_node", "echo n1 n2");
   EXPECT_TRUE(check_cluster(lasting, own, soon()).unguarded);
-  fake("crm_attribute", "case $* in *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
+  fake("crm_attribute",
+       "case $* in *fencing-enabled*) exit 105;; *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
   fake("crm_node", "echo n1");
   EXPECT_FALSE(check_cluster(lasting, own, soon()).unguarded);
 }
