@@ -121,6 +121,9 @@ bool ExecContext::enter() const {
     const Fd file(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC));
     static_cast<void>(::write(file.get(), oom_score_adjust.data(), oom_score_adjust.size()) > 0);
   }
+  // The child of a real-time process has no timer slack, in spite of SCHED_RESET_ON_FORK. That costs a server wakeups.
+  constexpr unsigned long usual_slack_ns = 50'000;
+  if (::prctl(PR_GET_TIMERSLACK, 0UL, 0UL, 0UL, 0UL) == 0) ::prctl(PR_SET_TIMERSLACK, usual_slack_ns, 0UL, 0UL, 0UL);
   if (nice) ::setpriority(PRIO_PROCESS, 0, *nice);
   if (!enter_mounts(mounts) || !install_filter(filter)) return false;
   for (const auto& [resource, limit] : limits) set_limit(resource, limit);
