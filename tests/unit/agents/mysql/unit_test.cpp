@@ -3,7 +3,9 @@
 #include "agents/mysql/server/unit.hpp"
 
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -177,6 +179,17 @@ TEST_F(UnitFiles, the_longest_path_decides_in_the_sandbox) {
     EXPECT_FALSE(succeeds(unit.context, script)) << script;
     EXPECT_TRUE(succeeds({}, script)) << script;
   }
+}
+
+TEST(ExecContext, gives_the_child_of_a_realtime_process_timer_slack) {
+  const sched_param lowest{.sched_priority = 1}, usual{};
+  if (::sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &lowest) != 0) GTEST_SKIP() << "needs CAP_SYS_NICE";
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(ExecContext{}.enter() && ::prctl(PR_GET_TIMERSLACK, 0UL, 0UL, 0UL, 0UL) > 0 ? 0 : 1);
+  ::sched_setscheduler(0, SCHED_OTHER, &usual);
+  int status = -1;
+  ASSERT_EQ(::waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
 }
 
 }  // namespace
