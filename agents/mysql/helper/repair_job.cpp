@@ -50,10 +50,9 @@ Result<std::string> LocalRepairPort::roll_back(const Lock&, const std::string& p
 }
 
 CopyFacts LocalRepairPort::copy_facts() {
-  const std::vector<CopyPlaces::Replaced> replaced = CopyPlaces(settings_).replaced();
   return {.series = instance_.cluster.last_known().copies,
           .now_s = boot_seconds(),
-          .set_aside = static_cast<std::size_t>(std::ranges::count(replaced, false, &CopyPlaces::Replaced::kept)),
+          .set_aside = CopyPlaces(settings_).count_set_aside(),
           .policy = settings_.reseed,
           .is_undecided = UndecidedMark(settings_).may_be_set()};
 }

@@ -8,6 +8,7 @@
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
 #include "agents/mysql/jobs/reseed.hpp"
+#include "agents/mysql/policy/copy_limits.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
@@ -19,6 +20,8 @@ namespace {
 constexpr Duration events_timeout = 2s, lazy_attempt_every = 5min;
 
 Result<void> check_copy_is_possible(const Settings& settings, const Environment& env, Deadline deadline) {
+  if (std::string why = why_copy_waits({.set_aside = CopyPlaces(settings).count_set_aside()}); !why.empty())
+    return Error{Errc::exists, std::move(why)};
   const auto options = options_for_copy(settings, env, deadline);
   return options ? check_room_for_copy(settings) : options.error();
 }
@@ -184,7 +187,7 @@ Result<void> SqlServer::flush_lazily(const Lock&, bool on, Time deadline) {
 
 Result<void> SqlServer::end_lazy_flushing(Time deadline) {
   const LazyFlushing flushing(settings_);
-  if (!flushing.may_be_on()) return {};
+  if (const auto is_on = flushing.is_on(); is_on && !*is_on) return {};
   const auto ended =
       with_connection(deadline, [&](LocalServer& server, Deadline end) { return flushing.end(server, end); });
   if (ended) call_.log().notice("this server flushes each commit again");

@@ -343,6 +343,10 @@ std::vector<CopyPlaces::Replaced> CopyPlaces::replaced() const {
   return all;
 }
 
+std::size_t CopyPlaces::count_set_aside() const {
+  return static_cast<std::size_t>(std::ranges::count(replaced(), false, &Replaced::kept));
+}
+
 Result<void> CopyPlaces::abandon_incoming(const Lock&) const {
   return is_folder(incoming()) && !may_exist(named("leaving")) ? rename_to(incoming(), named("leaving"))
                                                                : Result<void>();

@@ -90,6 +90,8 @@ class CopyPlaces {
     bool kept = false;  // all its errant transactions are archived
   };
   std::vector<Replaced> replaced() const;
+  /// Returns how many of them only a person may delete.
+  std::size_t count_set_aside() const;
   /// Deletes an incomplete copy, if there is one.
   Result<void> remove_incoming() const { return remove_tree(incoming()); }
   /// Has remove_replaced() delete it instead. No job may be writing there.

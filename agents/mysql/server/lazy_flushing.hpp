@@ -18,9 +18,7 @@ class LazyFlushing {
   /// `settings` must outlive this object.
   explicit LazyFlushing(const Settings& settings) : settings_(settings), mark_(settings, "unflushed") {}
 
-  /// These differ if the manifest cannot be read.
-  bool is_on() const { return mark_.is_set(); }
-  bool may_be_on() const { return mark_.may_be_set(); }
+  Result<bool> is_on() const;
   /// Returns whether begin() changes this system variable.
   static bool changes(std::string_view variable);
 
@@ -33,7 +31,9 @@ class LazyFlushing {
 
  private:
   Result<ProcessId> server_process() const;
-  /// Removes the mark. If it names another process than the one that has flushed, the database becomes incomplete.
+  /// If the mark names another process, the database becomes incomplete.
+  Result<void> check_mark(const std::optional<ProcessId>& running) const;
+  /// Checks the mark, and removes it.
   Result<void> conclude(const std::optional<ProcessId>& flushed) const;
 
   const Settings& settings_;

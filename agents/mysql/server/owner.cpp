@@ -152,6 +152,14 @@ Result<void> Owner::remove_file(const std::string& path) const {
   return errno_error(fmt::format("removing '{}'", path));
 }
 
+Result<void> Owner::flush_file(const std::string& path) const {
+  const auto held = rights();
+  if (!held) return Error{Errc::io, held.error().what};
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!file || ::fsync(file.get()) != 0) return errno_error(fmt::format("flushing '{}'", path));
+  return {};
+}
+
 Result<std::string> Owner::read_file(const std::string& path, std::size_t limit) const {
   const auto mine = rights();
   return mine ? systole::read_file(path, limit) : mine.error();

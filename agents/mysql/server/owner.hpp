@@ -45,6 +45,8 @@ class Owner {
   Result<void> provide_folder(const std::string& path, mode_t mode) const;
   /// Removes the file. Succeeds if it does not exist.
   Result<void> remove_file(const std::string& path) const;
+  /// Returns when the file's contents are on the disk. Errc::not_found: it does not exist.
+  Result<void> flush_file(const std::string& path) const;
   /// Calls read_file() with the owner's rights.
   Result<std::string> read_file(const std::string& path, std::size_t limit = 1 << 20) const;
 

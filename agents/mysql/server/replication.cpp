@@ -35,14 +35,20 @@ Result<void> map_log(const std::string& path, MappedLogs& logs) {
 
 }  // namespace
 
-Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings) {
+Result<std::vector<std::string>> indexed_logs(const std::string& index_path, const Settings& settings) {
   const std::string& datadir = settings.datadir;
-  const auto rights = Owner(settings).rights();
-  if (!rights) return rights.error();
-  const auto index = read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
+  const auto index =
+      Owner(settings).read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
   if (!index) return index.error();
+  return log_files(*index, datadir);
+}
+
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings) {
+  const auto paths = indexed_logs(index_path, settings);
+  const auto rights = paths ? Owner(settings).rights() : paths.error();
+  if (!rights) return rights.error();
   MappedLogs logs;
-  for (const std::string& path : log_files(*index, datadir))
+  for (const std::string& path : *paths)
     if (const auto mapped = map_log(path, logs); !mapped) return Error{Errc::io, mapped.error().what};
   return logs;
 }

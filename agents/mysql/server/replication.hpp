@@ -44,7 +44,9 @@ struct MappedLogs {
   std::vector<std::shared_ptr<void>> maps;
   std::vector<LogFile> files;  // oldest first; their bytes are in `maps`
 };
-/// Maps all logs that the index file lists. `index_path` may be relative to the datadir.
+/// Returns the paths that the index file lists, oldest first. `index_path` may be relative to the datadir.
+Result<std::vector<std::string>> indexed_logs(const std::string& index_path, const Settings& settings);
+/// Maps all of indexed_logs().
 Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings);
 /// Errc::not_found: the server has none.
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);

@@ -276,7 +276,9 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   seen.blocked = number("blocked").value_or(0) >= static_cast<std::uint64_t>(to_ms(long_block));
   has_clients_ = number("remote").value_or(0) > 0;
   changes_ = changes_in(text, server.dialect().product());
-  seen.flushes_lazily = !seen.writable && LazyFlushing(settings_).is_on();
+  if (const auto is_lazy = seen.writable ? Result<bool>(false) : LazyFlushing(settings_).is_on())
+    flushes_lazily_ = *is_lazy;
+  seen.flushes_lazily = flushes_lazily_;
   if (seen.flushes_lazily)
     std::erase_if(changes_, [](const Change& each) { return LazyFlushing::changes(each.variable); });
   check_seal(text, seen);

@@ -187,15 +187,18 @@ class OnMariadb(unittest.TestCase):
         self.await_sync()
         self.assertEqual(self.lost_by_power_failure(), 0)
 
-    def fall_behind(self):
-        """Leaves a replica that flushes lazily, and applies slowly until catch_up()."""
+    def fall_behind(self, before="true"):
+        """Leaves a replica that applies slowly until catch_up(). It has run the command `before`."""
         self.build(apply_lag_max="2s", ack_timeout="1s")
         self.await_sync()
+        self.pair.at(self.replica, "sh", "-ec", before)
         self.pair.rig.poweroff(self.replica)
         self.assertIsNotNone(self.pair.sql(self.primary, "CREATE TABLE demo.slow (id SERIAL, n INT)", PATIENCE))
         self.pair.background("backlog", self.primary, "sh", "-c", WRITE_BACKLOG)
         self.pair.children.pop("backlog").wait(PATIENCE)
         self.pair.rig.poweron(self.replica)
+
+    def await_lazy_flushing(self):
         self.wait(lambda: self.flushing() == LAZY, "lazy flushing")
 
     def flushing(self):
@@ -212,11 +215,12 @@ class OnMariadb(unittest.TestCase):
 
     def test_lazy_flushing_survives_a_stop_and_ends_before_sync(self):
         self.fall_behind()
+        self.await_lazy_flushing()
         identity = self.identity()
         self.pair.at(self.primary, "crm_standby", "--node", self.replica, "--update", "on")
         self.wait(lambda: not self.pair.server(self.replica), "the stop")
         self.pair.at(self.primary, "crm_standby", "--node", self.replica, "--update", "off")
-        self.wait(lambda: self.flushing() == LAZY, "lazy flushing")
+        self.await_lazy_flushing()
         self.catch_up()
         self.await_sync()
         self.pair.start_writers()
@@ -224,8 +228,21 @@ class OnMariadb(unittest.TestCase):
         self.assertEqual(self.pair.sql(self.replica, "SELECT COUNT(*) FROM demo.slow"), [[str(BACKLOG)]])
         self.assertEqual(self.identity(), identity)
 
+    def test_lazy_flushing_ends_although_a_log_was_deleted(self):
+        self.fall_behind()
+        self.await_lazy_flushing()
+        index = self.pair.sql(self.replica, "FLUSH LOCAL BINARY LOGS; " * 3 + "SELECT @@log_bin_index", PATIENCE)[0][0]
+        self.pair.at(self.replica, "sh", "-ec", f"cd /var/lib/mysql; rm $(tail -n3 {index} | head -n1)")
+        self.catch_up()
+
+    def test_no_lazy_flushing_if_a_copy_needs_the_administrator(self):
+        self.fall_behind(before="for old in old old-2 old-3; do mkdir /var/lib/mysql.systole-$old; done; sync -f /var")
+        self.wait(lambda: "keeps flushing each commit" in self.pair.log_of(self.replica), "the refusal")
+        self.assertEqual(self.flushing(), STRICT)
+
     def test_power_loss_during_lazy_flushing_leads_to_a_copy(self):
         self.fall_behind()
+        self.await_lazy_flushing()
         identity = self.identity()
         count = "SELECT COUNT(*) FROM demo.slow"
         before = self.wait(lambda: self.pair.sql(self.replica, count), "the table")

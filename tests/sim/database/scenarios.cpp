@@ -551,7 +551,8 @@ void World::play_far_behind(int n, int replica) {
     cluster_.power_off(replica, 500ms);
   } else if (is_lazy && databases_ == 2 && dice_.chance(1, 2)) {
     cluster_.power_off(n, 20s);
-    run_for(5s);
+    freeze_helper(replica, 0);  // it would end lazy flushing before the promotion
+    run_for(ms(1000, 5000));
     force(replica);
   }
   server.apply_time = ms(1, 5);

@@ -86,14 +86,12 @@ class SqlDrainSteps final : public DrainSteps {
 
 /// CHANGE MASTER does not flush the files without which the server cannot apply its relay log.
 Result<void> flush_replication_settings(const Settings& settings) {
-  const auto rights = Owner(settings).rights();
-  if (!rights) return rights.error();
-  for (const char* const name : {"/master.info", "/relay-log.info"}) {
-    const std::string path = settings.datadir + name;
-    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-    if (file ? ::fsync(file.get()) != 0 : errno != ENOENT) return errno_error(fmt::format("flushing '{}'", path));
-  }
-  return flush_folder(settings.datadir);
+  const Owner owner(settings);
+  for (const char* const name : {"/master.info", "/relay-log.info"})
+    if (auto flushed = owner.flush_file(settings.datadir + name); !flushed && flushed.error().code != Errc::not_found)
+      return flushed;
+  const auto rights = owner.rights();
+  return rights ? flush_folder(settings.datadir) : rights.error();
 }
 
 /// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
