@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <map>
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
@@ -228,8 +229,10 @@ Result<std::vector<OwnService>> find_services() {
 
 Result<void> set_running(const OwnService& service, bool on) {
   const char* const action = on ? "start" : "stop";
-  if (service.kind == OwnService::Kind::unit) return must_run({"systemctl", action, service.name});
-  return must_run({script_of(service.name), action});
+  if (service.kind != OwnService::Kind::unit) return must_run({script_of(service.name), action});
+  // Failed starts may have reached the unit's limit. This fails for a unit that is not loaded.
+  if (on) static_cast<void>(must_run({"systemctl", "reset-failed", service.name}));
+  return must_run({"systemctl", action, service.name});
 }
 
 Result<void> set_at_boot(const OwnService& service, bool on) {
@@ -240,6 +243,22 @@ Result<void> set_at_boot(const OwnService& service, bool on) {
   return must_run({"chkconfig", service.name, on ? "on" : "off"});
 }
 
+namespace {
+
+/// With each update, the MySQL package of Debian and Ubuntu starts a server of its own on the datadir, and writes to
+/// it. It does not while this path exists, to which it then refers the administrator. One that is not ours stays.
+Result<void> set_package_frozen(const std::string& explanation, bool on) {
+  const std::string link = "/etc/mysql/FROZEN";
+  if (!may_exist(folder_of(link))) return {};
+  std::error_code no_link;
+  if (on ? ::symlink(explanation.c_str(), link.c_str()) != 0 && errno != EEXIST
+         : std::filesystem::read_symlink(link, no_link) == explanation && ::unlink(link.c_str()) != 0)
+    return errno_error(fmt::format("cannot {} '{}'", on ? "create" : "remove", link));
+  return flush_folder(folder_of(link));
+}
+
+}  // namespace
+
 /// A mask would make the units fail that require this one. An unmet condition does not.
 Result<void> set_locked(const OwnService& service, bool on) {
   if (service.kind != OwnService::Kind::unit) return {};
@@ -247,7 +266,8 @@ Result<void> set_locked(const OwnService& service, bool on) {
                     path = folder + "/zz-systole.conf";
   if (on) {
     const std::string text = fmt::format(
-        "# Written by 'systole mysql'. 'systole mysql leave' removes it.\n[Unit]\n"
+        "# Written by 'systole mysql'. 'systole mysql leave' removes it.\n"
+        "# The cluster runs the database server. After an update of its package, run 'systole mysql upgrade'.\n[Unit]\n"
         "Description=Database server, now run by the cluster: use 'systole mysql restart' and 'systole mysql status'\n"
         "RefuseManualStart=yes\nConditionPathExists=!{}\n",
         path);
@@ -257,6 +277,8 @@ Result<void> set_locked(const OwnService& service, bool on) {
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
     ::rmdir(folder.c_str());  // it may have other files
   }
+  if (service.name == "mysql.service")
+    if (const auto set = set_package_frozen(path, on); !set) return set;
   const auto flushed = flush_folder(on || !is_folder(folder) ? units : folder);
   return flushed ? must_run({"systemctl", "daemon-reload"}) : flushed;
 }
