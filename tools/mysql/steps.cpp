@@ -59,6 +59,14 @@ bool has_log_folder() {
   return rule && rule->find(fmt::format("{}/", log_folder)) != std::string::npos;
 }
 
+/// `before` is what read_file() has returned: a text, or that there was no file.
+Result<void> restore_file(const std::string& path, const Result<std::string>& before) {
+  if (!before) return remove_file(path);
+  StagedFiles files;
+  const auto staged = files.replace(path, *before);
+  return staged ? files.put() : staged;
+}
+
 /// Undo restores the previous content.
 Result<void> put_file(const std::string& path, std::string_view text, int mode, Undo& undo) {
   const auto before = read_file(path);
@@ -68,14 +76,7 @@ Result<void> put_file(const std::string& path, std::string_view text, int mode, 
   const auto staged = before ? files.replace(path, text) : files.add_new(path, text, static_cast<mode_t>(mode));
   if (!staged) return staged;
   if (const auto put = files.put(); !put) return put;
-  if (before)
-    undo.add(fmt::format("restore {}", path), [path, old = *before]() -> Result<void> {
-      StagedFiles again;
-      if (const auto back = again.replace(path, old); !back) return back;
-      return again.put();
-    });
-  else
-    undo.add(fmt::format("remove {}", path), [path] { return remove_file(path); });
+  undo.add(fmt::format("{} {}", before ? "restore" : "remove", path), [=] { return restore_file(path, before); });
   return {};
 }
 
@@ -327,7 +328,14 @@ Result<void> SetupSteps::write_credentials(const std::string& password, const my
 }
 
 Result<void> SetupSteps::remember_services(const std::vector<OwnService>& before) {
-  if (!before.empty()) undo_.add(words_for_restoring(before), [before] { return restore_services(before); });
+  if (before.empty()) return {};
+  undo_.add(words_for_restoring(before), [before, drop_adopted = drop_adopted_] {
+    const auto restored = restore_services(before);
+    if (restored || !drop_adopted) return restored;
+    say("  rollback: the server does not start with the settings that were taken over; trying without them\n");
+    const auto dropped = drop_adopted();
+    return dropped ? restore_services(before) : dropped;
+  });
   return {};
 }
 
@@ -362,6 +370,7 @@ Result<void> SetupSteps::adopt_settings(const DropInSeen& seen, const Adoption& 
   const std::string added = adoption_text(options, origin);
   const std::string text = !before ? added : before->ends_with(added) ? *before : *before + "\n" + added;
   if (const auto done = put_file(path, text, public_mode, undo_); !done) return done;
+  drop_adopted_ = [=] { return restore_file(path, before); };
   // With another value of these, the server could not use the data or follow the primary. Any other difference becomes
   // a finding.
   const auto used = mysql::ask_help(server_.settings, {}, Deadline::in(tool_timeout));

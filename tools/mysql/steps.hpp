@@ -76,6 +76,7 @@ class SetupSteps {
   /// Writes the replication password into the agent's file, and keeps other entries.
   Result<void> write_credentials(const std::string& password, const mysql::PasswordRound& round);
   /// Undo restores the services. Call this before write_drop_in(), with whose file they would start a read-only server.
+  /// Settings that were adopted before this call apply to that start, unless it fails with them.
   Result<void> remember_services(const std::vector<OwnService>& before);
   /// Also checks that the server uses the options.
   Result<void> write_drop_in(const DropInSeen& seen, unsigned server_id, const std::vector<OwnService>& before,
@@ -90,6 +91,7 @@ class SetupSteps {
   const SetupNames& names_;
   const OwnServer& server_;
   Undo& undo_;
+  std::function<Result<void>()> drop_adopted_;  // undoes adopt_settings()
 };
 
 /// Waits until `reached`, and prints each failure of an agent. Fails on a fatal one, on a timeout, and on Ctrl-C.
