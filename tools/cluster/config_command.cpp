@@ -467,7 +467,8 @@ class ConfigCommand {
     for (const auto& [name, each] : now_.backups) {
       const std::string before = value_in(now_.values, name), after = value_in(wanted, name);
       if (!wanted.contains(name) || before == after) continue;
-      if (auto valid = mysql::check_backup_setting(server_of(each.database).settings, each.key, after); !valid)
+      const OwnServer server = server_of(each.database);
+      if (auto valid = mysql::check_backup_setting(server.settings, server.options, each.key, after); !valid)
         return valid;
       if (each.key == "keep") tell_("\nBackups beyond that age are removed, and 'undo' does not bring them back.\n");
       if (after.starts_with('/'))

@@ -159,8 +159,8 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   if (!secret) return fail(console, secret.error());
   for (const auto& [key, value] : more.backup) {
     if (value.empty()) continue;
-    const auto valid =
-        mysql::check_backup_setting(check_server(SetupNames{"db"}.credentials_file()).settings, key, value);
+    const OwnServer server = check_server(SetupNames{"db"}.credentials_file());
+    const auto valid = mysql::check_backup_setting(server.settings, server.options, key, value);
     if (!valid) return fail(console, valid.error());
   }
   config::Founding& founding = options.founding;

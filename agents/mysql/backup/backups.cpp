@@ -18,7 +18,6 @@
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/lock_file.hpp"
@@ -76,14 +75,11 @@ Result<Backup> send_data(const Backup& backup, int to) {
 }
 
 /// Returns the product and its release series, or why this server cannot be backed up.
-Result<std::string> check_installation(const Settings& settings) {
-  const Environment env = process_environment();
-  const auto options = configured_options(settings, env, Deadline::in(question_timeout));
-  const auto whole = options ? check_self_contained(settings.datadir, *options) : options.error();
-  const auto dialect = whole ? ask_program(settings, env, Deadline::in(question_timeout)) : whole.error();
+Result<std::string> check_installation(const Settings& settings, const std::vector<std::string>& options) {
+  const auto whole = check_self_contained(settings.datadir, options);
+  const auto dialect =
+      whole ? ask_program(settings, process_environment(), Deadline::in(question_timeout)) : whole.error();
   if (!dialect) return dialect.error();
-  if (is_switched_on(*options, settings.traits().encrypts_log))
-    return Error{Errc::refused, "the server encrypts its binary log, and the archive would not be encrypted"};
   return fmt::format("{} {}", to_string(dialect->product()), series_of(dialect->version()));
 }
 
@@ -103,7 +99,8 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
   keeper.user = keeper.group = backup_user;
   const auto owner = Owner(keeper).user(), server_user = Owner(settings).user();
   if (!owner || !server_user) return (owner ? server_user : owner).error();
-  const auto series = check_installation(settings);
+  const auto options = configured_options(settings, process_environment(), Deadline::in(question_timeout));
+  const auto series = options ? check_installation(settings, *options) : options.error();
   if (!series) return series.error();
   Backups made;
   made.settings_ = settings;
@@ -123,7 +120,8 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
   made.folder_ = use == Use::write || is_folder(top + "/" + name) ? top + "/" + name : top;
   made.is_own_ = last_part(made.folder_) == name;
   if (const auto mounted = check_mounted(top); !mounted) return mounted.error();
-  if (const auto safe = check_backup_setting(settings, "to", folder_of(made.folder_)); !safe) return safe.error();
+  if (const auto safe = check_backup_setting(settings, *options, "to", folder_of(made.folder_)); !safe)
+    return safe.error();
   if (struct stat about{}; use == Use::read) {
     if (::stat(made.folder_.c_str(), &about) != 0) return errno_error(fmt::format("cannot open '{}'", made.folder_));
     if (about.st_uid == owner->user) return made;

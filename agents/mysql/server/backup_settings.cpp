@@ -8,8 +8,10 @@
 
 #include <cerrno>
 
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -31,6 +33,27 @@ Result<void> check_form(const std::string& key, const std::string& value) {
   return {};
 }
 
+// A server on a copy adds a master key of its own to the keyring. Each server writes the whole file from its memory,
+// and so deletes the keys that the other one has added.
+Result<void> check_encryption(const Settings& settings, const std::vector<std::string>& options) {
+  if (is_switched_on(options, settings.traits().encrypts_log))
+    return Error{Errc::refused, "the server encrypts its binary log, and the archive would not be encrypted"};
+  if (!settings.traits().has_components) return {};
+  const auto refusal = [](const std::string& cause) {
+    return Error{Errc::refused, fmt::format("'{}' loads a keyring, from which a second server could delete keys. Back "
+                                            "this database up with a tool of your own, and set backup.to=none",
+                                            cause)};
+  };
+  for (const std::string& each : options)
+    if (matches_one_of("*plugin?load*=*keyring_*", each)) return refusal(each);
+  for (const std::string& manifest : {real_path(settings.binary) + ".my", settings.datadir + "/mysqld.my"}) {
+    const auto text = Owner(settings).read_file(manifest);
+    if (!text && text.error().code != Errc::not_found) return text.error();
+    if (text && text->find("keyring") != std::string::npos) return refusal(manifest);
+  }
+  return {};
+}
+
 }  // namespace
 
 BackupSettings backup_settings_from(const agents::Values& values) {
@@ -49,8 +72,10 @@ BackupReport with_parameters(BackupReport report, const agents::Values& values) 
   return report;
 }
 
-Result<void> check_backup_setting(const Settings& settings, const std::string& key, const std::string& value) {
+Result<void> check_backup_setting(const Settings& settings, const std::vector<std::string>& options,
+                                  const std::string& key, const std::string& value) {
   if (const auto valid = check_form(key, value); !valid || !value.starts_with('/')) return valid;
+  if (const auto allowed = check_encryption(settings, options); !allowed) return allowed;
   if ((real_path(value) + "/").starts_with(real_path(settings.datadir) + "/"))
     return invalid_setting(key, value, "it is inside the datadir");
   const auto user = Owner(settings).user();

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <string>
+#include <vector>
 
 #include "agents/mysql/protocol/backups.hpp"
 #include "agents/mysql/server/settings.hpp"
@@ -16,6 +17,8 @@ BackupSettings backup_settings_from(const agents::Values& values);
 /// Adds backup_to as it was given, and an invalid parameter as a fault.
 BackupReport with_parameters(BackupReport report, const agents::Values& values);
 /// Also examines the directory on this machine. It need not exist.
-Result<void> check_backup_setting(const Settings& settings, const std::string& key, const std::string& value);
+/// Errc::refused: with its configured `options`, the server encrypts its binary log, or has one of MySQL's keyrings.
+Result<void> check_backup_setting(const Settings& settings, const std::vector<std::string>& options,
+                                  const std::string& key, const std::string& value);
 
 }  // namespace systole::mysql
