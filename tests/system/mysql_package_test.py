@@ -14,11 +14,15 @@ from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.system import accesses
 from harness.system.packages import INSTALL, make_packages, need_portable
 from harness.system.policies import AppArmor, unpack_from_sid
-from harness.system.shop_case import PATIENCE, ShopCase
+from harness.system.shop import ADDRESS
+from harness.system.shop_case import DEADTIME_MS, PATIENCE, ShopCase
 from harness.waiting import wait_until
 
 BUILD = build_folder("build/release")
 NODES = ("db1", "db2")
+SETTINGS = "[mysqld]\\nplugin-load-add = thread_pool.so\\nterminology-use-previous = BEFORE_8_0_26\\n"
+UPDATE = f"{INSTALL} --reinstall mysql-server mysql-server-core"
+IDENTITY = "grep identity /var/lib/mysql/systole_manifest; stat -c '%i %W' /var/lib/mysql/shop/orders.ibd"
 
 
 class OnDebiansMysql(ShopCase, Scenarios):
@@ -36,6 +40,7 @@ class OnDebiansMysql(ShopCase, Scenarios):
     def test_the_packages_are_installed_beside_the_server(self):
         self.install()
         self.at("web", f"{INSTALL} python3-cryptography")  # for caching_sha2_password
+        self.at("db1", f"printf '{SETTINGS}' >/etc/mysql/conf.d/shop.cnf && sync -f /etc/mysql")
         for name in NODES:
             self.at(name, "systemctl is-active mysql && test ! -e /usr/sbin/mariadbd")
             self.at(name, f"{INSTALL} strace")
@@ -48,6 +53,16 @@ class OnDebiansMysql(ShopCase, Scenarios):
         loaded = "ldd /usr/lib/systole/systole-database-agents | grep libmariadb"
         self.assertIn("/spare/", self.at("db1", loaded))
         self.assertIn("-linux-gnu/", self.at("mon", loaded))
+
+    @given("installed")
+    def test_a_setting_that_prevents_a_start_is_rolled_back(self):
+        self.sql("db1", "USE mysql; INSERT INTO time_zone VALUES (9, 'N');"
+                        "INSERT INTO time_zone_name VALUES ('Gone', 9);"
+                        "INSERT INTO time_zone_transition_type VALUES (9, 0, 0, 0, 'G'); SET GLOBAL time_zone = 'Gone';"
+                        "DELETE FROM time_zone_name")
+        said = self.at("db1", f"systole init --database {ADDRESS}/24 --deadtime {DEADTIME_MS} 2>&1", code=1)
+        self.assertRegex(said, "(?s)trying without them.*Everything is as it was before")
+        self.at("db1", "systemctl is-active mysql")
 
     @given("installed", leaves="a pair")
     def test_three_commands_make_a_lossless_pair(self):
@@ -66,11 +81,17 @@ class OnDebiansMysql(ShopCase, Scenarios):
                        "the server to open the new log", every=1)
         self.until_well()
 
+    @given("a pair")
+    def test_a_disabled_redo_log_is_enabled_again(self):
+        for name in self.until_well():
+            self.sql(name, "ALTER INSTANCE DISABLE INNODB REDO_LOG")
+            wait_until(lambda: self.sql(name, "SHOW STATUS LIKE 'innodb_redo_log_enabled'").endswith("ON"), PATIENCE,
+                       "the redo log", every=1)
+
     @given("a pair", leaves="failed over")
     def test_a_primary_with_waiting_commits_rejoins_without_a_copy(self):
         primary, other = self.until_well()
-        identity = "grep identity /var/lib/mysql/systole_manifest; stat -c '%i %W' /var/lib/mysql/shop/orders.ibd"
-        before = self.at(primary, identity)
+        before = self.at(primary, IDENTITY)
         for name in ("mon", other):
             self.shop.cut(primary, name)
         self.until_status(other, 1, f"primary on {other}")
@@ -81,7 +102,7 @@ class OnDebiansMysql(ShopCase, Scenarios):
         self.shop.plug_in([primary])
         self.until_rejoined(primary, other)
         self.at(primary, "ls /var/lib/systole/rejoin/*/*")  # the archive of the commits that waited
-        self.assertEqual(self.at(primary, identity), before)
+        self.assertEqual(self.at(primary, IDENTITY), before)
         self.nothing_lost()
 
     @given("failed over", leaves="restarted")
@@ -128,7 +149,20 @@ class OnDebiansMysql(ShopCase, Scenarios):
             self.assertIn(part, without_ours)
         self.assertEqual(forbidden(self.at("db1", f"cat /{AppArmor.DROP_IN}")), [])
 
-    @given("restored", leaves=SPENT)
+    @given("restored", leaves="updated")
+    def test_the_package_is_updated_in_standby_and_in_service(self):
+        """This also ends the recording."""
+        other = self.until_well()[1]
+        before = [self.at(name, IDENTITY) for name in NODES]
+        self.at(other, f"systole mysql upgrade --begin --yes && {UPDATE} && systole mysql upgrade --yes")
+        self.until_well()
+        self.at(other, f"systole mysql switch && {UPDATE} && runuser -u nobody -- test -S /run/mysqld/mysqld.sock")
+        wait_until(lambda: "replaced" in self.at(other, "systole status || true"), PATIENCE, "the hint", every=2)
+        self.at(other, "systole mysql upgrade --yes")
+        self.assertEqual(self.until_well()[1], other)
+        self.assertEqual([self.at(name, IDENTITY) for name in NODES], before)
+
+    @given("updated", leaves=SPENT)
     def test_both_servers_return_to_their_unit(self):
         for name in reversed(self.until_well()):
             self.at(name, "systole mysql leave --yes && systemctl is-active mysql")

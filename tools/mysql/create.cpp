@@ -212,6 +212,10 @@ void check_mysql(Creation& it, const MysqlClient& client) {
   if (const auto mode = required_answer(it, client, "SELECT @@global.enforce_gtid_consistency"); mode && *mode != "ON")
     it.warnings.emplace_back(
         "the cluster turns GTIDs on. The server then refuses a transaction that changes both InnoDB and other tables");
+  it.warnings.push_back(
+      fmt::format("clients that have a copy of this server's {} need a step of yours: see mysql-configuration.md, "
+                  "'Encrypted connections'",
+                  mysql::configures_tls(it.server.options) ? "public_key.pem" : "ca.pem or public_key.pem"));
   const auto old = required_answer(
       it, client,
       "SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_NAME RLIKE 'rpl_semi_sync_(master|slave)'");

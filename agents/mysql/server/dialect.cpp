@@ -135,16 +135,19 @@ constexpr std::array dialects{
          "'rpl_semi_sync_slave_status'"},
     // Its status variable is ON before it has connected.
     Line{Phrase::has_asked_to_acknowledge, y, any,
-         "SELECT 'ON' FROM performance_schema.threads WHERE NAME = 'thread/sql/replica_io' AND PROCESSLIST_STATE RLIKE "
-         "'send event|relay log'"},
+         "SELECT 'ON' FROM performance_schema.threads WHERE NAME IN ('thread/sql/replica_io', 'thread/sql/slave_io') "
+         "AND PROCESSLIST_STATE RLIKE 'send event|relay log'"},
     Line{Phrase::semi_sync_alone, a, any, "rpl_semi_sync_master_wait_no_slave"},
     Line{Phrase::semi_sync_alone, y, any, "rpl_semi_sync_source_wait_no_replica"},
 
     Line{Phrase::sessions, a, any, "information_schema.PROCESSLIST"},
+    // The names of the threads depend on terminology_use_previous. It is deprecated, so no session may set it.
     Line{Phrase::sessions, y, any,
-         "(SELECT PROCESSLIST_ID AS ID, IF(NAME LIKE 'thread/sql/replica%', 'system user', PROCESSLIST_USER) AS USER, "
+         "(SELECT PROCESSLIST_ID AS ID, IF(NAME LIKE 'thread/sql/replica%' OR NAME LIKE 'thread/sql/slave%', "
+         "'system user', PROCESSLIST_USER) AS USER, "
          "CONCAT(PROCESSLIST_HOST, IF(CONNECTION_TYPE <> 'Socket', ':0', '')) AS HOST, PROCESSLIST_DB AS DB, "
-         "PROCESSLIST_TIME * 1000 + 999 AS TIME_MS, CASE NAME WHEN 'thread/sql/replica_io' THEN 'Slave_IO' "
+         "PROCESSLIST_TIME * 1000 + 999 AS TIME_MS, CASE REPLACE(NAME, 'slave', 'replica') "
+         "WHEN 'thread/sql/replica_io' THEN 'Slave_IO' "
          "WHEN 'thread/sql/replica_sql' THEN 'Slave_SQL' WHEN 'thread/sql/replica_worker' THEN 'Slave_worker' "
          "WHEN 'thread/sql/event_scheduler' THEN 'Daemon' ELSE REPLACE(PROCESSLIST_COMMAND, ' GTID', '') END AS "
          "COMMAND, "

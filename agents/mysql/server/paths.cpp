@@ -2,6 +2,7 @@
 #include "agents/mysql/server/paths.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -42,7 +43,12 @@ constexpr std::string_view other_output_options =
     "general-log-file slow-query-log-file log-slow-query-file server-audit-file-path pid-file socket";
 constexpr std::string_view scratch_folder_options =
     "tmpdir innodb-tmpdir slave-load-tmpdir replica-load-tmpdir secure-file-priv";
-constexpr std::string_view input_options = "ssl-ca ssl-cert ssl-key ssl-crl init-file ft-stopword-file";
+constexpr std::string_view input_options =
+    "ssl-ca ssl-cert ssl-key ssl-crl init-file ft-stopword-file caching-sha2-password-private-key-path "
+    "caching-sha2-password-public-key-path sha256-password-private-key-path sha256-password-public-key-path";
+/// MySQL generates these unless they exist, and clients may have copies.
+constexpr std::string_view generated_keys =
+    "private_key.pem public_key.pem ca.pem ca-key.pem server-cert.pem server-key.pem client-cert.pem client-key.pem";
 constexpr std::string_view redo_size_variables = "innodb_log_file_size innodb_redo_log_capacity";
 
 std::vector<std::string> paths_in(const std::vector<std::string>& options, std::string_view names) {
@@ -263,7 +269,10 @@ Result<void> arrange_copy(const Settings& settings, const std::vector<std::strin
     for (const std::string& file : paths_in(options, names)) folders.push_back(fs::path(file).parent_path());
   for (const std::string& folder : folders)
     if (auto made = create_in_copy(datadir, place_in(datadir, folder).value_or(""), copy); !made) return made;
-  for (const std::string& file : paths_in(options, input_options)) {
+  std::vector<std::string> inputs = paths_in(options, input_options);
+  for (std::string& file : words(generated_keys))
+    if (::eaccess((datadir / file).c_str(), R_OK) == 0) inputs.push_back(std::move(file));  // the server needs none
+  for (const std::string& file : inputs) {
     const auto place = place_in(datadir, file);
     if (!place || leads_outside(datadir, place->parent_path()) || !may_exist(datadir / *place)) continue;
     std::error_code failed;

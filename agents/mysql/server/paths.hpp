@@ -39,8 +39,8 @@ Result<void> check_self_contained(const std::string& datadir, const std::vector<
 /// A copy has the files of its engines in its top folder. With these options, a server finds them there, and does not
 /// open those of the real server.
 std::vector<std::string> flat_layout_options();
-/// Prepares such a copy for the datadir. It gets the folders, keys and certificates that the options name there, and
-/// its files move into their folders.
+/// Prepares such a copy for the datadir. It gets the folders, keys and certificates that the options name there or that
+/// the server has generated, and its files move into their folders.
 Result<void> arrange_copy(const Settings& settings, const std::vector<std::string>& options, const std::string& copy);
 
 /// Errc::refused: the variable sets the size of the redo log, and its disk has no room for this value.

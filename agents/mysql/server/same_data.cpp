@@ -96,6 +96,9 @@ constexpr std::array filters{
 /// This variable can only be changed while replication is stopped, so it cannot be set back without an interruption.
 constexpr std::string_view skips_marked = "replicate_events_marked_for_skip";
 
+/// A status variable of MySQL. A statement changes it, and the effect outlasts a restart.
+constexpr std::string_view logs_redo = "innodb_redo_log_enabled";
+
 std::string variable_of(const GuardedSetting& setting) {
   std::string name(setting.option);
   std::ranges::replace(name, '-', '_');
@@ -170,10 +173,13 @@ std::vector<Change> changes_in(const Cells& row, Product product) {
     if (found.empty() || plain(found) == plain(setting.wanted)) continue;
     all.push_back({.variable = variable, .found = found, .wanted = std::string(setting.wanted), .why = setting.why});
   }
+  if (row(logs_redo) == "OFF")
+    all.push_back({std::string(logs_redo), "OFF", "ON", "a crash would destroy this database"});
   return all;
 }
 
 std::string undoing(const Change& change) {
+  if (change.variable == logs_redo) return "ALTER INSTANCE ENABLE INNODB REDO_LOG";
   return is_number(change.wanted) ? fmt::format("SET GLOBAL {}={}", change.variable, change.wanted)
                                   : fmt::format("SET GLOBAL {}='{}'", change.variable, change.wanted);
 }

@@ -25,8 +25,11 @@ constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a b
 constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
 // A sample is taken up to ten times a second, and each question for the status or the sessions visits every connection.
-// So each is asked once. This pattern matches all counters below, and is allowed for ask_status().
-constexpr std::string_view counters_pattern = "%s%n%";
+// So each is asked once. The pattern matches all that the product has of the counters below, and is allowed for
+// ask_status().
+std::string_view counters_pattern(const Dialect& dialect) {
+  return dialect.is_mysql() ? "%e%\\_%n%" : "%s%n%";
+}
 
 void add_counters(Sample& sample, const sql::Table& status, const Dialect& dialect) {
   const std::string_view source = dialect[Phrase::semi_sync_source];
@@ -34,6 +37,7 @@ void add_counters(Sample& sample, const sql::Table& status, const Dialect& diale
            {acknowledgement_status(dialect), "acks"},
            {"connection_errors_max_connections", "refused"},
            {"threads_connected", "connected"},
+           {"innodb_redo_log_enabled", "innodb_redo_log_enabled"},
            {fmt::format("{}_clients", source), "clients"},
            {"binlog_snapshot_file", "file"},
            {"binlog_snapshot_position", "size"},
@@ -80,7 +84,7 @@ std::vector<std::string> precheck_statements(const Dialect& dialect, bool is_pri
 }
 
 Sample helper_sample(LocalServer& server, unsigned long holder, Deadline deadline) {
-  const auto status = ask_status(server.connection(), server.dialect(), counters_pattern, deadline);
+  const auto status = ask_status(server.connection(), server.dialect(), counters_pattern(server.dialect()), deadline);
   if (!status) return {.failure = status.error()};
   Sample sample = server.sample(deadline, {.columns = helper_columns(server.dialect(), holder)});
   add_counters(sample, *status, server.dialect());
@@ -194,6 +198,15 @@ bool Sampler::is_unchanged(Deadline deadline) {
   return true;
 }
 
+void Sampler::check_settings(const Cells& text, Product product, SeenServer& seen) {
+  changes_ = changes_in(text, product);
+  if (const auto is_lazy = seen.writable ? Result<bool>(false) : LazyFlushing(settings_).is_on())
+    flushes_lazily_ = *is_lazy;
+  seen.flushes_lazily = flushes_lazily_;
+  if (seen.flushes_lazily)
+    std::erase_if(changes_, [](const Change& each) { return LazyFlushing::changes(each.variable); });
+}
+
 /// A replica's own GTIDs show every kind of write, also while replication continues without an error.
 void Sampler::check_seal(const Cells& text, const SeenServer& seen) {
   if (!seen.writable && text("sealed") == "0")
@@ -275,12 +288,7 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   seen.locked = locked_since_ && locked_at_ - *locked_since_ >= short_lock;
   seen.blocked = number("blocked").value_or(0) >= static_cast<std::uint64_t>(to_ms(long_block));
   has_clients_ = number("remote").value_or(0) > 0;
-  changes_ = changes_in(text, server.dialect().product());
-  if (const auto is_lazy = seen.writable ? Result<bool>(false) : LazyFlushing(settings_).is_on())
-    flushes_lazily_ = *is_lazy;
-  seen.flushes_lazily = flushes_lazily_;
-  if (seen.flushes_lazily)
-    std::erase_if(changes_, [](const Change& each) { return LazyFlushing::changes(each.variable); });
+  check_settings(text, server.dialect().product(), seen);
   check_seal(text, seen);
   if (!seen.writable)
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);

@@ -123,6 +123,7 @@ class Sampler {
   template <class Work>
   std::invoke_result_t<Work, LocalServer&, Deadline> with_server(Duration timeout, Work work);
   static Result<void> restart_receiver(LocalServer& server, bool acknowledges, Deadline deadline);
+  void check_settings(const Cells& text, Product product, SeenServer& seen);
   void check_seal(const Cells& text, const SeenServer& seen);
   Duration longest_wait(Time now, std::optional<std::uint64_t> wait_ms, std::optional<std::uint64_t> acknowledged);
   Result<void> source_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline);

@@ -65,6 +65,8 @@ std::string canonical_value(const std::string& option, std::string value) {
   if (value == no_default_value)
     return option == "default_time_zone" ? "SYSTEM" : option == "ft_stopword_file" ? "(built-in)" : "";
   if (option == "lower_case_table_names" && value == "2") return "0";  // the help has not looked at the file system
+  // MySQL's thread pool reports this value, with which no server starts.
+  if (option == "thread_handling" && value == "loaded-dynamically") return "one-thread-per-connection";
   if (const auto number = plain_number(value)) return *number;
   // In lists, the help leaves out flags that are off, and the built-in character_set_collations.
   std::vector<std::string> flags = split(value, ',');

@@ -6,11 +6,12 @@ import contextlib
 from harness import small_var
 from harness.cluster import VIP, lines_of
 from harness.lossless.trial import REDUNDANCY_LIMIT
+from harness.mariadb import MARIADB
 from harness.waiting import wait_until
 
 ROWS = 500          # of each statement
 LARGE = 200_000     # rows of the transaction that is replicated while the disk is full
-CLIENT = f"mariadb --no-defaults --connect-timeout=2 -h {VIP} -uapp -papp demo"
+CLIENT = f"{MARIADB[0]} --no-defaults --connect-timeout=2 -h {VIP} -uapp -papp demo"
 SOURCE = "FROM seq_1_to_{0} AS numbers"  # the sequence engine has a table for each number
 # Prints the name of each table whose creation was acknowledged, and the number of each acknowledged bulk statement.
 # With the trap, the shell ends only after its current statement.

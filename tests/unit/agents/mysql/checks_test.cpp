@@ -13,9 +13,11 @@
 
 #include "agents/mysql/jobs/check_watch.hpp"
 #include "agents/mysql/server/account.hpp"
+#include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/unit.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::mysql {
@@ -242,16 +244,33 @@ TEST_F(ServerLayout, only_data_outside_the_datadir_is_refused) {
 TEST_F(ServerLayout, a_copy_gets_what_the_options_name) {
   for (const char* const name : {"one", "two", "undo001", "undo002/t.frm", "#innodb_redo/1", "aria_log_control"})
     put(std::string("copy/") + name);
+  put("data/private_key.pem");
   ASSERT_TRUE(
       arrange_copy(settings_,
                    {"--innodb-data-home-dir=" + settings_.datadir + "/.a/b/", "--innodb-data-file-path=one:1G;two:1G",
                     "--innodb-undo-directory=u", "--innodb-log-group-home-dir=./r", "--tmpdir=../other:t",
                     "--log-bin=link/bin", "--relay-log=link/relay", "--ssl-key=tls/key", "--secure-file-priv=NULL"},
                    root_ / "copy"));
-  for (const std::string& name :
-       words(".a/b/one .a/b/two u/undo001 undo002/t.frm r/#innodb_redo/1 aria_log_control t link/file tls/key"))
+  for (const std::string& name : words(".a/b/one .a/b/two u/undo001 undo002/t.frm r/#innodb_redo/1 aria_log_control t "
+                                       "link/file tls/key private_key.pem"))
     EXPECT_TRUE(exists(root_ / "copy" / name)) << name;
   for (const char* const name : {"other", "copy/one", "copy/NULL"}) EXPECT_FALSE(exists(root_ / name)) << name;
+}
+
+TEST_F(ServerLayout, each_way_to_load_a_keyring_forbids_backups) {
+  settings_.product = Product::mysql;
+  settings_.binary = root_ / "mysqld";
+  const auto allows = [&](const std::vector<std::string>& options) {
+    const auto checked = check_backup_setting(settings_, options, "to", "/var/backups/db");
+    return checked || checked.error().code != Errc::refused;
+  };
+  EXPECT_TRUE(allows({"--plugin-load-add=a.so", "--loose-keyring_file_data=/a"}));
+  EXPECT_FALSE(allows({"--early_plugin_load=keyring_file.so"}));
+  for (const char* const manifest : {"mysqld.my", "data/mysqld.my"}) {
+    ASSERT_TRUE(write_file(root_ / manifest, R"({"components": "file://component_keyring_file"})"));
+    EXPECT_FALSE(allows({})) << manifest;
+    remove(root_ / manifest);
+  }
 }
 
 TEST_F(ServerLayout, a_redo_log_without_room_keeps_its_size) {
