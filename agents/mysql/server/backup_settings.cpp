@@ -75,11 +75,11 @@ BackupReport with_parameters(BackupReport report, const agents::Values& values) 
 Result<void> check_backup_setting(const Settings& settings, const std::vector<std::string>& options,
                                   const std::string& key, const std::string& value) {
   if (const auto valid = check_form(key, value); !valid || !value.starts_with('/')) return valid;
-  if (const auto allowed = check_encryption(settings, options); !allowed) return allowed;
   if ((real_path(value) + "/").starts_with(real_path(settings.datadir) + "/"))
     return invalid_setting(key, value, "it is inside the datadir");
   const auto user = Owner(settings).user();
   if (!user || ::geteuid() != 0) return {};  // each node's archiver checks it again
+  if (const auto allowed = check_encryption(settings, options); !allowed) return allowed;
   ProcessUser anybody = *user;
   for (std::string path = real_path(value); path.size() > 1; path = folder_of(path))
     if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && about.st_gid != 0)

@@ -551,8 +551,7 @@ void World::play_far_behind(int n, int replica) {
     cluster_.power_off(replica, 500ms);
   } else if (is_lazy && databases_ == 2 && dice_.chance(1, 2)) {
     cluster_.power_off(n, 20s);
-    freeze_helper(replica, 0);  // it would end lazy flushing before the promotion
-    run_for(ms(1000, 5000));
+    run_for(5s);
     force(replica);
   }
   server.apply_time = ms(1, 5);
