@@ -235,6 +235,17 @@ class OnMariadb(unittest.TestCase):
         self.pair.at(self.replica, "sh", "-ec", f"cd /var/lib/mysql; rm $(tail -n3 {index} | head -n1)")
         self.catch_up()
 
+    def test_a_lazy_replica_flushes_after_a_forced_promotion(self):
+        self.fall_behind()
+        self.await_lazy_flushing()
+        self.pair.rig.poweroff(self.primary)
+        force = ("systole", "mysql", "force", "--yes")
+        self.pair.sql(self.replica, HURRY, PATIENCE)
+        self.wait(lambda: self.pair.at(self.replica, *force, check=False).returncode == 0, "the command to be accepted")
+        self.wait(lambda: self.pair.primary() == self.replica, "the promotion")
+        self.assertEqual(self.flushing(), STRICT)
+        self.assertNotIn("unflushed", self.pair.at(self.replica, "cat", "/var/lib/mysql/systole_manifest").stdout)
+
     def test_no_lazy_flushing_if_a_copy_needs_the_administrator(self):
         self.fall_behind(before="for old in old old-2 old-3; do mkdir /var/lib/mysql.systole-$old; done; sync -f /var")
         self.wait(lambda: "keeps flushing each commit" in self.pair.log_of(self.replica), "the refusal")

@@ -45,6 +45,7 @@ def begin(machine, programs):
     for program in programs:
         machine.run("mv", program, "/usr/traced/")
         machine.write(program, WRAPPER, "755")
+    machine.run("sync", "-f", "/usr/traced")  # the machine may lose power
 
 
 def general(path):

@@ -540,7 +540,7 @@ void World::play_late_connection(int replica) {
   run_for(10s);
 }
 
-/// A replica returns with a long backlog. It catches up, loses power meanwhile, or is promoted by force.
+/// A replica returns with a long backlog. It catches up, or it or its primary loses power meanwhile.
 void World::play_far_behind(int n, int replica) {
   Server& server = node(replica).server;
   cluster_.power_off(replica, 15s);
@@ -552,7 +552,6 @@ void World::play_far_behind(int n, int replica) {
   } else if (is_lazy && databases_ == 2 && dice_.chance(1, 2)) {
     cluster_.power_off(n, 20s);
     run_for(5s);
-    force(replica);
   }
   server.apply_time = ms(1, 5);
   run_for(20s);
