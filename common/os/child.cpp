@@ -103,6 +103,7 @@ Result<Ran> find_and_run(Command command, const Environment& env, std::string_vi
   const auto program = find_in_path(command.argv.front(), env);
   if (!program) return Error{Errc::not_found, fmt::format("program '{}' is not in PATH", command.argv.front())};
   if (command.environment.empty()) command.environment = assignments(without_secrets(env));
+  if (!command.alias.empty()) command.argv.front() = command.alias;
   const auto in = open_input(input);
   auto out = make_pipe();
   auto err = make_pipe();
@@ -230,6 +231,7 @@ Result<void> Child::begin(const Command& command, const std::array<int, 3>& stan
   if (!program)
     return Error{Errc::not_found, fmt::format("the program '{}' cannot be started: is it installed?", name)};
   std::vector<std::string> words = command.argv, settings = command.environment;
+  if (!command.alias.empty()) words.front() = command.alias;
   if (settings.empty()) settings = assignments(without_secrets(process_environment()));
   // A group of its own: Ctrl-C reaches only this process, which ends the child.
   const Launched child = launch_and_wait({.program = program->c_str(),

@@ -41,6 +41,7 @@ struct Command {
   /// The user that runs the program, without capabilities; only root can choose one. A server that changes its user
   /// itself would outlive this process, because that cancels the kernel's signal.
   std::optional<ProcessUser> as = {};
+  std::string alias = {};  // the program gets this as argv[0]; "": its own name
 };
 
 /// Runs the command with `input` on its stdin. Like a Child, it has a process group of its own and never outlives this

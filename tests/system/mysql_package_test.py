@@ -88,6 +88,13 @@ class OnDebiansMysql(ShopCase, Scenarios):
             wait_until(lambda: self.sql(name, "SHOW STATUS LIKE 'innodb_redo_log_enabled'").endswith("ON"), PATIENCE,
                        "the redo log", every=1)
 
+    @given("a pair")
+    def test_a_limit_of_the_thread_pool_is_removed(self):
+        for name in self.until_well():
+            self.sql(name, "SET GLOBAL thread_pool_max_transactions_limit = 32")
+            wait_until(lambda: self.sql(name, "SELECT @@thread_pool_max_transactions_limit") == "0", PATIENCE,
+                       "the removal of the limit", every=1)
+
     @given("a pair", leaves="failed over")
     def test_a_primary_with_waiting_commits_rejoins_without_a_copy(self):
         primary, other = self.until_well()

@@ -250,9 +250,12 @@ namespace {
 Result<void> set_package_frozen(const std::string& explanation, bool on) {
   const std::string link = "/etc/mysql/FROZEN";
   if (!may_exist(folder_of(link))) return {};
-  std::error_code no_link;
+  std::error_code failed;
+  const bool is_ours = std::filesystem::read_symlink(link, failed) == explanation;
+  if (failed && failed.value() != ENOENT && failed.value() != EINVAL)
+    return errno_error(fmt::format("cannot read '{}'", link), failed.value());
   if (on ? ::symlink(explanation.c_str(), link.c_str()) != 0 && errno != EEXIST
-         : std::filesystem::read_symlink(link, no_link) == explanation && ::unlink(link.c_str()) != 0)
+         : is_ours && ::unlink(link.c_str()) != 0)
     return errno_error(fmt::format("cannot {} '{}'", on ? "create" : "remove", link));
   return flush_folder(folder_of(link));
 }

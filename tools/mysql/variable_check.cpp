@@ -76,7 +76,8 @@ Result<void> try_start(const mysql::Settings& settings, VariableValues variables
                                       "--tmpdir=" + folder,
                                       "--loose-innodb-log-file-size=16M",
                                       "--innodb-page-size=" + page_size};
-  const auto ran = run_child({.argv = mysql::with_variables(argv, variables), .as = *user}, boot_time() + 2min);
+  const Command trial{.argv = mysql::with_variables(argv, variables), .as = *user};
+  const auto ran = run_child(mysql::without_keyring(trial, settings), boot_time() + 2min);
   const auto rights = owner.rights();
   if (const auto gone = rights ? mysql::remove_tree(folder) : rights.error(); !gone) return gone;
   if (!ran) return ran.error();

@@ -120,8 +120,9 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
   made.folder_ = use == Use::write || is_folder(top + "/" + name) ? top + "/" + name : top;
   made.is_own_ = last_part(made.folder_) == name;
   if (const auto mounted = check_mounted(top); !mounted) return mounted.error();
-  if (const auto safe = check_backup_setting(settings, *options, "to", folder_of(made.folder_)); !safe)
-    return safe.error();
+  const auto safe = use == Use::read ? check_backup_folder(settings, folder_of(made.folder_))
+                                     : check_backup_setting(settings, *options, "to", folder_of(made.folder_));
+  if (!safe) return safe.error();
   if (struct stat about{}; use == Use::read) {
     if (::stat(made.folder_.c_str(), &about) != 0) return errno_error(fmt::format("cannot open '{}'", made.folder_));
     if (about.st_uid == owner->user) return made;

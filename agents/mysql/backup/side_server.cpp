@@ -47,7 +47,8 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
                                                  .options = options,
                                                  .answers = answers,
                                                  .interrupted = InterruptMark::is_set,
-                                                 .timeout = side_start_timeout});
+                                                 .timeout = side_start_timeout,
+                                                 .has_keyring = false});
   if (started) return SideServer{std::move(*started), std::move(*session)};
   const Error& why = started.error();
   if (why.code != Errc::permission) return Error{why.code, "no server starts on the backup: " + why.what};

@@ -33,8 +33,7 @@ Result<void> check_form(const std::string& key, const std::string& value) {
   return {};
 }
 
-// A server on a copy adds a master key of its own to the keyring. Each server writes the whole file from its memory,
-// and so deletes the keys that the other one has added.
+// The server that receives a clone needs the keyring, and adds a master key to it; see without_keyring().
 Result<void> check_encryption(const Settings& settings, const std::vector<std::string>& options) {
   if (is_switched_on(options, settings.traits().encrypts_log))
     return Error{Errc::refused, "the server encrypts its binary log, and the archive would not be encrypted"};
@@ -46,7 +45,8 @@ Result<void> check_encryption(const Settings& settings, const std::vector<std::s
   };
   for (const std::string& each : options)
     if (matches_one_of("*plugin?load*=*keyring_*", each)) return refusal(each);
-  for (const std::string& manifest : {real_path(settings.binary) + ".my", settings.datadir + "/mysqld.my"}) {
+  for (const std::string& manifest :
+       {settings.binary + ".my", real_path(settings.binary) + ".my", settings.datadir + "/mysqld.my"}) {
     const auto text = Owner(settings).read_file(manifest);
     if (!text && text.error().code != Errc::not_found) return text.error();
     if (text && text->find("keyring") != std::string::npos) return refusal(manifest);
@@ -75,11 +75,19 @@ BackupReport with_parameters(BackupReport report, const agents::Values& values) 
 Result<void> check_backup_setting(const Settings& settings, const std::vector<std::string>& options,
                                   const std::string& key, const std::string& value) {
   if (const auto valid = check_form(key, value); !valid || !value.starts_with('/')) return valid;
+  const auto allowed = check_encryption(settings, options);
+  // Other users cannot read the server's files, and each node's archiver checks it again.
+  if (!allowed && (allowed.error().code == Errc::refused || (::geteuid() == 0 && Owner(settings).user())))
+    return allowed;
+  return check_backup_folder(settings, value);
+}
+
+Result<void> check_backup_folder(const Settings& settings, const std::string& value) {
+  const std::string key = "to";
   if ((real_path(value) + "/").starts_with(real_path(settings.datadir) + "/"))
     return invalid_setting(key, value, "it is inside the datadir");
   const auto user = Owner(settings).user();
   if (!user || ::geteuid() != 0) return {};  // each node's archiver checks it again
-  if (const auto allowed = check_encryption(settings, options); !allowed) return allowed;
   ProcessUser anybody = *user;
   for (std::string path = real_path(value); path.size() > 1; path = folder_of(path))
     if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && about.st_gid != 0)

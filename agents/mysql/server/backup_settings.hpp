@@ -20,5 +20,7 @@ BackupReport with_parameters(BackupReport report, const agents::Values& values);
 /// Errc::refused: with its configured `options`, the server encrypts its binary log, or has one of MySQL's keyrings.
 Result<void> check_backup_setting(const Settings& settings, const std::vector<std::string>& options,
                                   const std::string& key, const std::string& value);
+/// Only examines the directory, which is enough to read the backups in it.
+Result<void> check_backup_folder(const Settings& settings, const std::string& value);
 
 }  // namespace systole::mysql

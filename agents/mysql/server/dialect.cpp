@@ -95,6 +95,8 @@ constexpr std::array dialects{
 
     Line{Phrase::status_like, a, any, "SHOW GLOBAL STATUS LIKE"},
     Line{Phrase::status_like, y, any, "SELECT * FROM performance_schema.global_status WHERE VARIABLE_NAME LIKE"},
+    Line{Phrase::counters, a, any, "%s%n%"},
+    Line{Phrase::counters, y, any, "%e%\\_%n%"},
     Line{Phrase::global_variables, a, any, "information_schema.GLOBAL_VARIABLES"},
     Line{Phrase::global_variables, y, any, "performance_schema.global_variables"},
     Line{Phrase::tablespaces, a, any, "information_schema.INNODB_SYS_TABLES"},  // also those that are not open

@@ -76,6 +76,7 @@ enum class Phrase {
   // Names of variables and tables.
   status_like,       // before a quoted pattern, see ask_status()
   global_variables,  // the same
+  counters,          // a pattern for ask_status() that matches the status variables of the helper's sample
   tablespaces,       // a table with SPACE and NAME
   accounts,          // a table with User and Host
   above_a_second,    // condition on a row of information_schema.PROCESSLIST

@@ -88,8 +88,6 @@ std::vector<std::string> fixed_options_of_mysql(const ServerOptions& options) {
                          "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--log-replica-updates=ON",
                          "--performance-schema=ON"});
   if (options.sync_relay_log) all.emplace_back("--sync-relay-log=1");
-  // With a limit, the agent's statements would queue behind the very commits that it must release.
-  all.emplace_back("--loose-thread-pool-max-transactions-limit=0");
   // A server that cannot load a plugin must start all the same, so that the agent can say what is wrong.
   for (const std::string& option :
        {std::string("source-enabled=OFF"), std::string("source-wait-point=AFTER_SYNC"),

@@ -110,7 +110,8 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   PrivateServer made(wanted.folder, std::move(*log));
   const auto context = prepare_context(settings);  // a plugin may need it for the keys of the tables
   if (!context) return context.error();
-  const Command command{.argv = std::move(argv), .environment = context->environment, .as = context->user};
+  Command command{.argv = std::move(argv), .environment = context->environment, .as = context->user};
+  if (!wanted.has_keyring) command = without_keyring(std::move(command), settings);
   if (const auto begun = made.process_.begin(command, {null.get(), made.log_.get(), made.log_.get()}); !begun)
     return begun.error();
   const Deadline deadline = Deadline::in(wanted.timeout);
@@ -139,6 +140,16 @@ Result<void> PrivateServer::stop(Duration timeout) {
 
 void PrivateServer::kill() {
   [[maybe_unused]] const auto sent = process_.signal(SIGKILL);  // it may have ended already
+}
+
+// No option turns the manifest off, but the server looks for it under the name by which it was called.
+Command without_keyring(Command server, const Settings& settings) {
+  if (!settings.traits().has_components) return server;
+  server.alias = find_in_path(settings.binary, process_environment()).value_or(settings.binary) + "-side";
+  server.argv.insert(server.argv.end(),
+                     {"--loose-early-plugin-load=", "--binlog-encryption=OFF", "--default-table-encryption=OFF",
+                      "--innodb-redo-log-encrypt=OFF", "--innodb-undo-log-encrypt=OFF"});
+  return server;
 }
 
 std::string reason_in_log(std::string_view text) {

@@ -25,6 +25,7 @@ class PrivateServer {
     std::function<Result<void>(const std::string& socket)> answers;  // permission: login refused
     std::function<bool()> interrupted = [] { return false; };
     Duration timeout = 120s;
+    bool has_keyring = true;  // see without_keyring()
   };
   static Result<PrivateServer> start(const Settings& settings, const Options& wanted);
   const std::string& socket() const { return socket_; }
@@ -42,6 +43,10 @@ class PrivateServer {
   Fd log_;
   Child process_;
 };
+
+/// Keeps the server from loading MySQL's keyring. Each server writes that whole file from its memory, and so would
+/// delete the keys that the live one has added.
+Command without_keyring(Command server, const Settings& settings);
 
 // Finds in a server's error log why it ended.
 

@@ -75,6 +75,9 @@ constexpr std::array guarded_on_mysql{
     GuardedSetting{"rpl-semi-sync-source-wait-for-replica-count", AtStart::fixed, true, "1",
                    "commits would wait for ever, because only one replica acknowledges"},
     GuardedSetting{"rpl-semi-sync-source-timeout", AtStart::fixed, true, longest_wait, unshared},
+    GuardedSetting{"thread-pool-max-transactions-limit", AtStart::overruled, true, "0",
+                   "the agent's statements would queue behind the commits that it must release",
+                   "@@global.thread_handling = 'loaded-dynamically'"},
 };
 
 struct Filter {
@@ -103,6 +106,15 @@ std::string variable_of(const GuardedSetting& setting) {
   std::string name(setting.option);
   std::ranges::replace(name, '-', '_');
   return name;
+}
+
+/// The table of variables is slow, but a statement that names a missing variable fails.
+std::string column_of(const GuardedSetting& setting) {
+  if (setting.exists_if.empty()) return fmt::format("@@global.{0} AS {0}", variable_of(setting));
+  return fmt::format(
+      "IF({0}, (SELECT VARIABLE_VALUE FROM performance_schema.global_variables WHERE VARIABLE_NAME = '{1}'), NULL) AS "
+      "{1}",
+      setting.exists_if, variable_of(setting));
 }
 
 bool is_number(std::string_view text) {
@@ -140,7 +152,9 @@ const GuardedSetting* refused_setting(std::string_view option) {
 std::vector<std::string> overruling_options(Product product) {
   std::vector<std::string> all;
   for (const GuardedSetting& setting : guarded_settings(product))
-    if (setting.at_start == AtStart::overruled) all.push_back(fmt::format("--{}={}", setting.option, setting.wanted));
+    if (setting.at_start == AtStart::overruled)
+      all.push_back(
+          fmt::format("--{}{}={}", setting.exists_if.empty() ? "" : "loose-", setting.option, setting.wanted));
   return all;
 }
 
@@ -160,7 +174,7 @@ std::string kept_columns(Product product) {
   std::vector<std::string> all;
   if (product == Product::mariadb) all.push_back(fmt::format("@@global.{0} AS {0}", skips_marked));
   for (const GuardedSetting& setting : guarded_settings(product))
-    if (setting.kept) all.push_back(fmt::format("@@global.{0} AS {0}", variable_of(setting)));
+    if (setting.kept) all.push_back(column_of(setting));
   return join(all, ", ");
 }
 

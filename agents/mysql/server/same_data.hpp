@@ -25,6 +25,8 @@ struct GuardedSetting {
   bool kept;                // the resident helper sets it back to `wanted`
   std::string_view wanted;  // "" if the setting is refused or must be empty
   std::string_view why;     // what happens otherwise, as the end of a sentence
+  /// SQL that is true if the server has the variable; "": it always has.
+  std::string_view exists_if = {};
 };
 std::span<const GuardedSetting> guarded_settings(Product product = Product::mariadb);
 /// Returns whether either product has a guarded setting with this variable, such as sync_binlog.

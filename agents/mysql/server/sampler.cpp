@@ -25,12 +25,7 @@ constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a b
 constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
 // A sample is taken up to ten times a second, and each question for the status or the sessions visits every connection.
-// So each is asked once. The pattern matches all that the product has of the counters below, and is allowed for
-// ask_status().
-std::string_view counters_pattern(const Dialect& dialect) {
-  return dialect.is_mysql() ? "%e%\\_%n%" : "%s%n%";
-}
-
+// So each is asked once. Phrase::counters must match all of these that the product has.
 void add_counters(Sample& sample, const sql::Table& status, const Dialect& dialect) {
   const std::string_view source = dialect[Phrase::semi_sync_source];
   for (const auto& [name, column] : std::initializer_list<std::pair<std::string, std::string_view>>{
@@ -84,7 +79,7 @@ std::vector<std::string> precheck_statements(const Dialect& dialect, bool is_pri
 }
 
 Sample helper_sample(LocalServer& server, unsigned long holder, Deadline deadline) {
-  const auto status = ask_status(server.connection(), server.dialect(), counters_pattern(server.dialect()), deadline);
+  const auto status = ask_status(server.connection(), server.dialect(), server.dialect()[Phrase::counters], deadline);
   if (!status) return {.failure = status.error()};
   Sample sample = server.sample(deadline, {.columns = helper_columns(server.dialect(), holder)});
   add_counters(sample, *status, server.dialect());
@@ -353,15 +348,14 @@ Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, S
 // The index lists the logs from the oldest to the active one. Logs are only purged from its beginning, so a file that
 // is missing between others stays in it.
 std::optional<DeletedLogs> Sampler::deleted_logs() const {
-  const Owner owner(settings_);
-  const auto index = owner.read_file(log_index_);
-  const auto rights = owner.rights();
+  const auto index = indexed_logs(log_index_, settings_);
+  const auto rights = Owner(settings_).rights();
   if (!rights || log_.empty() || (!index && index.error().code != Errc::not_found)) return std::nullopt;
   const auto exists = [](const std::string& path) {
     std::error_code unknown;
     return std::filesystem::exists(path, unknown) || unknown;
   };
-  std::vector<std::string> files = log_files(index ? *index : "", settings_.datadir);
+  std::vector<std::string> files = index ? *index : std::vector<std::string>{};
   if (files.empty() && applier_.end.file.empty()) return std::nullopt;
   if (files.empty()) files.push_back(log_folder_ + "/" + applier_.end.file);
   if (!exists(files.back())) return DeletedLogs{.path = files.back(), .purge_to = ""};

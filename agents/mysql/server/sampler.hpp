@@ -156,7 +156,7 @@ class Sampler {
   std::optional<std::uint64_t> own_position_;  // of a replica; grows with the transactions that it writes itself
   std::uint64_t times_written_to_ = 0;
   bool has_clients_ = false, has_just_heard_ = false;
-  bool flushes_lazily_ = false;        // when the manifest was last readable
+  bool flushes_lazily_ = true;         // when the manifest was last readable; if it never was, the server may
   bool may_restart_ = true;            // a failed receiver, once for each time that it has acknowledged
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
   Time next_hold_{};

@@ -10,6 +10,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/private_server.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -122,6 +123,25 @@ class OnMysql : public ::testing::Test {
   std::future<bool> client_;
   std::optional<Rig> rig_;
 };
+
+TEST(KeyringOfMysql, a_second_server_does_not_load_it) {
+  if (mysql_prefix().empty()) GTEST_SKIP() << no_mysql;
+  const Rig rig({"n1"}, Product::mysql);
+  const std::string folder = rig.folder("n1");
+  Settings settings;
+  settings.product = Product::mysql;
+  settings.binary = folder + "/mysqld";
+  fs::create_symlink(mysql_prefix() + "/bin/mysqld", settings.binary);
+  ASSERT_TRUE(write_file(settings.binary + ".my", R"({"components": "file://component_keyring_missing"})"));
+  const auto server_in = [&](const std::string& name) {
+    return Command{.argv = {settings.binary, "--no-defaults", "--user=root", "--initialize-insecure",
+                            "--basedir=" + mysql_prefix(), "--tmpdir=" + folder, "--datadir=" + folder + name,
+                            "--innodb-redo-log-encrypt"}};
+  };
+  EXPECT_TRUE(has_facts(run_program(server_in("/a"), boot_time() + 5min).value().err, {"manifest"}));
+  const Ran second = run_program(without_keyring(server_in("/b"), settings), boot_time() + 5min).value();
+  EXPECT_EQ(second.code, 0) << second.err;
+}
 
 TEST_F(OnMysql, a_former_primary_rejoins_without_a_copy) {
   run("n1", "INSERT INTO d.t VALUES (1)");
