@@ -20,7 +20,9 @@ nav:
       - Changing a running cluster: changing-a-cluster.md
       - Unattended setup: unattended.md
       - Clouds and rented servers: clouds.md
+      - Automatic updates and reboots: automatic-updates.md
       - Upgrading: upgrading.md
+      - Other readers of the binary log: binary-log-readers.md
       - Fencing: fencing.md
       - Alerts: alerts.md
       - The web page and metrics: web.md

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "agents/mysql/protocol/record.hpp"
+#include "cib/model/options.hpp"
 #include "common/base/text.hpp"
 #include "common/os/local_time.hpp"
 #include "health/failures.hpp"
@@ -22,12 +23,13 @@ namespace {
 using wire::ChronicleEntry;
 using wire::Happened;
 
-constexpr std::int64_t pause_ms = 60'000, short_pause_ms = 2'000, off_ms_min = 90'000;
+constexpr std::int64_t pause_ms = 60'000, short_pause_ms = 2'000, off_ms_min = 90'000, rollout_pause_ms = 31 * pause_ms;
 
-/// Returns whether a database agent made the change for itself.
+/// Returns whether a database agent or a rollout made the change for itself.
 bool is_own_record(const ChronicleEntry& change) {
   return std::ranges::any_of(wire::changed_ids(change), [](const std::string& id) {
-    return id.starts_with(mysql::record_properties) || id.starts_with(mysql::replication_properties);
+    return id.starts_with(mysql::record_properties) || id.starts_with(mysql::replication_properties) ||
+           id.starts_with(cib::rollout_properties);
   });
 }
 
@@ -295,6 +297,8 @@ class Narrator {
 
   bool begins_incident(const ChronicleEntry& entry, const std::optional<Request>& request, bool is_symptom) const {
     const std::int64_t quiet_ms = entry.at_ms - last_ms_;
+    const auto rolls_out = [](const Request& each) { return each.is_running() && each.has(RequestKind::is_rollout); };
+    if (std::ranges::any_of(requests_, rolls_out)) return quiet_ms > rollout_pause_ms;
     if (quiet_ms > pause_ms) return true;
     if (!out_.empty()) return false;
     const auto any = [this](const auto& holds) { return std::ranges::any_of(requests_, holds); };

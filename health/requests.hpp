@@ -17,6 +17,7 @@ struct RequestKind {
     copies = 2,          // a replica reports that it needs a new copy
     is_part = 4,         // larger requests include it
     is_minor = 8,        // a headline names it only if there is no other request
+    is_rollout = 16,     // it consists of other requests, and people are told of its end
   };
   std::string_view name;
   std::string_view to_do, done;  // {0} is the subject, and {1} the resource. Without `to_do`, `done` names no user

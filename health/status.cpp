@@ -18,6 +18,7 @@
 #include "crmd/scheduler/scheduler.hpp"
 #include "health/database.hpp"
 #include "health/failures.hpp"
+#include "health/rollout.hpp"
 #include "health/sent_keys.hpp"
 
 namespace systole::health {
@@ -318,7 +319,8 @@ std::vector<Ending> judge_continuity(const Situation& situation, StatusView& vie
   for (const auto& [resource, facts] : situation.databases) {
     explain_missing_primary(resource, facts, view);
     judge_promoted(resource, facts, view);
-    judge_database(resource, facts, view.findings);
+    judge_database(resource, expects_rollout(situation.configuration) ? without_minor_updates(facts) : facts,
+                   view.findings);
   }
   std::vector<Ending> endings = without_takeover(situation);
   count_copies(situation, endings, view);
@@ -641,6 +643,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
       view.backups.push_back(*backups);
   judge_certificates(situation, findings);
   judge_mode(situation, findings);
+  judge_rollout(situation, view);
   judge_sent_keys(situation.configuration, situation.now_s, findings);
   for (const auto& [node, value] : situation.web)
     if (!parse_int<std::int64_t>(value))

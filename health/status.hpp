@@ -69,8 +69,9 @@ struct StatusView {
   std::vector<BackupView> backups;
   Findings findings;
   std::vector<std::string> unsupported;
-  std::vector<std::string> moves;  // constraints of `systole move` that are still in force
-  bool maintenance = false;        // of the whole cluster
+  std::vector<std::string> moves;         // constraints of `systole move` that are still in force
+  std::vector<std::string> updates = {};  // what a rollout is doing, will do, or could not do
+  bool maintenance = false;               // of the whole cluster
 
   Health health() const { return findings.verdict(); }
   int exit_code() const { return findings.exit_code(); }

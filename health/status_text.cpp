@@ -291,6 +291,7 @@ std::string status_text(const StatusView& view, bool colours, bool verbose) {
   text += list(paint.yellow("Failures"), view.findings.texts(Health::well));
   text += list(paint.yellow("In the configuration, but not supported"), view.unsupported);
   text += list("Moves that apply until they are cleared", view.moves);
+  text += list("Updates and reboots", view.updates);
   text += list(paint.yellow("Links (see: systole link status)"), problems(view, true));
   text += dropped(cluster);
   return text + verdict_text(view, colours);
@@ -321,6 +322,7 @@ std::string status_json(const StatusView& view) {
                   {"problems", problems(view, false)},
                   {"unsupported", view.unsupported},
                   {"moves", view.moves},
+                  {"updates", view.updates},
                   {"dropped_packets", dropped},
                   {"outages", view.findings.texts(Health::out_of_service)},
                   {"missing", view.findings.texts(Health::no_redundancy)},

@@ -15,6 +15,13 @@ string(REPLACE "Type=notify" "Type=notify\nEnvironment=SYSTOLE_RUNDIR=/run/systo
 file(CONFIGURE OUTPUT systole-witness@.service CONTENT "${witness}" @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/systole-witness@.service DESTINATION lib/systemd/system)
 install(PROGRAMS front-end-files DESTINATION lib/systole)
+# Automatic updates leave reboots to the maintenance window.
+install(PROGRAMS updates/hook DESTINATION lib/systole/updates)
+systole_installed_links(lib/systole/updates/hook lib/systole/updates shutdown)
+install(FILES updates/apt.conf DESTINATION lib/systemd/system/apt-daily-upgrade.service.d RENAME systole.conf)
+foreach(unit dnf-automatic dnf-automatic-install dnf5-automatic)
+  install(FILES updates/dnf.conf DESTINATION lib/systemd/system/${unit}.service.d RENAME systole.conf)
+endforeach()
 install(FILES bash-completion/systole DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES zsh/_systole DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(FILES systole.catalog DESTINATION lib/systemd/catalog)

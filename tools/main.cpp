@@ -32,6 +32,7 @@
 #include "tools/cluster/founding.hpp"
 #include "tools/cluster/members.hpp"
 #include "tools/cluster/one_command.hpp"
+#include "tools/cluster/reboot.hpp"
 #include "tools/cluster/services.hpp"
 #include "tools/cluster/standing_invitation.hpp"
 #include "tools/mysql/commands.hpp"
@@ -121,6 +122,7 @@ struct Command {
   JoinOptions join;
   OneCommandOptions setup;
   ConfigOptions config;
+  RebootOptions reboot;
   bool yes = false, serve = false, rotate_key = false;
   AgentOptions agent;
   MysqlOptions mysql;
@@ -450,6 +452,7 @@ void describe(CLI::App& app, Command& command) {
   standby->add_flag("--off", command.standby.off, "end the standby");
   standby->add_flag("--wait", command.standby.wait, "wait until it is complete");
   standby->add_flag("--force", command.standby.force, "do it even if a service ends");
+  describe_reboot(app, command.reboot);
   auto* const remove = describe_add(app, command);
   auto* const lost = app.add_subcommand(
       "confirm-lost", "confirm that a node is powered off, so that this one stops waiting (only if you are sure)");
@@ -528,6 +531,7 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   if (founds) return found(verb, command);
   if (changes_members || verb == "mysql") put_own_tools_into_path();
   if (changes_members) return change_members(*app.get_subcommands().front(), command);
+  if (verb == "reboot") return reboot_command(own_console(), command.reboot);
   if (verb == "grow") return grow(own_console(), command.grow);
   if (verb == "import") return import_heartbeat(here, command.import);
   if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);

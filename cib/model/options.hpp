@@ -40,6 +40,9 @@ inline constexpr std::string_view fencing_actions = "reboot off on list monitor 
 inline constexpr std::string_view shutdown_keeps_resources = "shutdown-keeps-resources";
 
 inline constexpr std::string_view split_brain_accepted = "accept-split-brain";
+inline constexpr std::string_view maintenance_window = "maintenance-window", maintenance_drill = "maintenance-drill";
+/// The set of cluster properties with the state of a rollout, and its property "…-stage" when none is under way.
+inline constexpr std::string_view rollout_properties = "systole-rollout", rollout_has_ended = "ended";
 
 /// Adds to `unsupported` and `refused` the options that are not supported, unless they have their default value, and
 /// cluster options that are probably misspelled. Unsupported elements are not in the model, so their reader adds them.

@@ -90,4 +90,10 @@ std::int64_t utc_offset(std::int64_t epoch_s) {
   return local.tm_gmtoff;
 }
 
+std::optional<int> parse_time_of_day(std::string_view text) {
+  if (text.size() != 5 || text[2] != ':') return std::nullopt;
+  const auto hour = parse_int<unsigned>(text.substr(0, 2)), minute = parse_int<unsigned>(text.substr(3));
+  return hour && minute && *hour < 24 && *minute < 60 ? std::optional<int>(*hour * 60 + *minute) : std::nullopt;
+}
+
 }  // namespace systole

@@ -48,4 +48,7 @@ inline std::int64_t to_ms(Duration duration) {
 /// Returns the seconds by which local time is ahead of UTC at a time in seconds since 1970.
 std::int64_t utc_offset(std::int64_t epoch_s);
 
+/// Returns the minute of the day for "HH:MM".
+std::optional<int> parse_time_of_day(std::string_view text);
+
 }  // namespace systole

@@ -189,9 +189,30 @@ struct EditSettings {
   }
 };
 
-using Request =
-    std::variant<QueryCib, ChangeCib, SetAttribute, QueryAttribute, QueryCluster, Why, Cleanup, ConfirmLost, Reexec,
-                 Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights, Fence, EditSettings>;
+/// Asks a member about its machine, or has it reboot (ADR 87). Only root and hacluster on a node may ask. The answer to
+/// a question has the boot id as its text, and the sum of the traits as its exit code. That to an order is 1 if systemd
+/// has refused; only another boot id proves a success.
+struct AskMachine {
+  enum Trait : unsigned {
+    wants_reboot = 1,
+    is_busy = 2,           // it installs packages, or is about to shut down
+    is_left_out = 4,       // the cluster must never reboot it
+    would_not_return = 8,  // systemd would not start crmd
+    is_examined = 16,      // is part of each answer
+  };
+  std::string member = {};
+  /// An order is void unless the member still has this boot id and this configuration. "": this is a question.
+  std::string reboot = {};
+  Stamp configuration = {};
+  template <class Archive>
+  void fields(Archive& a) {
+    a(member)(reboot)(configuration);
+  }
+};
+
+using Request = std::variant<QueryCib, ChangeCib, SetAttribute, QueryAttribute, QueryCluster, Why, Cleanup, ConfirmLost,
+                             Reexec, Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights, Fence,
+                             EditSettings, AskMachine>;
 
 /// Round-trip times of the latest packets: out over the fastest link, back over this one.
 struct RoundTripInfo {

@@ -91,6 +91,8 @@ struct Core::Impl {
   void confirm_lost(Now now, const ClientRequest& request, const std::string& name);
   void edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit);
   void settings_wanted(Now now, NodeId from, const SettingsWanted& wanted);
+  void ask_member(std::uint64_t client, const std::string& name, const Message& message);
+  void machine_asked(NodeId from, const MachineAsked& asked);
   void settings_answered(NodeId from, const SettingsAnswered& answer);
   void set_attribute(std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void get_attribute(std::uint64_t client, const wire::ipc::QueryAttribute& wanted);
@@ -403,6 +405,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                  },
                  [&](const Forward& forward) { forwarded(now, from, forward); },
                  [&](const SettingsWanted& wanted) { settings_wanted(now, from, wanted); },
+                 [&](const MachineAsked& asked) { machine_asked(from, asked); },
                  [&](const SettingsAnswered& answer) { settings_answered(from, answer); },
                  [&](const ForwardReply& answer) { run(now, forwarder, answer); },
                  [&](const ChronicleExtent& theirs) {
@@ -670,6 +673,11 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
           [&](const wire::ipc::WriteChronicle& write) { write_chronicle(now, request.client, write.entry); },
           [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request, lost.node); },
           [&](const wire::ipc::EditSettings& edit) { edit_settings(request, edit); },
+          [&](const wire::ipc::AskMachine& question) {
+            if (!cib::is_privileged(request.user))
+              return reply(request.client, exit_code::permission, "this needs root");
+            ask_member(request.client, question.member, MachineAsked{request.client, question});
+          },
           [&](const wire::ipc::Reexec&) {
             run(now, reexec, Reexec::Request{request.client, members.restart_lease(), leaving, lapsed});
             if (reexec.is_pending()) record_reexec(now, self_name().value);
@@ -696,14 +704,27 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
 
 void Core::Impl::edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit) {
   if (request.user != "root") return reply(request.client, exit_code::permission, "only root may change the settings");
+  ask_member(request.client, edit.member.empty() || edit.request ? self_name().value : edit.member,
+             SettingsWanted{request.client, edit});
+}
+
+void Core::Impl::ask_member(std::uint64_t client, const std::string& name, const Message& message) {
   const auto& nodes = config.membership.nodes;
-  const std::string name = edit.member.empty() || edit.request ? self_name().value : edit.member;
   const auto member = std::ranges::find(nodes, name, &membership::Member::name);
-  if (member == nodes.end())
-    return reply(request.client, exit_code::no_host, fmt::format("there is no node '{}'", name));
-  if (!members.up().contains(member->id)) return reply(request.client, exit_code::not_connected, "it is offline");
-  settings_asked[request.client] = member->id;
-  send(member->id, SettingsWanted{request.client, edit});
+  if (member == nodes.end()) return reply(client, exit_code::no_host, fmt::format("there is no node '{}'", name));
+  if (!members.up().contains(member->id)) return reply(client, exit_code::not_connected, "it is offline");
+  settings_asked[client] = member->id;
+  send(member->id, message);
+}
+
+/// A promotion and a cancellation both change the configuration, so they void an order that is on its way.
+void Core::Impl::machine_asked(NodeId from, const MachineAsked& asked) {
+  if (is_witness(from)) return;
+  const bool is_current =
+      asked.question.configuration == documents.head().stamp && members.up().size() == config.membership.nodes.size();
+  if (asked.question.reboot.empty() || is_current)
+    return out.push_back(ServeMachine{from, asked.client, asked.question.reboot});
+  send(from, SettingsAnswered{asked.client, exit_code::old_version, "the cluster has changed meanwhile"});
 }
 
 void Core::Impl::settings_wanted(Now now, NodeId from, const SettingsWanted& wanted) {

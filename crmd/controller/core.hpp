@@ -99,7 +99,7 @@ struct CarrierChecked {
 struct AddressesChanged {
   std::string text;
 };
-/// The answer to ApplySettings.
+/// The answer to ApplySettings or ServeMachine.
 struct SettingsApplied {
   NodeId asker;
   std::uint64_t client = 0;
@@ -168,6 +168,12 @@ struct ApplySettings {
   std::uint64_t client = 0;
   wire::ipc::EditSettings edit;
 };
+/// Examine or reboot this machine, then report SettingsApplied.
+struct ServeMachine {
+  NodeId asker;
+  std::uint64_t client = 0;
+  std::string reboot;  // see ipc::AskMachine
+};
 /// The orderly shutdown is complete; the process may exit.
 struct Ended {
   std::string reason;
@@ -175,7 +181,7 @@ struct Ended {
 using Effect = std::variant<membership::Transmit, membership::StoreVote, membership::Note, executor::RunAgent,
                             executor::KillAgent, executor::BeginWatch, executor::EndWatch, StoreDocument, KeepAside,
                             KeepDecision, KeepAttributes, KeepChronicle, Guard, RenewLease, Reply, ReplyCib,
-                            Reconfigured, ReplaceProcess, Ended, Decide, CheckChange, ApplySettings>;
+                            Reconfigured, ReplaceProcess, Ended, Decide, CheckChange, ApplySettings, ServeMachine>;
 
 class Core {
  public:

@@ -326,6 +326,16 @@ struct SettingsWanted {
     a(client)(edit);
   }
 };
+/// Node to any member.
+struct MachineAsked {
+  std::uint64_t client = 0;
+  wire::ipc::AskMachine question;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(client)(question);
+  }
+};
+/// Answers either of them.
 struct SettingsAnswered {
   std::uint64_t client = 0;
   std::int32_t exit_code = 0;
@@ -348,7 +358,7 @@ using Message =
     std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
                  ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
                  ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell, ResetsItself,
-                 StoppedHere, SettingsWanted, SettingsAnswered, KnownMarks>;
+                 StoppedHere, SettingsWanted, SettingsAnswered, KnownMarks, MachineAsked>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.
 inline constexpr const char* disk_attribute = "systole-disk";

@@ -23,6 +23,7 @@ bool is_change(const wire::ipc::Request& request) {
                         [](const wire::ipc::ChangeCib&) { return true; },
                         [](const wire::ipc::SetAttribute&) { return true; },
                         [](const wire::ipc::EditSettings&) { return true; },
+                        [](const wire::ipc::AskMachine&) { return true; },
                         [](const wire::ipc::Cleanup&) { return true; },
                         [](const wire::ipc::Fence&) { return true; },
                         [](const wire::ipc::ReportFailure&) { return true; },

@@ -52,6 +52,7 @@ std::optional<Need> need_of(const ipc::Request& request) {
           [&](const ipc::Reexec&) { return change_all; },
           [&](const ipc::Reload&) { return change_all; },
           [&](const ipc::EditSettings&) { return change_all; },
+          [&](const ipc::AskMachine&) { return change_all; },
           [&](const ipc::ActAs&) { return change_all; },
       },
       request);

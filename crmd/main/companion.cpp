@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "crmd/main/companion.hpp"
 
+#include <sys/wait.h>
+
 #include <utility>
 
+#include "cib/model/options.hpp"
 #include "cib/xml/cib_xml.hpp"
+#include "common/base/exit_codes.hpp"
 #include "common/base/names.hpp"
+#include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
 #include "common/os/process.hpp"
+#include "guardian/process/lease_file.hpp"
 
 namespace systole {
 namespace {
 
 constexpr auto restart_interval = std::chrono::seconds(10);
+constexpr std::size_t machine_tasks_max = 4;
+
+std::string find_companion(const std::string& name) {
+  return find_beside(name, {".", "../../lib/systole", "../../sbin"});
+}
 
 }  // namespace
 
 Companion::Companion(boost::asio::io_context& context, std::string name, Log& log, Input input)
     : name_(std::move(name)),
-      program_(find_beside(name_, {".", "../../lib/systole", "../../sbin"})),
+      program_(find_companion(name_)),
       log_(log),
       input_(std::move(input)),
       timer_(context),
@@ -73,13 +84,31 @@ Result<WantedCompanions> companions_in(const std::string& document) {
     if (!found && found.error().code != Errc::not_found) return found.error();
     if (found) wanted.alerts.emplace();
   }
-  if (document.find(web_properties) == std::string::npos) return wanted;
+  const auto mentions = [&](std::string_view word) { return document.find(word) != std::string::npos; };
+  if (!mentions(web_properties) && !mentions(cib::maintenance_window) && !mentions(cib::rollout_properties))
+    return wanted;
   const auto configuration = cib::parse_configuration(document);
   if (!configuration) return configuration.error();
   for (const cib::AttributeSet& set : configuration->cluster_properties)
     if (const auto listen = set.pairs.find("systole-web-listen"); set.id == web_properties && listen != set.pairs.end())
       wanted.web = std::vector{listen->second};
+  const auto stage = cib::property(*configuration, std::string(cib::rollout_properties) + "-stage");
+  if (cib::property(*configuration, cib::maintenance_window) || (stage && *stage != cib::rollout_has_ended))
+    wanted.rollouts = words("reboot --task run");
   return wanted;
+}
+
+void MachineTasks::run(const std::string& reboot, const std::function<void(const wire::ipc::Reply&)>& answer) {
+  const std::string boot = safe_id(guardian::boot_id());
+  if (!reboot.empty() && reboot != boot) return answer({exit_code::old_version, "it has rebooted already"});
+  tasks_.remove_if([](const Subprocess& task) { return task.pid() == 0; });
+  if (tasks_.size() >= machine_tasks_max) return answer({exit_code::timeout, "earlier examinations have not ended"});
+  const auto started = tasks_.emplace_back(context_).start_apart(
+      find_companion("systole"), {"systole", "reboot", "--task", reboot.empty() ? "examine" : "reboot"},
+      [answer, boot](const Subprocess::Exit& exit) {
+        answer({WIFEXITED(exit.status) ? WEXITSTATUS(exit.status) : exit_code::system, boot});
+      });
+  if (!started) answer({exit_code::system, started.error().what});
 }
 
 Result<int> WebPort::open(const std::string& address) {

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Runs a program beside crmd while it is wanted: systole-alerts, systole-web and `systole config resume`. Mail servers,
-// browsers and other people's programs are its concern; crmd never waits for it.
+// Runs a program beside crmd while it is wanted: systole-alerts, systole-web, and `systole` for settings and
+// rollouts. Mail servers, browsers and other people's programs are its concern; crmd never waits for it.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <functional>
+#include <list>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/log/log.hpp"
 #include "common/os/subprocess.hpp"
+#include "common/wire/ipc.hpp"
 #include "crmd/io/service_manager.hpp"
 
 namespace systole {
@@ -47,9 +49,20 @@ class Companion {
 
 /// The companions that a configuration asks for, with their arguments.
 struct WantedCompanions {
-  std::optional<std::vector<std::string>> alerts, web;
+  std::optional<std::vector<std::string>> alerts, web, rollouts;
 };
 Result<WantedCompanions> companions_in(const std::string& document);
+
+/// Has `systole` answer an ipc::AskMachine.
+class MachineTasks {
+ public:
+  explicit MachineTasks(boost::asio::io_context& context) : context_(context) {}
+  void run(const std::string& reboot, const std::function<void(const wire::ipc::Reply&)>& answer);
+
+ private:
+  boost::asio::io_context& context_;
+  std::list<Subprocess> tasks_;
+};
 
 /// The web page's port. crmd has it while the page is enabled, so that it is not free while systole-web restarts.
 class WebPort {

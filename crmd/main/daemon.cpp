@@ -127,6 +127,8 @@ Daemon::Daemon(const Options& options, Setting setting, Memory memory, Log& log)
       alerts_(context_, "systole-alerts", log_),
       web_(context_, "systole-web", log_, [this](const auto& arguments) { return web_port_.open(arguments.front()); }),
       resumer_(context_, "systole", log_),
+      rollouts_(context_, "systole", log_),
+      machine_(context_),
       answers_(context_),
       worker_(context_) {}
 
@@ -276,6 +278,7 @@ void Daemon::follow_companions(const std::string& document) {
       if (!wanted) return log_.warning("cannot read the settings of alerts and the web page: {}", wanted.error().what);
       alerts_.want(wanted->alerts);
       web_.want(wanted->web);
+      rollouts_.want(wanted->rollouts);
       if (!wanted->web) web_port_.close();
     };
   });
@@ -576,6 +579,7 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     alerts_.end();
     web_.end();
     resumer_.end();
+    rollouts_.end();
     std::vector<int> sockets = links_->sockets();
     sockets.push_back(tools_->listener());
     if (web_port_.socket()) sockets.push_back(web_port_.socket().get());
@@ -585,6 +589,13 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     follow_companions(core_->replica().head().document);
     if (may_have_request(options_.config)) follow_request(true);
     put(membership::Tick{});
+  });
+}
+
+void Daemon::perform(const controller::ServeMachine& effect) {
+  if (!effect.reboot.empty()) log_.notice("node {} orders a reboot of this machine", effect.asker.value);
+  machine_.run(effect.reboot, [this, effect](const ipc::Reply& reply) {
+    put(controller::SettingsApplied{effect.asker, effect.client, reply});
   });
 }
 

@@ -67,6 +67,7 @@ class Daemon {
   void perform(const controller::ReplaceProcess& effect);
   void perform(const controller::Reconfigured& effect);
   void perform(const controller::ApplySettings& effect);
+  void perform(const controller::ServeMachine& effect);
   void perform(const controller::Ended& effect);
   void perform(const controller::Decide& question) { deciders_->ask(question); }
   void perform(const controller::CheckChange& question) { deciders_->ask(question); }
@@ -143,6 +144,8 @@ class Daemon {
   WebPort web_port_;
   Companion alerts_, web_;
   Companion resumer_;  // finishes this node's request to change the settings
+  Companion rollouts_;
+  MachineTasks machine_;
   // Last, so that their threads end before the members that they use are destroyed. Answers must not delay what is
   // stored.
   io::Worker answers_, worker_;

@@ -239,6 +239,20 @@ To move a database's primary, the command first files a request, with the checks
 *--timeout* _SECONDS_
 	How long to wait with *--wait*. Default: 120.
 
+## systole reboot [NODES]
+
+Has the cluster reboot the named machines one at a time, each when all is well again. The primary's is the last one, after a switchover.
+The command shows the steps, and returns when its own machine's turn has come. The cluster continues without it.
+
+With the setting *maintenance-window*, the cluster does by itself what installed updates call for. See
+_/usr/share/doc/systole/automatic-updates.md_ in the package _systole-doc_.
+
+*--all*
+	Reboot all nodes and the witness, except those that have the file _/etc/systole/no-reboot_.
+
+*--cancel*
+	Begin no further step. This also ends the work of the present maintenance window.
+
 ## systole standby [NODE]
 
 Puts a node, by default this one, into standby: its resources move to other nodes. If a service would end because no other node can take

@@ -33,21 +33,13 @@ void log_line(const std::string& line) {
   fmt::print(stderr, "systole-alerts: {}\n", line);
 }
 
-Result<void> give_up_root() {
-  if (::geteuid() != 0) return {};
-  const auto user = user_by_name("hacluster");
-  if (!user) return user.error();
-  if (!become_user(*user)) return errno_error("cannot become user hacluster");
-  return {};
-}
-
 int fail(const Error& error) {
   log_line(error.what);
   return exit_code_of(error);
 }
 
 int test() {
-  if (const auto done = give_up_root(); !done) return fail(done.error());
+  if (const auto done = control::give_up_root(); !done) return fail(done.error());
   SocketLink daemon;
   const auto view = control::gather_status(daemon);
   const auto alerts = control::configured_alerts(daemon);
@@ -89,7 +81,7 @@ int report() {
   Subprocess runner(context);
   const auto calls = start_runner(runner);
   if (!calls) return fail(calls.error());
-  if (const auto done = give_up_root(); !done) return fail(done.error());
+  if (const auto done = control::give_up_root(); !done) return fail(done.error());
   SocketLink daemon;
   // crmd starts another one when it is started again.
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);

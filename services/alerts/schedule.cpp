@@ -84,6 +84,8 @@ class Repetitions {
  private:
   using Kind = std::tuple<Happened, std::string, std::string>;
   static Kind kind_of(const ChronicleEntry& alarm) {
+    if (const auto request = health::request_in(alarm); request && request->has(health::RequestKind::is_rollout))
+      return {alarm.what, alarm.node, std::to_string(alarm.at_ms)};  // never a repetition
     return {alarm.what, alarm.node, alarm.what == Happened::problem ? alarm.why : alarm.resource};
   }
   static Kind kind_of(health::Health health, std::int32_t topic) {
@@ -153,7 +155,8 @@ bool is_alarm(const ChronicleEntry& entry) {
       return !entry.why.empty();
     case Happened::noted: {
       const auto request = health::request_in(entry);
-      return request && request->has_failed();
+      return request &&
+             (request->has(health::RequestKind::is_rollout) ? !request->is_running() : request->has_failed());
     }
     case Happened::shuts_down:
     case Happened::leads:

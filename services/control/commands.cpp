@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/control/commands.hpp"
 #include <fmt/format.h>
+#include <unistd.h>
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
@@ -582,7 +583,15 @@ Result<void> wait_until_idle(bool crmd, Duration limit) {
   return wait_for_pacemaker(limit);
 }
 
-Result<health::Situation> gather_situation(DaemonLink& daemon) {
+Result<void> give_up_root() {
+  if (::geteuid() != 0) return {};
+  const auto user = user_by_name("hacluster");
+  if (!user) return user.error();
+  if (!become_user(*user)) return errno_error("cannot become user hacluster");
+  return {};
+}
+
+Result<health::Situation> gather_situation(DaemonLink& daemon, std::int64_t now) {
   auto cluster = daemon.ask(ipc::QueryCluster{});
   if (!cluster) return cluster.error();
   if (!cluster->cluster) return refusal(*cluster);
@@ -595,7 +604,6 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
   if (after->cluster && cluster->cluster->settled) cluster->cluster = after->cluster;
   auto whole = cib::parse_whole(cib->text);
   if (!whole) return whole.error();
-  const std::int64_t now = std::time(nullptr);
   if (auto timed = cib::at_time(whole->configuration, {now, utc_offset(now)}))
     whole->configuration = std::move(timed->configuration);
   health::Situation situation{.cluster = std::move(*cluster->cluster),

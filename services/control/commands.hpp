@@ -2,6 +2,7 @@
 // The commands of `systole` that change or query the cluster.
 #pragma once
 
+#include <ctime>
 #include <functional>
 #include <string>
 #include "cib/xml/alerts.hpp"
@@ -61,10 +62,13 @@ int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
 int wait_until_ready(ToolContext& here, Duration timeout, const Pause& pause, const Notify& notify = {});
 
+/// Makes a companion of crmd continue as the user hacluster.
+Result<void> give_up_root();
+
 // ---- queries
 
-/// Asks the daemon for everything that health/ judges.
-Result<health::Situation> gather_situation(DaemonLink& daemon);
+/// Asks the daemon for everything that health/ judges. `now` is in seconds since 1970.
+Result<health::Situation> gather_situation(DaemonLink& daemon, std::int64_t now = std::time(nullptr));
 Result<health::StatusView> gather_status(DaemonLink& daemon);
 /// Brings `known` up to date, which is cheap if nothing has happened. Returns whether it has changed.
 Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known);

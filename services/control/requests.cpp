@@ -16,40 +16,19 @@
 namespace systole::control {
 namespace {
 
-class CommandAtCrmd final : public LocalCommand {
- public:
-  CommandAtCrmd(DaemonLink& daemon, std::string self, std::string resource)
-      : LocalCommand(std::move(self)), daemon_(daemon), resource_(std::move(resource)) {}
-
-  Result<std::optional<mysql::AdminRequest>> read(const std::string& node, mysql::RequestSlot slot) override {
-    const auto reply = daemon_.ask(wire::ipc::QueryAttribute{request_attribute(resource_, slot), node});
-    if (!reply) return reply.error();
-    if (reply->exit_code != exit_code::ok && reply->exit_code != exit_code::no_such) return refusal(*reply);
-    return mysql::parse_admin_request(reply->attributes.empty() ? "" : without_controls(reply->attributes[0].value));
-  }
-
-  Result<void> write(const std::string& node, mysql::RequestSlot slot,
-                     const std::optional<mysql::AdminRequest>& request) override {
-    const auto reply = daemon_.ask(wire::ipc::SetAttribute{
-        request_attribute(resource_, slot), node, request ? to_string(*request) : "", {}, true});
-    if (!reply) return reply.error();
-    return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
-  }
-
- private:
-  DaemonLink& daemon_;
-  const std::string resource_;
-};
-
 Error cannot_yield(const std::string& resource, const Error& why) {
   return {why.code, fmt::format("the primary of {} cannot move now: {}", resource, why.what)};
 }
 
 }  // namespace
 
+std::string calling_user() {
+  return std::string(value_or(process_environment(), "SUDO_USER", own_user_name()));
+}
+
 std::string LocalCommand::signature() {
-  const std::string user(value_or(process_environment(), "SUDO_USER", own_user_name()));
-  return fmt::format("{}@{}:{}.{}", join(words(user), "_"), self_, ::getpid(), to_ms(time().time_since_epoch()));
+  return fmt::format("{}@{}:{}.{}", join(words(calling_user()), "_"), self_, ::getpid(),
+                     to_ms(time().time_since_epoch()));
 }
 
 Time LocalCommand::time() {
@@ -65,8 +44,23 @@ bool LocalCommand::pause(Duration duration) {
   return !InterruptMark::is_set();
 }
 
+Result<std::optional<mysql::AdminRequest>> CommandAtCrmd::read(const std::string& node, mysql::RequestSlot slot) {
+  const auto reply = daemon_.ask(wire::ipc::QueryAttribute{request_attribute(resource_, slot), node});
+  if (!reply) return reply.error();
+  if (reply->exit_code != exit_code::ok && reply->exit_code != exit_code::no_such) return refusal(*reply);
+  return mysql::parse_admin_request(reply->attributes.empty() ? "" : without_controls(reply->attributes[0].value));
+}
+
+Result<void> CommandAtCrmd::write(const std::string& node, mysql::RequestSlot slot,
+                                  const std::optional<mysql::AdminRequest>& request) {
+  const auto reply = daemon_.ask(
+      wire::ipc::SetAttribute{request_attribute(resource_, slot), node, request ? to_string(*request) : "", {}, true});
+  if (!reply) return reply.error();
+  return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+}
+
 void report_request(DaemonLink& daemon, wire::RequestEvent event, const std::string& resource) {
-  if (event.by.empty()) event.by = value_or(process_environment(), "SUDO_USER", own_user_name());
+  if (event.by.empty()) event.by = calling_user();
   const std::string name = std::string(wire::request_attribute_prefix) + resource;
   static_cast<void>(daemon.ask(wire::ipc::SetAttribute{name, "", to_string(event), {}, true}));
 }

@@ -13,6 +13,9 @@
 
 namespace systole::control {
 
+/// Returns who has typed this command, also through sudo.
+std::string calling_user();
+
 /// The part of the port that is the same under both cluster managers.
 class LocalCommand : public mysql::CommandPort {
  public:
@@ -24,6 +27,20 @@ class LocalCommand : public mysql::CommandPort {
 
  private:
   std::string self_;
+};
+
+class CommandAtCrmd final : public LocalCommand {
+ public:
+  CommandAtCrmd(DaemonLink& daemon, std::string self, std::string resource)
+      : LocalCommand(std::move(self)), daemon_(daemon), resource_(std::move(resource)) {}
+
+  Result<std::optional<mysql::AdminRequest>> read(const std::string& node, mysql::RequestSlot slot) override;
+  Result<void> write(const std::string& node, mysql::RequestSlot slot,
+                     const std::optional<mysql::AdminRequest>& request) override;
+
+ private:
+  DaemonLink& daemon_;
+  const std::string resource_;
 };
 
 /// Requests of the kinds `standby` and `move`, by resource.

@@ -104,7 +104,7 @@ class WholeCore final : public Machine {
             [&](const Carrier& carrier) { take(core_.step(now, controller::CarrierChecked{carrier.is_there})); },
             [&](const Answered& answered) { answer(now, answered); },
             [&](const SettingsApplied& done) {
-              take(core_.step(now, controller::SettingsApplied{done.asker, done.client, {done.exit_code, ""}}));
+              take(core_.step(now, controller::SettingsApplied{done.asker, done.client, {done.exit_code, done.text}}));
             },
         },
         input);
@@ -286,6 +286,9 @@ class WholeCore final : public Machine {
               [&](const controller::ApplySettings& wanted) {
                 out_.push_back(ApplySettings{wanted.asker, wanted.client, wanted.edit});
               },
+              [&](const controller::ServeMachine& wanted) {
+                out_.push_back(ServeMachine{wanted.asker, wanted.client, wanted.reboot});
+              },
               [&](const controller::Ended& ended) { out_.push_back(Left{ended.reason}); },
           },
           effect);
@@ -303,7 +306,8 @@ class WholeCore final : public Machine {
   }
 
   /// Searches only the configuration. Tools repeat their queries, so the last answer is kept.
-  const wire::ipc::Reply& query(const controller::ReplyCib& asked) {
+  wire::ipc::Reply query(const controller::ReplyCib& asked) {
+    if (asked.query.xpath.empty()) return {0, cib::render(asked.document, asked.header, asked.status).value()};
     if (asked.document == queried_.document && asked.query.xpath == queried_.xpath) return queried_.reply;
     const auto found = cib::query(asked.document, "", asked.query.xpath, false);
     queried_ = {asked.document, asked.query.xpath, {found ? 0 : exit_code_of(found.error()), found ? *found : ""}};

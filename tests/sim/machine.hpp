@@ -63,10 +63,11 @@ struct Answered {  // the process that decides has answered this question, or di
 struct Carrier {  // the node's cable was pulled or plugged in
   bool is_there = true;
 };
-struct SettingsApplied {  // answers ApplySettings
+struct SettingsApplied {  // answers ApplySettings or ServeMachine
   NodeId asker;
   std::uint64_t client = 0;
   int exit_code = 0;
+  std::string text = {};
 };
 using Input = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentFailed, AgentDone, WatchEnded, Write, Resign, Reexec, Leave,
@@ -117,10 +118,15 @@ struct ApplySettings {  // for the shell, which has cluster.conf and the keys
   std::uint64_t client = 0;
   wire::ipc::EditSettings edit;
 };
+struct ServeMachine {
+  NodeId asker;
+  std::uint64_t client = 0;
+  std::string reboot;
+};
 using Output = std::variant<membership::Transmit, membership::StoreVote, membership::Note, StoreDocument, Acknowledged,
                             Left, ProcessReplaced, Guard, RenewLease, KeepAttributes, Reloaded, Obeyed,
                             executor::RunAgent, executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked,
-                            Broken, Rare, ToolAnswer, ApplySettings>;
+                            Broken, Rare, ToolAnswer, ApplySettings, ServeMachine>;
 
 class Machine {
  public:

@@ -399,6 +399,7 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  [&](const Acknowledged& write) { acknowledged(node, write.write); },
                  [&](ToolAnswer& answer) { answer_tool(answer); },
                  [&](const ApplySettings& wanted) { apply_settings(node, wanted); },
+                 [&](const ServeMachine& wanted) { serve_machine(node, wanted); },
                  [&](const Left& left) { this->left(node, left); },
                  [&](const ProcessReplaced&) { replace_process(node); },
                  [&](const Guard& list) { report_guardian(node, list.active); },

@@ -208,6 +208,7 @@ class World {
   virtual void apply_settings(Node&, const ApplySettings&) {
     judge_.broken("an edit of the settings that no tool has sent");
   }
+  virtual void serve_machine(Node&, const ServeMachine&) { judge_.broken("a question that no tool has asked"); }
   void decide(Node& node, std::uint64_t question);
   void transmit(Node& node, const membership::Transmit& transmit);
   void send(NodeId from, const membership::Transmit& transmit);

@@ -59,6 +59,12 @@ needs_mysql(shop_leave_mysql 8.4.2)
 add_test(NAME shop_month COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/month_test.py ${product})
 set_tests_properties(shop_month PROPERTIES COST 900 LABELS all TIMEOUT 7200 SKIP_RETURN_CODE 77)
 
+foreach(release bookworm sid)
+  add_test(NAME shop_updates_${release} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/updates_test.py ${product})
+  set_tests_properties(shop_updates_${release} PROPERTIES ENVIRONMENT SYSTOLE_RELEASE=${release} COST 1200 LABELS all TIMEOUT 7200
+    SKIP_RETURN_CODE 77)
+endforeach()
+
 foreach(way Readme Released Cloud)
   string(TOLOWER setup_${way} name)
   add_test(NAME ${name} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/setup_test.py ${product} ${way})

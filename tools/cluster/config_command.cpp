@@ -26,6 +26,7 @@
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "health/requests.hpp"
+#include "health/rollout.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
@@ -111,6 +112,8 @@ Result<void> check_option(cib::Option::Scope scope, const std::string& name, con
     known.emplace_back(option.name);
     if (option.name != name) continue;
     if (option.support != cib::Option::Support::yes) return Error{Errc::invalid, name + " is not supported"};
+    if (name == cib::maintenance_window)
+      if (const auto window = health::MaintenanceWindow::parse(value); !window) return window.error();
     const bool fits = option.type == "boolean"   ? parse_bool(value).has_value()
                       : option.type == "integer" ? parse_score(value).has_value()
                       : option.type == "time"    ? parse_duration(value).has_value()

@@ -60,7 +60,8 @@ mysql::CheckedServer checked_server(const OwnServer& server, const MysqlClient& 
                                                                                      Deadline deadline) {
     return client.ask(fmt::format("{};\n{}", prepare, query), deadline.left());
   };
-  return {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max, true};
+  return {ask,       server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings),
+          cured_max, true,           server.settings.replication.user};
 }
 
 std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which) {

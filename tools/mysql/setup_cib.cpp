@@ -7,6 +7,7 @@
 #include <array>
 #include <set>
 
+#include "agents/mysql/policy/requests.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 
@@ -56,9 +57,6 @@ std::string order_id(const SetupNames& names) {
 }
 std::string location_id(const SetupNames& names) {
   return names.resource + "-databases";
-}
-std::string home_id(const SetupNames& names) {
-  return names.resource + "-home";
 }
 std::string connectivity_id(const SetupNames& names) {
   return names.resource + "-ipfail";
@@ -133,11 +131,12 @@ std::string home_xml(const SetupNames& names, std::string_view node) {
       R"(<expression id="{0}-node" attribute="#uname" operation="eq" value="{3}"/>)"
       R"(<expression id="{0}-in-sync" attribute="master-{4}" operation="gte" value="{5}" type="number"/>)"
       R"(</rule></rsc_location>)",
-      home_id(names), names.clone(), beats_the_primarys_score, escape_xml(node), names.resource, of_a_replica_in_sync);
+      mysql::home_constraint(names.resource), names.clone(), beats_the_primarys_score, escape_xml(node), names.resource,
+      of_a_replica_in_sync);
 }
 
 std::string home_xpath(const SetupNames& names) {
-  return fmt::format("//rsc_location[@id='{}']", home_id(names));
+  return fmt::format("//rsc_location[@id='{}']", mysql::home_constraint(names.resource));
 }
 
 std::string setup_xml(const SetupNames& names, std::string_view node, const std::optional<WantedAddress>& address,
@@ -167,8 +166,8 @@ std::string setup_xpath(const SetupNames& names, bool with_address) {
 
 /// Returns the ids of others' constraints for the database or its address.
 std::vector<std::string> foreign_constraints(std::string_view configuration, const SetupNames& names) {
-  const std::set<std::string> ours{location_id(names), order_id(names), colocation_id(names), home_id(names),
-                                   connectivity_id(names)};
+  const std::set<std::string> ours{location_id(names), order_id(names), colocation_id(names),
+                                   mysql::home_constraint(names.resource), connectivity_id(names)};
   std::vector<std::string> found;
   for (const std::string_view tag : {"rsc_location", "rsc_colocation", "rsc_order"}) {
     const auto ids = cib::select(configuration, fmt::format("//{}", tag), "id");

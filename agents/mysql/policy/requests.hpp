@@ -12,6 +12,11 @@
 
 namespace systole::mysql {
 
+/// Returns the id of the constraint by which the primary returns to its home, also after a switchover.
+inline std::string home_constraint(const std::string& resource) {
+  return resource + "-home";
+}
+
 /// Returns why the nodes other than the primary's cannot take over.
 std::vector<Obstacle> obstacles_to_takeover(const DatabaseFacts& facts, std::string_view resource);
 

@@ -17,15 +17,16 @@ struct CheckWords {
   std::string_view name, subject;
 };
 // In the order of the enumeration.
-constexpr std::array<CheckWords, 9> check_words{{{"row_images", "the format of the binary log"},
-                                                 {"log_expiry", "the expiry of binary logs"},
-                                                 {"host_names", "the lookup of host names"},
-                                                 {"privileged_accounts", "the privileges of accounts"},
-                                                 {"open_accounts", "the passwords of accounts"},
-                                                 {"engines", "the engines of tables"},
-                                                 {"primary_keys", "the primary keys of tables"},
-                                                 {"replica", "the capacity of the replica"},
-                                                 {"settings", "the settings of the servers"}}};
+constexpr std::array<CheckWords, 10> check_words{{{"row_images", "the format of the binary log"},
+                                                  {"log_expiry", "the expiry of binary logs"},
+                                                  {"log_readers", "the readers of the binary log"},
+                                                  {"host_names", "the lookup of host names"},
+                                                  {"privileged_accounts", "the privileges of accounts"},
+                                                  {"open_accounts", "the passwords of accounts"},
+                                                  {"engines", "the engines of tables"},
+                                                  {"primary_keys", "the primary keys of tables"},
+                                                  {"replica", "the capacity of the replica"},
+                                                  {"settings", "the settings of the servers"}}};
 
 /// A primary examines its tables only after its start. Its replicas do so with each round.
 std::string damaged_tables(const DatabaseFacts& facts, const std::string& node) {

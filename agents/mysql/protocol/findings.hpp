@@ -17,6 +17,7 @@ struct DatabaseFacts;
 enum class Check {
   row_images,
   log_expiry,
+  log_readers,
   host_names,
   privileged_accounts,
   open_accounts,

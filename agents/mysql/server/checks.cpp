@@ -251,6 +251,26 @@ Result<void> check_keys(const CheckedServer& server, Findings& all) {
   return outcome;
 }
 
+/// An archiver is known by its schema; see Connection::read_log().
+Result<void> check_log_readers(const CheckedServer& server, Findings& all) {
+  const auto readers = select_rows(
+      server,
+      fmt::format("SELECT USER, HOST FROM {} WHERE COMMAND = 'Binlog Dump' AND NOT DB <=> 'systole' ORDER BY 1, 2",
+                  server.dialect[Phrase::sessions]),
+      2);
+  if (!readers) return readers.error();
+  Finding finding{Check::log_readers, Severity::note, ""};
+  for (const auto& row : *readers)
+    if (row[0] != server.replication_user)
+      finding.subjects.push_back(without_controls(row[0] + "@" + row[1].substr(0, row[1].rfind(':'))));
+  finding.text = fmt::format(
+      "the binary log has readers outside the cluster: {}. After a failover, they may have writes that the new primary "
+      "lacks. They must follow by GTID, and leave out the schema systole: see binary-log-readers.md",
+      named(finding.subjects));
+  if (!finding.subjects.empty()) all.push_back(std::move(finding));
+  return {};
+}
+
 struct ListedCheck {
   Check check;
   Result<void> (*run)(const CheckedServer&, Findings&);  // a check that fails keeps what it has found
@@ -261,6 +281,7 @@ struct ListedCheck {
 constexpr std::array listed_checks{
     ListedCheck{.check = Check::row_images, .run = check_row_images, .is_corrected_by_setup = true},
     ListedCheck{.check = Check::log_expiry, .run = check_log_expiry},
+    ListedCheck{.check = Check::log_readers, .run = check_log_readers},
     ListedCheck{.check = Check::host_names, .run = check_host_names, .is_corrected_by_setup = true},
     ListedCheck{.check = Check::privileged_accounts, .run = check_privileged_accounts},
     ListedCheck{.check = Check::open_accounts, .run = check_open_accounts},

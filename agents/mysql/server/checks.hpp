@@ -33,6 +33,7 @@ struct CheckedServer {
   std::vector<std::string> own_users = {};   // these may write in spite of read_only
   std::size_t subjects_max = named_max + 1;  // a check ends when it has found so many tables or accounts
   bool opens_myisam = false;                 // also find the MyISAM and Aria tables that will need a key in InnoDB
+  std::string replication_user = {};         // with which the other nodes read the binary log
 };
 std::vector<std::string> own_users(const Settings& settings);
 

@@ -270,7 +270,7 @@ Result<void> arrange_copy(const Settings& settings, const std::vector<std::strin
   for (const std::string& folder : folders)
     if (auto made = create_in_copy(datadir, place_in(datadir, folder).value_or(""), copy); !made) return made;
   std::vector<std::string> inputs = paths_in(options, input_options);
-  for (std::string& file : words(generated_keys))  // the server does without one that it may not read
+  for (std::string& file : words(generated_keys))  // the server does without one that it cannot read
     if (::eaccess((datadir / file).c_str(), R_OK) == 0 || errno != EACCES) inputs.push_back(std::move(file));
   for (const std::string& file : inputs) {
     const auto place = place_in(datadir, file);

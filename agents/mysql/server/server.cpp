@@ -514,6 +514,7 @@ CheckedServer checked_server(sql::Connection& connection, const Dialect& dialect
 CheckedServer checked_server(LocalServer& server, const Settings& settings, Deadline deadline) {
   CheckedServer checked = checked_server(server.connection(), server.dialect(), deadline);
   checked.own_users = own_users(settings);
+  checked.replication_user = settings.replication.user;
   return checked;
 }
 

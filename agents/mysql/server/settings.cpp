@@ -522,12 +522,6 @@ Settings settings_from(const agents::Values& values) {
   return settings;
 }
 
-std::optional<int> parse_time_of_day(std::string_view text) {
-  if (text.size() != 5 || text[2] != ':') return std::nullopt;
-  const auto hour = parse_int<unsigned>(text.substr(0, 2)), minute = parse_int<unsigned>(text.substr(3));
-  return hour && minute && *hour < 24 && *minute < 60 ? std::optional<int>(*hour * 60 + *minute) : std::nullopt;
-}
-
 Settings settings_of(const agents::Call& call) {
   Settings settings = settings_from(call.params());
   settings.promotable = call.meta().is_promotable();

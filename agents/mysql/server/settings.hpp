@@ -29,8 +29,6 @@ struct BackupSettings {
   int minute = 180;         // of the day, in local time
   unsigned keep_days = 7;
 };
-/// Returns the minute of the day for "HH:MM".
-std::optional<int> parse_time_of_day(std::string_view text);
 
 struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;

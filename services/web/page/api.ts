@@ -81,6 +81,7 @@ export interface Status {
   failures: string[];
   unsupported: string[];
   moves: string[];
+  updates: string[];
   findings: Finding[];
   advice: string[];
   version: string;

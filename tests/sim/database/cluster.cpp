@@ -86,6 +86,10 @@ void Cluster::start(Node& here) {
 
 void Cluster::crash(Node& here, bool is_power_off) {
   if (!is_power_off && here.frozen != Frozen::no) return;
+  if (const auto reboot = reboots_.extract(index_of(here))) {
+    keep_off(reboot.key(), reboot.mapped());
+    is_power_off = true;
+  }
   World::crash(here, is_power_off);
   const int n = index_of(here);
   databases_.node(n).action.reset();
@@ -142,6 +146,22 @@ void Cluster::ask(int n, wire::ipc::Request request, Answer answer) {
 
 void Cluster::answer_tool(sim::ToolAnswer& answer) {
   if (const auto client = clients_.extract(answer.client)) client.mapped().second(std::move(answer.reply));
+}
+
+void Cluster::serve_machine(Node& here, const sim::ServeMachine& wanted) {
+  on_machine(index_of(here), 1ms, [this, &here, wanted, life = here.life] {
+    if (here.life != life) return;
+    const wire::ipc::Reply reply = on_machine_asked(index_of(here), wanted.reboot);
+    feed(here, sim::SettingsApplied{wanted.asker, wanted.client, reply.exit_code, reply.text});
+  });
+}
+
+/// Other services may stop first.
+void Cluster::reboot(int n, Duration span) {
+  reboots_[n] = span;
+  at(now_ + some({}, dice_.chance(1, 4) ? 20s : 1s), [this, n] {
+    if (is_rebooting(n)) shut_down(n);
+  });
 }
 
 // ---- what is seen from outside

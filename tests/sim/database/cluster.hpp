@@ -65,6 +65,13 @@ class Cluster final : private sim::World {
   /// If it is set, it gets the calls that fence a node, instead of the devices.
   std::function<void(std::uint64_t call)> on_fencing;
 
+  // Rollouts.
+  std::function<wire::ipc::Reply(int n, const std::string& reboot)> on_machine_asked;
+  /// The machine is off for this long after its daemon has ended.
+  void reboot(int n, Duration span);
+  bool is_rebooting(int n) const { return reboots_.contains(n); }
+  const std::string& document(int n) const { return node(n).disk.document.document; }
+
  private:
   Node& node(int n) { return nodes_.at(static_cast<std::size_t>(n)); }
   const Node& node(int n) const { return nodes_.at(static_cast<std::size_t>(n)); }
@@ -77,9 +84,11 @@ class Cluster final : private sim::World {
   void begin_watch(Node& here, const executor::RunAgent& run) override;
   bool end_by_force(Node& here, const std::string& name) override;
   void answer_tool(sim::ToolAnswer& answer) override;
+  void serve_machine(Node& here, const sim::ServeMachine& wanted) override;
 
   sim_database::World& databases_;
   std::vector<Time> off_until_;
+  std::map<int, Duration> reboots_;
   std::map<std::uint64_t, std::pair<int, Answer>> clients_;  // with the node that each is connected to
   std::uint64_t last_client_ = 0;
   mysql::Record stored_;  // the newest one whose change was acknowledged

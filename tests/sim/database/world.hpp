@@ -287,7 +287,7 @@ class World {
   void freeze_machine(int n);
   void freeze_server(int n, Duration span);
   void power_off(int n);
-  void replace_disk(int n);
+  virtual void replace_disk(int n);
   void adopt_copy(int n);
   void install_empty_database(int n);
   void strike_process();
@@ -298,7 +298,7 @@ class World {
   void heal_everything();
 
   // scenarios.cpp
-  void play_scenario();
+  virtual void play_scenario();
   bool run_until(Duration timeout, const std::function<bool()>& condition);
   Ways ways_of(int n) const;
   void play_release_not_stored();

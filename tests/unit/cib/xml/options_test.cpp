@@ -78,7 +78,7 @@ TEST_F(OptionsOfPacemaker, the_table_has_each_parameter_of_the_daemons) {
   EXPECT_EQ(without(theirs, listed(Scope::cluster)), Names{});
   EXPECT_EQ(without(listed(Scope::cluster), theirs),
             (Names{"accept-split-brain", "default-action-timeout", "default-resource-stickiness", "last-lrm-refresh",
-                   "shutdown-keeps-resources"}));
+                   "maintenance-drill", "maintenance-window", "shutdown-keeps-resources"}));
 }
 
 /// Returns a configuration in which the resource "a" has the option, with another value than its default.

@@ -96,6 +96,7 @@ class FakeDaemon : public DaemonLink {
   Reply answer(const wire::ipc::Reexec&) { return reply(0, "re-exec started"); }
   Reply answer(const wire::ipc::Reload&) { return reply(0, "cluster.conf was reloaded: node 'n3' is new"); }
   Reply answer(const wire::ipc::EditSettings&) { return reply(0, ""); }
+  Reply answer(const wire::ipc::AskMachine&) { return reply(0, ""); }
   Reply answer(const wire::ipc::QueryRights&) { return reply(0, ""); }
   Reply answer(const wire::ipc::Fence&) { return reply(0, "on"); }
   Reply answer(const wire::ipc::ActAs&) { return reply(0, ""); }

@@ -420,6 +420,28 @@ TEST(Core, takes_edits_of_its_settings_only_from_a_nodes_root) {
   EXPECT_EQ(cluster.replies.at(3).exit_code, exit_code::not_connected);
 }
 
+TEST(Core, reboots_only_on_a_nodes_current_order) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  cluster.run(3s);
+  cluster.step(2, ClientRequest{1, wire::ipc::QueryCluster{}, "root"});
+  const wire::ipc::AskMachine order{"n2", "boot", cluster.replies.at(1).cluster->configuration};
+  wire::ipc::AskMachine outdated = order;
+  outdated.configuration.index -= 1;
+  cluster.step(3, ClientRequest{2, order, "root"});
+  cluster.step(1, ClientRequest{3, order, "alice"});
+  cluster.step(1, ClientRequest{4, outdated, "root"});
+  cluster.run(1s);
+  EXPECT_TRUE(cluster.edited.empty());
+  cluster.step(1, ClientRequest{5, order, "hacluster"});
+  cluster.run(1s);
+  EXPECT_EQ(std::exchange(cluster.edited, {}), std::set{2U});
+  cluster.kill(3);
+  cluster.run(3s);
+  cluster.step(1, ClientRequest{6, order, "root"});
+  cluster.run(1s);
+  EXPECT_TRUE(cluster.edited.empty());
+}
+
 TEST(Core, a_request_to_change_the_settings_stays_on_its_node) {
   Cores cluster(3, membership::Mode::majority, {3});
   cluster.run(3s);

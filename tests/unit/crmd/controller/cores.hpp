@@ -134,6 +134,7 @@ class Cores {
                      [&](const KeepAttributes& keep) { kept_attributes[id] = keep.values; },
                      [&](const ReplaceProcess&) { reexecuted.insert(id); },
                      [&](const ApplySettings&) { edited.insert(id); },
+                     [&](const ServeMachine&) { edited.insert(id); },
                      [&](const Ended&) {
                        ended[id] = now;
                        later(id, Gone{}, last_words);

@@ -132,6 +132,16 @@ TEST_F(AlertScheduleTest, a_request_that_fails_is_reported) {
   EXPECT_EQ(due(105, 300, well), 115);
 }
 
+TEST_F(AlertScheduleTest, each_rollout_gets_one_message_at_its_end) {
+  for (const std::int64_t begin : {100, 500, 900, 1300}) {
+    requests(begin, "running reboot ann n1");
+    EXPECT_EQ(due(begin, begin + 200, lacking), 0);
+    requests(begin + 200, "done reboot ann n1");
+    EXPECT_EQ(due(begin + 200, begin + 400, well), begin + 210);
+    happens(begin + 210, Happened::reported);
+  }
+}
+
 TEST_F(AlertScheduleTest, a_restore_may_interrupt_clients_for_a_minute) {
   requests(99, "running restore ann -");
   EXPECT_EQ(due(100, 300, {.health = Health::out_of_service, .announced_ms = announced_pause_ms(entries_, 100'000)}),
