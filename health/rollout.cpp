@@ -75,18 +75,32 @@ bool awaits_reboot(const Rollout& rollout, const Machines& machines, const std::
   const auto machine = machines.find(member);
   if (machine == machines.end() || machine->second.has(Trait::is_left_out)) return false;
   return !is_step_done(rollout, {StepKind::reboot, member}) &&
-         (rollout.by.empty() ? machine->second.has(Trait::wants_reboot) : has(rollout.members, member));
+         (rollout.by.empty() ? machine->second.has(Trait::wants_reboot) || machine->second.has(Trait::need_is_unknown)
+                             : has(rollout.members, member));
+}
+
+bool has_promoted_resource(const StatusView& view, const std::string& node) {
+  for (const ResourceView& resource : view.resources)
+    for (const InstanceView& instance : resource.instances)
+      if (instance.node == node && instance.role == "Promoted") return true;
+  return false;
+}
+
+bool has_home(const cib::Configuration& configuration, const std::string& database) {
+  return std::ranges::count(configuration.locations, mysql::home_constraint(database), &cib::Location::id) > 0;
 }
 
 /// Returns the steps that are left, as far as they are known now. In this order, one switchover is enough.
 std::vector<RolloutStep> steps_left(const Rollout& rollout, const Situation& now, const Machines& machines) {
   std::vector<RolloutStep> steps, switchovers;
+  const StatusView view = make_status(now);
   for (const wire::ipc::NodeInfo& member : now.cluster.nodes) {
     if (!awaits_reboot(rollout, machines, member.name)) continue;
     const std::size_t before = switchovers.size();
     for (const auto& [id, facts] : now.databases)
       if (facts.record.primary == member.name) switchovers.push_back({StepKind::switchover, member.name, id});
-    std::vector<RolloutStep>& list = switchovers.size() == before ? steps : switchovers;
+    std::vector<RolloutStep>& list =
+        switchovers.size() == before && !has_promoted_resource(view, member.name) ? steps : switchovers;
     list.insert(member.witness ? list.begin() : list.end(), {StepKind::reboot, member.name});
   }
   for (const auto& [id, facts] : now.databases) {
@@ -103,13 +117,17 @@ std::vector<RolloutStep> steps_left(const Rollout& rollout, const Situation& now
   return steps;
 }
 
-std::string why_impossible(const RolloutStep& step, const Situation& now, const Machines& machines) {
+std::string why_impossible(const RolloutStep& step, const Rollout& rollout, const Situation& now,
+                           const Machines& machines) {
   if (step.kind != StepKind::reboot) {
-    if (std::ranges::count(now.configuration.locations, mysql::home_constraint(step.database), &cib::Location::id) == 0)
-      return {};
+    const bool keeps_primary = step.kind == StepKind::restart &&
+                               has(spared_servers(rollout, now.databases.at(step.database), machines), step.node);
+    if (keeps_primary || !has_home(now.configuration, step.database)) return {};
     return fmt::format("its primary would return to its home: run 'systole mysql create {} --home none --yes'",
                        step.database);
   }
+  if (rollout.by.empty() && machines.at(step.node).has(Trait::need_is_unknown))
+    return "'dnf needs-restarting -r' fails there, so it is unknown whether one is needed";
   if (machines.at(step.node).has(Trait::would_not_return)) return "Systole is not enabled in systemd there";
   const std::vector<Ending> endings = endings_in_standby(now, step.node);
   return endings.empty() ? "" : fmt::format("{} would stop: {}", endings.front().resource, endings.front().why);
@@ -206,11 +224,15 @@ cib::Change to_change(Rollout rollout) {
           .client = "systole"};
 }
 
-std::string why_rollout_waits(const Situation& now) {
+std::string why_unwell(const Situation& now) {
   Situation updated = now;
   for (auto& [id, facts] : updated.databases) facts = without_minor_updates(facts);
   const StatusView view = make_status(updated);
-  if (view.health() != Health::well) return view.findings.of(view.health()).front().text;
+  return view.health() == Health::well ? "" : view.findings.of(view.health()).front().text;
+}
+
+std::string why_rollout_waits(const Situation& now) {
+  if (std::string why = why_unwell(now); !why.empty()) return why;
   for (const auto& [id, facts] : now.databases) {
     if (const auto turn = mysql::check_turn({}, facts); !turn) return turn.error().what;
     for (const auto& [node, report] : facts.reports)
@@ -223,7 +245,7 @@ Result<std::optional<RolloutStep>> next_step(const Rollout& rollout, const Situa
   const std::vector<RolloutStep> steps = steps_left(rollout, now, machines);
   if (steps.empty()) return std::optional<RolloutStep>();
   for (const RolloutStep& step : steps)
-    if (const std::string why = why_impossible(step, now, machines); !why.empty())
+    if (const std::string why = why_impossible(step, rollout, now, machines); !why.empty())
       return Error{Errc::refused, fmt::format("{} is not possible, because {}", in_words(step), why)};
   if (is_step_done(rollout, steps.front()))
     return Error{Errc::refused, fmt::format("{} would be needed a second time", in_words(steps.front()))};
@@ -244,8 +266,9 @@ mysql::DatabaseFacts without_minor_updates(mysql::DatabaseFacts facts) {
   return facts;
 }
 
-bool expects_rollout(const cib::Configuration& configuration) {
-  return MaintenanceWindow::of(configuration) || rollout_in(configuration).is_open();
+bool expects_rollout(const cib::Configuration& configuration, const std::string& database) {
+  return !has_home(configuration, database) &&
+         (MaintenanceWindow::of(configuration) || rollout_in(configuration).is_open());
 }
 
 void judge_rollout(const Situation& now, StatusView& view) {
@@ -262,7 +285,7 @@ void judge_rollout(const Situation& now, StatusView& view) {
     view.updates.push_back(fmt::format("{} has stopped: {}", name, rollout.failure));
   for (const auto& [id, facts] : now.databases)
     for (const auto& [node, report] : facts.reports)
-      if (window && has_minor_update(report.release))
+      if (window && !has_home(now.configuration, id) && has_minor_update(report.release))
         view.updates.push_back(fmt::format("{} on {} restarts with {} in the maintenance window, {}", id, node,
                                            to_string(*report.release.installed),
                                            *cib::property(now.configuration, cib::maintenance_window)));

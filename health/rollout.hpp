@@ -85,6 +85,8 @@ struct Machine {
 };
 using Machines = std::map<std::string, Machine>;  // by member
 
+/// Returns the worst finding, except for updates that await a restart; "": all is well.
+std::string why_unwell(const Situation& now);
 /// Returns why no machine may be taken out now; "": all is well, and nothing else is under way.
 std::string why_rollout_waits(const Situation& now);
 /// Returns nullopt if nothing is left to do. Errc::refused: a step is needed that cannot be taken.
@@ -96,7 +98,7 @@ std::vector<std::string> spared_servers(const Rollout& rollout, const mysql::Dat
 /// Hides the updates that a rollout puts to use: those within a release series.
 mysql::DatabaseFacts without_minor_updates(mysql::DatabaseFacts facts);
 /// Returns whether the cluster puts such updates to use by itself.
-bool expects_rollout(const cib::Configuration& configuration);
+bool expects_rollout(const cib::Configuration& configuration, const std::string& database);
 /// Adds StatusView::updates, and a finding for an invalid window.
 void judge_rollout(const Situation& now, StatusView& view);
 /// Says what was done, and what clients have noticed meanwhile.

@@ -319,7 +319,7 @@ std::vector<Ending> judge_continuity(const Situation& situation, StatusView& vie
   for (const auto& [resource, facts] : situation.databases) {
     explain_missing_primary(resource, facts, view);
     judge_promoted(resource, facts, view);
-    judge_database(resource, expects_rollout(situation.configuration) ? without_minor_updates(facts) : facts,
+    judge_database(resource, expects_rollout(situation.configuration, resource) ? without_minor_updates(facts) : facts,
                    view.findings);
   }
   std::vector<Ending> endings = without_takeover(situation);

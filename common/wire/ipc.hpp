@@ -198,7 +198,8 @@ struct AskMachine {
     is_busy = 2,           // it installs packages, or is about to shut down
     is_left_out = 4,       // the cluster must never reboot it
     would_not_return = 8,  // systemd would not start crmd
-    is_examined = 16,      // is part of each answer
+    need_is_unknown = 16,  // needs-restarting has failed
+    is_examined = 32,      // is part of each answer
   };
   std::string member = {};
   /// An order is void unless the member still has this boot id and this configuration. "": this is a question.

@@ -181,7 +181,7 @@ Result<void> RolloutRunner::begin_step() {
     if (machines.error().code == Errc::timeout) return {};
     if (rollout_.done.empty())
       return is_over ? fail("it could not begin, because " + machines.error().what) : Result<void>();
-    if (age_s() <= step_timeout_s) return {};
+    if (!has_waited_enough()) return {};
     return fail(fmt::format("after {}, {}", in_words(rollout_.done.back()), machines.error().what));
   }
   const auto step = next_step(rollout_, now_, *machines);
@@ -209,22 +209,22 @@ Result<void> RolloutRunner::begin_step() {
 Result<void> RolloutRunner::await_reboot() {
   const std::string member = rollout_.step.node;
   const auto machines = examine();
-  const bool is_late = age_s() > step_timeout_s;
   if (!machines) {
-    if (machines.error().code == Errc::timeout || !is_late) return {};
-    return fail(
-        fmt::format("{} min after {} began, {}", step_timeout_s / 60, in_words(rollout_.step), machines.error().what));
+    if (machines.error().code == Errc::timeout || !has_waited_enough()) return {};
+    return fail(fmt::format("{} min after {} began, {}", age_s() / 60, in_words(rollout_.step), machines.error().what));
   }
   if (machines->contains(member) && machines->at(member).boot != rollout_.boot) {
     rollout_.done.push_back(rollout_.step);
     return enter(Rollout::Stage::waiting);
   }
-  if (is_late) return fail(member + " has not rebooted");
+  if (age_s() > step_timeout_s) return fail(member + " has not rebooted");
   if (const auto step = next_step(rollout_, now_, *machines); !step || *step != rollout_.step)
     return enter(Rollout::Stage::waiting);
   well_since_s_.reset();
   const auto reply = daemon_.ask(AskMachine{member, rollout_.boot, stamp_});
-  if (reply && reply->exit_code == exit_code::error) return fail(member + " refuses to reboot: see the log there");
+  // systemd also refuses a repeated order while it prepares for the first one.
+  if (reply && reply->exit_code == exit_code::error && age_s() < steady_s)
+    return fail(member + " refuses to reboot: see the log there");
   return {};
 }
 
@@ -243,15 +243,17 @@ Result<void> RolloutRunner::await_request() {
   if (!is_done && age_s() > step_timeout_s) return fail(in_words(step) + " has not ended: see 'systole mysql status'");
   if (!found) return found.error();
   if (request ? !is_done : age_s() <= pickup_timeout_s) return {};
-  if (is_done && step.kind == RolloutStep::Kind::restart) rollout_.done.push_back(step);
-  if (database->second.record.primary != step.node || (is_done && step.kind == RolloutStep::Kind::switchover))
+  if (is_done) rollout_.done.push_back(step);
+  if (is_done && step.kind == RolloutStep::Kind::restart && database->second.record.primary != step.node)
     rollout_.done.push_back({RolloutStep::Kind::switchover, step.node, step.database});
   return enter(Rollout::Stage::waiting);
 }
 
 Result<void> RolloutRunner::conclude() {
   using enum wire::RequestEvent::Stage;
-  if (reported_ != rollout_.serial && !(rollout_.failure.empty() && rollout_.done.empty())) {
+  if (rollout_.by.empty() && rollout_.failure.empty() && rollout_.done.empty()) {
+    rollout_.window_day = 0;  // there was no work after all, but some may come
+  } else if (reported_ != rollout_.serial) {
     wire::ipc::ChronicleReply chronicle;
     if (const auto known = update_chronicle(daemon_, chronicle); !known) return known.error();
     report_rollout(daemon_, rollout_, rollout_.failure.empty() ? done : failed,
@@ -275,6 +277,11 @@ Result<void> RolloutRunner::fail(const std::string& why) {
 /// Returns AdminRequest::by for the present step.
 std::string RolloutRunner::signature() const {
   return fmt::format("{}@rollout:{}", safe_id(user_of(rollout_)), rollout_.since_s);
+}
+
+/// A cluster that is well, but busy with a backup for example, has until the end of the rollout's time.
+bool RolloutRunner::has_waited_enough() const {
+  return age_s() > step_timeout_s && (now_.now_s > rollout_.until_s || !why_unwell(now_).empty());
 }
 
 /// The previous leader's clock may have been ahead.

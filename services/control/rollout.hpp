@@ -46,6 +46,7 @@ class RolloutRunner {
   Result<void> enter(health::Rollout::Stage stage);
   Result<void> fail(const std::string& why);
   std::string signature() const;
+  bool has_waited_enough() const;
   std::int64_t age_s() const;
 
   DaemonLink& daemon_;

@@ -82,7 +82,7 @@ class Updates(ShopCase, Scenarios):
         self.assertEqual((state["failure"], state["done"].count("switchover")), ("", 1), state)
         self.until_well(self.replica)
         self.assertEqual(self.boots(), {name: count + (name in rebooted) for name, count in self.booted.items()})
-        wait_until(lambda: "Done: " in "".join(self.mails() - self.mailed), PATIENCE, "the message", every=2)
+        self.until_mailed()
         mails, requests = self.mails() - self.mailed, self.requests()[self.requested:]
         print("", *mails, f"{len(requests)} requests, the longest {max(float(each.split()[1]) for each in requests)} s",
               sep="\n", file=sys.stderr)
@@ -91,6 +91,9 @@ class Updates(ShopCase, Scenarios):
         self.assertIn("Clients waited", mails.pop())
         self.expect_all_orders(self.replica)
         return state
+
+    def until_mailed(self):
+        wait_until(lambda: "Done: " in "".join(self.mails() - self.mailed), PATIENCE, "the message", every=2)
 
     def expect_all_orders(self, name):
         stored = {each.split()[0] for each in self.requests() if each.endswith(" stored")}
@@ -163,7 +166,7 @@ class Updates(ShopCase, Scenarios):
         # Stand-ins for the two programs of Enterprise Linux.
         self.at(self.replica, "systemd-run --wait --unit dnf-automatic sh -c 'shutdown -r +5 updates'")
         self.at("mon", r"printf '#!/bin/sh\n! cat /run/kernel\n' >/usr/bin/needs-restarting;"
-                       "chmod +x /usr/bin/needs-restarting; echo kernel >/run/kernel")
+                       "chmod +x /usr/bin/needs-restarting; echo '  * kernel' >/run/kernel")
         self.open_window()
         self.expect_smooth(MEMBERS)
 
@@ -191,14 +194,15 @@ class Updates(ShopCase, Scenarios):
         print(struck, state, self.at("db1", "systole events"), file=sys.stderr)
         self.assertEqual((state["failure"], state["done"].count("reboot")), ("", 3))
         self.expect_all_orders(self.until_well()[0])
+        self.until_mailed()
 
     @given("a cluster")
     def test_a_reader_follows_through_reboots_and_a_new_password(self):
         self.begin()
-        self.at("web", f"{INSTALL} {SERVER}")
+        self.at("mon", f"{INSTALL} {SERVER}")
         self.assertNotIn("binary-log-readers.md", self.at(self.primary, "systole mysql check"))
         for name, line in commands_in("docs/binary-log-readers.md", f"Attach a {PRODUCT} replica"):
-            self.at(self.primary if name == "n1" else "web", f"set -o pipefail; {line}")
+            self.at(self.primary if name == "n1" else "mon", f"set -o pipefail; {line}")
         wait_until(lambda: "reports@" in self.quietly(self.primary, "systole mysql check"), PATIENCE, "the note")
         self.at("db1", "systole mysql password --yes")
         self.begin()
@@ -206,8 +210,8 @@ class Updates(ShopCase, Scenarios):
         steps = f"reboot/mon/ reboot/{self.replica}/ switchover/{self.primary}/db reboot/{self.primary}/"
         self.assertEqual(self.expect_smooth(MEMBERS)["done"], steps)
         orders = f"SELECT COUNT(*) FROM shop.orders WHERE number < {len(self.requests())}"
-        wait_until(lambda: self.quietly("web", f"mysql -BNe '{orders}'").strip() == self.sql(self.replica, orders),
-                   PATIENCE, "the reader", state=lambda: self.quietly("web", "mysql -Ee 'SHOW REPLICA STATUS'"))
+        wait_until(lambda: self.quietly("mon", f"mysql -BNe '{orders}'").strip() == self.sql(self.replica, orders),
+                   PATIENCE, "the reader", state=lambda: self.quietly("mon", "mysql -Ee 'SHOW REPLICA STATUS'"))
 
 
 if __name__ == "__main__":

@@ -29,14 +29,15 @@ constexpr Duration examination_timeout = 50s;  // less than the asking node wait
 
 /// On Enterprise Linux. It runs outside of the witness's sandbox, in which dnf cannot work.
 Result<bool> ask_needs_restarting(Time deadline) {
-  const auto program = find_in_path("needs-restarting", process_environment());
-  if (!program) return false;
-  const auto ran = run_child({.argv = {"systemd-run", "--quiet", "--wait", "--pipe", "--collect",
-                                       "--property=RuntimeMaxSec=60", *program, "-r"}},
-                             deadline);
+  const auto is_installed = [](const char* name) { return find_in_path(name, process_environment()).has_value(); };
+  if (!is_installed("needs-restarting") && (!is_installed("dnf") || is_installed("apt-get"))) return false;
+  const std::string line =
+      fmt::format("systemd-run --quiet --wait --pipe --collect --property=RuntimeMaxSec=60 {} needs-restarting -r",
+                  is_installed("needs-restarting") ? "" : "dnf");
+  const auto ran = run_child({.argv = words(line)}, deadline);
   if (!ran) return ran.error();
   // It also exits with 1 if it fails, but then it lists no packages.
-  if (ran->code == 0 || (ran->code == 1 && !trim(ran->out).empty())) return ran->code == 1;
+  if (ran->code == 0 || (ran->code == 1 && ran->out.find("  * ") != std::string::npos)) return ran->code == 1;
   return Error{Errc::io, fmt::format("needs-restarting exited with {}: {}", ran->code, trim(ran->err))};
 }
 
@@ -57,10 +58,12 @@ Result<unsigned> examine_machine(bool asks_dnf) {
   if (!state || !enabled) return (state ? enabled : state).error();
   if (!has({"running", "degraded", "starting"}, trim(state->out))) traits |= AskMachine::is_busy;
   if (!has(words(enabled->out), "enabled")) traits |= AskMachine::would_not_return;
-  if (!asks_dnf || (traits & (AskMachine::is_busy | AskMachine::is_left_out)) != 0) return traits;
+  if (!asks_dnf || (traits & (AskMachine::is_busy | AskMachine::is_left_out | AskMachine::wants_reboot)) != 0)
+    return traits;
   const auto is_wanted = ask_needs_restarting(deadline);
-  if (!is_wanted) return is_wanted.error();
-  return *is_wanted ? traits | AskMachine::wants_reboot : traits;
+  if (is_wanted) return *is_wanted ? traits | AskMachine::wants_reboot : traits;
+  fmt::print(stderr, "systole: {}\n", is_wanted.error().what);
+  return traits | AskMachine::need_is_unknown;
 }
 
 /// The machine decides for itself, whatever the asking node believes.
@@ -122,7 +125,7 @@ int follow_rollout(SocketLink& daemon, const Console& console, const health::Rol
   const Deadline deadline = Deadline::in(std::chrono::seconds(begun.until_s - begun.begun_s) + 1h);
   for (health::RolloutStep shown; pause_for(500ms, deadline.at());) {
     const auto now = control::gather_situation(daemon);
-    if (!now) return fail(console, now.error());
+    if (!now) continue;  // the leader may be rebooting
     const health::Rollout rollout = health::rollout_in(now->configuration);
     if (rollout.serial <= begun.serial) continue;
     if (rollout.begun_s != begun.begun_s) break;

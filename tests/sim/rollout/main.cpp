@@ -202,7 +202,7 @@ class RolloutWorld final : public World {
     if (leader < 0 || cluster_.document(leader) == document_) return;
     document_ = cluster_.document(leader);
     const Rollout seen = health::rollout_in(cib::parse_configuration(document_).value());
-    if (has_ended() && seen.serial > rollout_.serial) fail("a second rollout begins", false);
+    if (has_ended() && !rollout_.done.empty() && seen.serial > rollout_.serial) fail("a second rollout begins", false);
     if (std::exchange(rollout_, seen) != seen)
       say(fmt::format("rollout {}: stage {}, {}. {}", seen.serial, static_cast<int>(seen.stage), in_words(seen.step),
                       seen.failure));
@@ -230,7 +230,7 @@ class RolloutWorld final : public World {
     cause_fault();
     if (run_until(400s, [this] { return has_ended(); })) {
       check_result(cluster_.newest_stored().epoch - epoch);
-      member(0).wants_reboot = must_stop_ = true;
+      member(0).wants_reboot = must_stop_ = !rollout_.done.empty();
       run_for(30s);
     } else if (!cluster_.judge_.verdict()) {
       type([this](Tool&, const health::Situation& now) {
