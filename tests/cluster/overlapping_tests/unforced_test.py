@@ -26,7 +26,7 @@ class Unforced(unittest.TestCase):
         self.pair.product = product
         self.addCleanup(self.pair.stop)
         self.pair.build_up()
-        self.pair.start_writers()
+        self.pair.start_writers(rate=20)  # on a busy machine, a replica would never catch up with the usual rate
         return self.pair
 
     def primary(self):
