@@ -11,6 +11,7 @@
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
+#include "common/os/child.hpp"
 #include "common/os/process.hpp"
 #include "guardian/process/lease_file.hpp"
 
@@ -99,7 +100,11 @@ Result<WantedCompanions> companions_in(const std::string& document) {
 }
 
 void MachineTasks::run(const std::string& reboot, const std::function<void(const wire::ipc::Reply&)>& answer) {
-  const std::string boot = safe_id(guardian::boot_id());
+  // A container can keep the kernel's boot id when it reboots.
+  const std::string kernel = guardian::boot_id();
+  const auto init = identify(1);
+  if (kernel.empty() || !init) return answer({exit_code::system, "the boot id is unknown"});
+  const std::string boot = safe_id(kernel + "." + std::to_string(init->start));
   if (!reboot.empty() && reboot != boot) return answer({exit_code::old_version, "it has rebooted already"});
   tasks_.remove_if([](const Subprocess& task) { return task.pid() == 0; });
   if (tasks_.size() >= machine_tasks_max) return answer({exit_code::timeout, "earlier examinations have not ended"});

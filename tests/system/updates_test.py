@@ -25,7 +25,7 @@ SERVER = f"{PRODUCT.lower()}-server"
 NODES = ("db1", "db2")
 SENDMAIL = r"""printf '#!/bin/sh\ncat >>/var/mail/all\n' >/usr/sbin/sendmail; chmod +x /usr/sbin/sendmail
 install -m 666 /dev/null /var/mail/all"""
-BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
+PACKAGES = "mysql-{server,client}{,-core}" if IS_MYSQL else "mariadb-{{server,client}{,-core},backup}"
 OLDEST = f"$(apt-cache madison {SERVER} | awk 'END {{print $3}}')"
 UNATTENDED = """APT::Periodic::Enable "1"; APT::Periodic::Unattended-Upgrade "always";
 Unattended-Upgrade::Automatic-Reboot "true"; Unattended-Upgrade::OnlyOnACPower "false";"""
@@ -80,6 +80,7 @@ class Updates(ShopCase, Scenarios):
     def expect_smooth(self, rebooted):
         state = self.until_rollout("ended")
         self.assertEqual((state["failure"], state["done"].count("switchover")), ("", 1), state)
+        self.assertCountEqual(re.findall(r"reboot/(\w+)", state["done"]), rebooted)
         self.until_well(self.replica)
         self.assertEqual(self.boots(), {name: count + (name in rebooted) for name, count in self.booted.items()})
         self.until_mailed()
@@ -104,7 +105,7 @@ class Updates(ShopCase, Scenarios):
     def test_a_cluster_is_set_up(self):
         self.install()
         for name in NODES:
-            self.at(name, f"{INSTALL} --allow-downgrades {SERVER}={OLDEST} {SERVER}-core={OLDEST}")
+            self.at(name, f"{INSTALL} --allow-downgrades {PACKAGES}={OLDEST}")
             self.at(name, SENDMAIL)
         self.at("web", f"{INSTALL} php-cli php-mysql")
         self.three_commands()
@@ -185,7 +186,9 @@ class Updates(ShopCase, Scenarios):
                 continue
             struck.append(state["step"])
             if kind == "reboot":
-                wait_until(lambda: self.quietly(node, BOOT_ID).strip() != state["boot"], PATIENCE, "the shutdown")
+                started = "." + state["boot"].split(".")[-1] + "\n"
+                wait_until(lambda: "." + self.quietly(node, "cut -d' ' -f22 /proc/1/stat") != started, PATIENCE,
+                           "the shutdown")
             # The primary, all machines, the primary during its switchover, and its successor.
             names = {1: [self.primary], 2: MEMBERS, 3: [node]}.get(len(struck), list(set(NODES) - {node}))
             self.shop.pull_plugs(names)
