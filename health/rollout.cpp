@@ -27,9 +27,9 @@ constexpr std::array<std::string_view, 7> weekday_names{"sun", "mon", "tue", "we
 constexpr std::array<std::string_view, 4> rollout_stages{"waiting", "working", "ending", cib::rollout_has_ended};
 constexpr std::array<std::string_view, 3> step_kinds{"reboot", "restart", "switchover"};
 constexpr std::array rollout_numbers{
-    std::pair("serial", &Rollout::serial),         std::pair("begun", &Rollout::begun_s),
-    std::pair("since", &Rollout::since_s),         std::pair("until", &Rollout::until_s),
-    std::pair("window-day", &Rollout::window_day), std::pair("due-drill", &Rollout::due_drill),
+    std::pair("serial", &Rollout::serial),           std::pair("begun", &Rollout::begun_s),
+    std::pair("since", &Rollout::since_s),           std::pair("until", &Rollout::until_s),
+    std::pair("last-window", &Rollout::last_window), std::pair("due-drill", &Rollout::due_drill),
     std::pair("last-drill", &Rollout::last_drill)};
 constexpr std::array rollout_texts{std::pair("by", &Rollout::by), std::pair("boot", &Rollout::boot),
                                    std::pair("failure", &Rollout::failure)};
@@ -165,7 +165,7 @@ std::optional<MaintenanceWindow::Opening> MaintenanceWindow::at(std::int64_t loc
   const std::int64_t left_s = length_s_ - (shifted - day).count();
   if (left_s <= 0 || (days_ & 1U << chrono::weekday(day).c_encoding()) == 0) return std::nullopt;
   const chrono::year_month_day date(day);
-  return Opening{day.time_since_epoch().count(), 12L * int{date.year()} + unsigned{date.month()}, left_s};
+  return Opening{(local_s + left_s - length_s_) / 60, 12L * int{date.year()} + unsigned{date.month()}, left_s};
 }
 
 std::string in_words(const RolloutStep& step) {

@@ -24,7 +24,7 @@ class MaintenanceWindow {
   static Result<MaintenanceWindow> of(const cib::Configuration& configuration);
 
   struct Opening {
-    std::int64_t day = 0, month = 0;  // in which it has opened: days since 1970, and months since the year 0
+    std::int64_t minute = 0, month = 0;  // in which it has opened: minutes since 1970, and months since the year 0
     std::int64_t left_s = 0;
   };
   /// `local_s` is in seconds since 1970, with the time zone's offset added. nullopt: it is closed.
@@ -66,7 +66,7 @@ struct Rollout {
   std::string boot = {};  // the machine's boot id before its reboot
   std::vector<RolloutStep> done = {};
   std::string failure = {};
-  std::int64_t window_day = 0;                 // of the last window that had a rollout
+  std::int64_t last_window = 0;                // Opening::minute of the last window that had a rollout
   std::int64_t due_drill = 0, last_drill = 0;  // months; a drill is due while they differ
 
   bool is_open() const { return stage != Stage::ended; }

@@ -39,7 +39,7 @@ Rollout successor_of(const Rollout& last, std::int64_t now_s, std::int64_t lengt
           .begun_s = now_s,
           .since_s = now_s,
           .until_s = now_s + length_s,
-          .window_day = last.window_day,
+          .last_window = last.last_window,
           .due_drill = last.last_drill,
           .last_drill = last.last_drill};
 }
@@ -128,10 +128,10 @@ Result<bool> RolloutRunner::read() {
 Result<void> RolloutRunner::watch_window() {
   const auto window = health::MaintenanceWindow::of(now_.configuration);
   const auto opening = window ? window->at(now_.now_s + clock_().utc_offset_s) : std::nullopt;
-  if (!opening || opening->day == rollout_.window_day) return {};
+  if (!opening || opening->minute == rollout_.last_window) return {};
   if (asked_s_ && std::abs(now_.now_s - *asked_s_) < examine_again_s) return {};
   Rollout rollout = successor_of(rollout_, now_.now_s, opening->left_s);
-  rollout.window_day = opening->day;
+  rollout.last_window = opening->minute;
   if (parse_bool(cib::property(now_.configuration, cib::maintenance_drill).value_or("")) == true)
     rollout.due_drill = opening->month;
   // If there may be work, a rollout begins, so that people learn why it was not done.
@@ -252,7 +252,7 @@ Result<void> RolloutRunner::await_request() {
 Result<void> RolloutRunner::conclude() {
   using enum wire::RequestEvent::Stage;
   if (rollout_.by.empty() && rollout_.failure.empty() && rollout_.done.empty()) {
-    rollout_.window_day = 0;  // there was no work after all, but some may come
+    rollout_.last_window = 0;  // there was no work after all, but some may come
   } else if (reported_ != rollout_.serial) {
     wire::ipc::ChronicleReply chronicle;
     if (const auto known = update_chronicle(daemon_, chronicle); !known) return known.error();

@@ -71,8 +71,9 @@ class Updates(ShopCase, Scenarios):
         return (self.shop.client / "requests").read_text().split("\n")[:-1]
 
     def open_window(self, more=""):
-        """A window has one rollout, so the cluster forgets the last one."""
-        self.at("db1", "cibadmin --delete --xpath \"//*[@id='systole-rollout']\" || true")
+        """The cluster forgets this month's drill first."""
+        self.at("db1", "/usr/lib/systole/bin/cibadmin --delete --xpath \"//*[@id='systole-rollout']\"")
+        wait_until(lambda: not self.rollout(), PATIENCE, "both nodes to store that")
         self.serial = 0
         self.at("db1", "systole config set --yes maintenance-window=\"$(date '+%a %R')-$(date -d 2hours +%R)\" " + more)
         self.addCleanup(self.at, "db1", "systole config set --yes maintenance-window= maintenance-drill=")

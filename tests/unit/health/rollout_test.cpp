@@ -32,6 +32,14 @@ TEST(MaintenanceWindow, can_cross_midnight_and_the_end_of_the_week) {
   EXPECT_EQ(days, "x.x..xx");
 }
 
+TEST(MaintenanceWindow, is_another_one_if_it_opens_at_another_time) {
+  const auto opened = [](const char* text, std::int64_t now_s) {
+    return MaintenanceWindow::parse(text)->at(now_s)->minute;
+  };
+  EXPECT_EQ(opened("01:00-05:00", 3600), opened("01:00-06:00", 9001));
+  EXPECT_NE(opened("01:00-05:00", 9001), opened("02:00-05:00", 9001));
+}
+
 TEST(MaintenanceWindow, refuses_other_forms) {
   for (const char* const text :
        {"", "Sun", "Sun 03:00", "Sunday 03:00-05:00", "Sun 3-5", "Sun 03:00-03:00", "Sun 03:00-24:00",
