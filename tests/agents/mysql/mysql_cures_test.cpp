@@ -38,6 +38,7 @@ class Cures : public testing::TestWithParam<Product> {
     own.settings.socket = rig_->folder(node) + "/run/socket";
     own.settings.control.user = rig_->environment(node, "").at("OCF_RESKEY_test_user");
     own.settings.user = rig_->environment(node, "").at("OCF_RESKEY_user");
+    own.settings.replication.user = "repl";
     own.dialect = Dialect::of(rig_->sql(node, "SELECT VERSION()")).value();
     return own;
   }
