@@ -59,10 +59,11 @@ Result<void> CommandAtCrmd::write(const std::string& node, mysql::RequestSlot sl
   return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
 }
 
-void report_request(DaemonLink& daemon, wire::RequestEvent event, const std::string& resource) {
+bool report_request(DaemonLink& daemon, wire::RequestEvent event, const std::string& resource) {
   if (event.by.empty()) event.by = calling_user();
   const std::string name = std::string(wire::request_attribute_prefix) + resource;
-  static_cast<void>(daemon.ask(wire::ipc::SetAttribute{name, "", to_string(event), {}, true}));
+  const auto reply = daemon.ask(wire::ipc::SetAttribute{name, "", to_string(event), {}, true});
+  return reply && reply->exit_code == exit_code::ok;
 }
 
 Result<void> check_handovers(const health::Situation& situation, const Handovers& wanted) {

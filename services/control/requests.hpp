@@ -53,8 +53,8 @@ Result<void> check_handovers(const health::Situation& situation, const Handovers
 Result<int> hand_over(DaemonLink& daemon, const health::Situation& situation, const Handovers& wanted,
                       const std::function<int()>& change);
 
-/// Adds a stage of a request to `systole events`. By default, it is this process's user's. A failure is ignored,
-/// because the request must not depend on it.
-void report_request(DaemonLink& daemon, wire::RequestEvent event, const std::string& resource = {});
+/// Adds a stage of a request to `systole events`. By default, it is this process's user's. Returns whether that has
+/// worked; the request itself must not depend on it.
+bool report_request(DaemonLink& daemon, wire::RequestEvent event, const std::string& resource = {});
 
 }  // namespace systole::control

@@ -48,10 +48,10 @@ std::string user_of(const Rollout& rollout) {
   return rollout.by.empty() ? std::string(window_user) : rollout.by;
 }
 
-void report_rollout(DaemonLink& daemon, const Rollout& rollout, wire::RequestEvent::Stage stage,
+bool report_rollout(DaemonLink& daemon, const Rollout& rollout, wire::RequestEvent::Stage stage,
                     const std::string& text) {
-  report_request(daemon,
-                 {stage, rollout.by.empty() ? "window" : "reboot", user_of(rollout), join(rollout.members, ","), text});
+  return report_request(
+      daemon, {stage, rollout.by.empty() ? "window" : "reboot", user_of(rollout), join(rollout.members, ","), text});
 }
 
 Result<void> check_idle(const health::Machines& machines) {
@@ -111,11 +111,12 @@ Result<Duration> RolloutRunner::poll() {
   return rollout_.is_open() ? rollout_poll : window_poll;
 }
 
-/// Returns false, and reads nothing, unless this node is the leader.
+/// Returns false, and reads nothing, unless this node is the leader and may have work.
 Result<bool> RolloutRunner::read() {
   const auto reply = daemon_.ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) return reply ? refusal(*reply) : reply.error();
   if (reply->cluster->leader != reply->cluster->self) return false;
+  if (stamp_ == reply->cluster->configuration && !rollout_.is_open() && !unused_opening()) return false;
   auto situation = gather_situation(daemon_, clock_().epoch_s);
   if (!situation) return situation.error();
   stamp_ = reply->cluster->configuration;
@@ -125,10 +126,16 @@ Result<bool> RolloutRunner::read() {
 }
 
 /// A window has at most one rollout, so a machine that always asks for a reboot gets only one.
-Result<void> RolloutRunner::watch_window() {
+std::optional<health::MaintenanceWindow::Opening> RolloutRunner::unused_opening() const {
   const auto window = health::MaintenanceWindow::of(now_.configuration);
-  const auto opening = window ? window->at(now_.now_s + clock_().utc_offset_s) : std::nullopt;
-  if (!opening || opening->minute == rollout_.last_window) return {};
+  const cib::Clock clock = clock_();
+  const auto opening = window ? window->at(clock.epoch_s + clock.utc_offset_s) : std::nullopt;
+  return opening && opening->minute != rollout_.last_window ? opening : std::nullopt;
+}
+
+Result<void> RolloutRunner::watch_window() {
+  const auto opening = unused_opening();
+  if (!opening) return {};
   if (asked_s_ && std::abs(now_.now_s - *asked_s_) < examine_again_s) return {};
   Rollout rollout = successor_of(rollout_, now_.now_s, opening->left_s);
   rollout.last_window = opening->minute;
@@ -164,7 +171,9 @@ Result<health::Machines> RolloutRunner::examine() {
   well = machines ? check_idle(*machines) : machines.error();
   if (well) {
     const std::int64_t serial = rollout_.serial;
-    if (const auto leads = read(); !leads || !*leads || rollout_.serial != serial) return Error{Errc::timeout, ""};
+    const auto leads = read();
+    if (!leads) return Error{Errc::not_connected, "the state of the cluster is unknown: " + leads.error().what};
+    if (!*leads || rollout_.serial != serial) return Error{Errc::timeout, ""};
     well = now_.cluster.settled ? check_cluster() : Error{Errc::refused, "the cluster is still working"};
   }
   if (well) return machines;
@@ -256,8 +265,10 @@ Result<void> RolloutRunner::conclude() {
   } else if (reported_ != rollout_.serial) {
     wire::ipc::ChronicleReply chronicle;
     if (const auto known = update_chronicle(daemon_, chronicle); !known) return known.error();
-    report_rollout(daemon_, rollout_, rollout_.failure.empty() ? done : failed,
-                   summary_of(rollout_, chronicle.entries));
+    if (!report_rollout(daemon_, rollout_, rollout_.failure.empty() ? done : failed,
+                        summary_of(rollout_, chronicle.entries)) &&
+        age_s() <= step_timeout_s)
+      return Error{Errc::not_connected, "its result cannot be added to the events"};
     reported_ = rollout_.serial;
   }
   return enter(Rollout::Stage::ended);
@@ -265,6 +276,7 @@ Result<void> RolloutRunner::conclude() {
 
 Result<void> RolloutRunner::enter(Rollout::Stage stage) {
   rollout_.stage = stage;
+  stamp_ = {};  // whether it is stored or not, it must be read again
   rollout_.since_s = now_.now_s;
   return store_rollout(daemon_, rollout_);
 }

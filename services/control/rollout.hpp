@@ -36,6 +36,7 @@ class RolloutRunner {
 
  private:
   Result<bool> read();
+  std::optional<health::MaintenanceWindow::Opening> unused_opening() const;
   Result<void> watch_window();
   Result<void> advance();
   Result<health::Machines> examine();

@@ -33,11 +33,11 @@ Result<bool> ask_needs_restarting(Time deadline) {
   if (!is_installed("needs-restarting") && (!is_installed("dnf") || is_installed("apt-get"))) return false;
   const std::string line =
       fmt::format("systemd-run --quiet --wait --pipe --collect --property=RuntimeMaxSec=60 {} needs-restarting -r",
-                  is_installed("needs-restarting") ? "" : "dnf");
+                  is_installed("needs-restarting") ? "" : "dnf --quiet");
   const auto ran = run_child({.argv = words(line)}, deadline);
   if (!ran) return ran.error();
-  // It also exits with 1 if it fails, but then it lists no packages.
-  if (ran->code == 0 || (ran->code == 1 && ran->out.find("  * ") != std::string::npos)) return ran->code == 1;
+  // It also exits with 1 if it fails, but then it writes only to stderr.
+  if (ran->code == 0 || (ran->code == 1 && !trim(ran->out).empty())) return ran->code == 1;
   return Error{Errc::io, fmt::format("needs-restarting exited with {}: {}", ran->code, trim(ran->err))};
 }
 
@@ -51,7 +51,9 @@ Result<unsigned> examine_machine(bool asks_dnf) {
   // The other clusters of a shared witness may need its vote.
   if (may_exist(no_reboot_file) || SocketLink::default_run_directory().starts_with("/run/systole/"))
     traits |= AskMachine::is_left_out;
-  if (may_exist("/run/reboot-required")) traits |= AskMachine::wants_reboot;
+  const auto is_required = path_exists("/run/reboot-required");
+  if (!is_required) return is_required.error();
+  if (*is_required) traits |= AskMachine::wants_reboot;
   if (!systemd_runs()) return traits | AskMachine::would_not_return;
   const auto state = run_child({.argv = {"systemctl", "is-system-running"}}, deadline);
   const auto enabled = run_child({.argv = {"systemctl", "is-enabled", "systole", "systole-witness"}}, deadline);
