@@ -22,6 +22,8 @@ nav:
       - Clouds and rented servers: clouds.md
       - Automatic updates and reboots: automatic-updates.md
       - Upgrading: upgrading.md
+      - Move an old server in: moving-in.md
+      - Keep a copy at another site: remote-copy.md
       - Other readers of the binary log: binary-log-readers.md
       - Fencing: fencing.md
       - Alerts: alerts.md

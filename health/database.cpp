@@ -7,6 +7,7 @@
 
 #include "agents/mysql/policy/requests.hpp"
 #include "common/base/text.hpp"
+#include "health/following.hpp"
 
 namespace systole::health {
 namespace {
@@ -81,6 +82,10 @@ std::string obstacles(const mysql::Overview& view) {
 DatabaseVerdict verdict_on_copies(const mysql::Overview& view) {
   const mysql::Record& record = view.record;
   const mysql::DatabaseFacts facts = facts_of(view);
+  Findings copies;
+  judge_following(view.resource, facts, 0, copies);
+  for (const Finding& each : copies.of(Health::out_of_service))
+    return {each.severity(), fmt::format("{}.\n  What to do: {}.", each.text, join(each.advice, "; "))};
   if (record.in_sync.empty() || !mysql::who_knows_more(facts).empty())
     return {Health::no_redundancy,
             fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",

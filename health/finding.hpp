@@ -34,6 +34,7 @@ enum class Kind {
   primary_unconfirmed,  // it reports that it does not accept writes
   writes_blocked,       // they wait for the in-sync replica
   primary_unusable,     // it runs, but clients cannot write
+  taken_over,           // by a remote copy
   // Clients are served, but might not be after one more fault.
   election,
   maintenance,  // of the cluster, or of one node
@@ -61,6 +62,7 @@ enum class Kind {
   backup_damaged,
   backup_gap,
   backup_overdue,
+  copy_behind,  // a remote copy, or this database if it follows a source
   certificate_expires,
   web_failed,
   key_outside,

@@ -33,6 +33,7 @@ constexpr auto request_kinds = [] {
       {"leave", "take the server on {0} out of {1}", "took the server on {0} out of {1}", 0, takes_node_out},
       {"force", "force {1} to continue alone", "forced {1} to continue alone"},
       {"restore", "restore {1} from a backup", "restored {1} from a backup", restore_ms, copies},
+      {"cutover", "cut {1} over from its source", "cut {1} over from its source"},
       {"fetch", "fetch {0} from a backup", "fetched {0} from a backup"},
       {"standby", "put {0} into standby", "put {0} into standby", switchover_ms, takes_node_out},
       {"standby--off", "end the standby of {0}", "ended the standby of {0}", switchover_ms},

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <span>
 
 #include "agents/mysql/policy/requests.hpp"
 #include "cib/model/options.hpp"
+#include "common/base/enumeration.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "health/outages.hpp"
@@ -34,18 +34,13 @@ constexpr std::array rollout_numbers{
 constexpr std::array rollout_texts{std::pair("by", &Rollout::by), std::pair("boot", &Rollout::boot),
                                    std::pair("failure", &Rollout::failure)};
 
-std::optional<unsigned> index_in(std::span<const std::string_view> names, std::string_view name) {
-  const auto found = std::ranges::find(names, name);
-  return found == names.end() ? std::nullopt : std::optional(static_cast<unsigned>(found - names.begin()));
-}
-
 /// Returns 0 if the text is invalid.
 unsigned parse_weekdays(const std::string& text) {
   unsigned days = 0;
   for (const std::string& range : split(lower(text), ',')) {
     const std::size_t dash = range.find('-');
-    const auto first = index_in(weekday_names, range.substr(0, dash));
-    const auto last = dash == std::string::npos ? first : index_in(weekday_names, range.substr(dash + 1));
+    const auto first = value_named<unsigned>(weekday_names, range.substr(0, dash));
+    const auto last = dash == std::string::npos ? first : value_named<unsigned>(weekday_names, range.substr(dash + 1));
     if (!first || !last) return 0;
     for (unsigned later = 0; later <= (*last + 7 - *first) % 7; ++later) days |= 1U << (*first + later) % 7;
   }
@@ -58,8 +53,8 @@ std::string step_as_word(const RolloutStep& step) {
 
 std::optional<RolloutStep> step_from_word(const std::string& word) {
   const std::vector<std::string> parts = split(word, '/');
-  const auto kind = parts.size() == 3 ? index_in(step_kinds, parts[0]) : std::nullopt;
-  return kind ? std::optional(RolloutStep{static_cast<StepKind>(*kind), parts[1], parts[2]}) : std::nullopt;
+  const auto kind = parts.size() == 3 ? value_named<StepKind>(step_kinds, parts[0]) : std::nullopt;
+  return kind ? std::optional(RolloutStep{*kind, parts[1], parts[2]}) : std::nullopt;
 }
 
 bool has_minor_update(const mysql::Release& release) {
@@ -110,7 +105,8 @@ std::vector<RolloutStep> steps_left(const Rollout& rollout, const Situation& now
     const auto has_moved = [&id = id](const RolloutStep& step) {
       return step.kind == StepKind::switchover && step.database == id;
     };
-    if (rollout.due_drill != rollout.last_drill && std::ranges::none_of(rollout.done, has_moved))
+    if (rollout.due_drill != rollout.last_drill && !has_home(now.configuration, id) &&
+        std::ranges::none_of(rollout.done, has_moved))
       switchovers.push_back({StepKind::switchover, facts.record.primary, id});
   }
   steps.insert(steps.end(), switchovers.begin(), switchovers.end());
@@ -186,7 +182,7 @@ Rollout rollout_in(const cib::Configuration& configuration) {
     is_valid = is_valid && parsed;
     return parsed.value_or(T{});
   };
-  Rollout rollout{.stage = static_cast<Rollout::Stage>(required(index_in(rollout_stages, value("stage")))),
+  Rollout rollout{.stage = required(value_named<Rollout::Stage>(rollout_stages, value("stage"))),
                   .members = words(value("members")),
                   .step = required(step_from_word(value("step")))};
   for (const auto& [name, field] : rollout_numbers) rollout.*field = required(parse_int<std::uint32_t>(value(name)));
@@ -227,7 +223,8 @@ cib::Change to_change(Rollout rollout) {
 std::string why_unwell(const Situation& now) {
   Situation updated = now;
   for (auto& [id, facts] : updated.databases) facts = without_minor_updates(facts);
-  const StatusView view = make_status(updated);
+  StatusView view = make_status(updated);
+  view.findings.remove(Kind::copy_behind);
   return view.health() == Health::well ? "" : view.findings.of(view.health()).front().text;
 }
 
@@ -306,11 +303,11 @@ std::string summary_of(const Rollout& rollout, const std::vector<wire::Chronicle
     if (entry.at_ms >= from_ms) cut += connections_cut(entry).value_or(0);
   std::vector<std::string> steps;
   for (const RolloutStep& step : rollout.done) steps.push_back(in_words(step));
-  const std::string noticed = lasts             ? "A resource is out of service"
-                              : longest_ms == 0 ? "No pause for clients was measured"
-                                                : fmt::format("Clients waited {:.1f} s at most, and {} in use {} cut",
-                                                              static_cast<double>(longest_ms) / 1000,
-                                                              plural(cut, "connection"), cut == 1 ? "was" : "were");
+  const std::string noticed = lasts ? "A resource is out of service"
+                              : longest_ms == 0
+                                  ? "No pause for clients was measured"
+                                  : fmt::format("Clients waited {:.1f} s at most. Planned switchovers cut {} in use",
+                                                static_cast<double>(longest_ms) / 1000, plural(cut, "connection"));
   return fmt::format("{}{}. Done: {}", stop, noticed, join(steps, ", "));
 }
 

@@ -85,7 +85,7 @@ struct Machine {
 };
 using Machines = std::map<std::string, Machine>;  // by member
 
-/// Returns the worst finding, except for updates that await a restart; "": all is well.
+/// Returns the worst finding, except for updates that await a restart and copies that are behind; "": all is well.
 std::string why_unwell(const Situation& now);
 /// Returns why no machine may be taken out now; "": all is well, and nothing else is under way.
 std::string why_rollout_waits(const Situation& now);

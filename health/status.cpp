@@ -638,9 +638,11 @@ void judge_cluster(const Situation& situation, StatusView& view) {
   if (findings.exit_code() == 0 && !view.databases.empty()) await_canaries(situation, findings);
   add_failures(situation, endings, view);
   add_complaints(situation, findings);
-  for (const auto& [resource, facts] : situation.databases)
+  for (const auto& [resource, facts] : situation.databases) {
     if (const auto backups = judge_backups(resource, facts, situation.now_s, findings))
       view.backups.push_back(*backups);
+    std::ranges::move(judge_following(resource, facts, situation.now_s, findings), std::back_inserter(view.following));
+  }
   judge_certificates(situation, findings);
   judge_mode(situation, findings);
   judge_rollout(situation, view);

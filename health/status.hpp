@@ -12,6 +12,7 @@
 #include "health/backups.hpp"
 #include "health/continuity.hpp"
 #include "health/finding.hpp"
+#include "health/following.hpp"
 
 namespace systole::health {
 
@@ -69,7 +70,8 @@ struct StatusView {
   std::vector<BackupView> backups;
   Findings findings;
   std::vector<std::string> unsupported;
-  std::vector<std::string> moves;         // constraints of `systole move` that are still in force
+  std::vector<std::string> moves;  // constraints of `systole move` that are still in force
+  std::vector<FollowView> following = {};
   std::vector<std::string> updates = {};  // what a rollout is doing, will do, or could not do
   bool maintenance = false;               // of the whole cluster
 

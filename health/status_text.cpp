@@ -127,6 +127,13 @@ Json client_json(const mysql::ClientOnNode& each) {
           {"wrong_address", client.has_wrong_address()}};
 }
 
+Json following_json(const FollowView& view) {
+  const mysql::FollowReport& copy = view.report;
+  return {{"resource", view.resource}, {"name", copy.name},
+          {"remote", copy.is_remote},  {"stage", copy.stage ? to_string(*copy.stage) : "unknown"},
+          {"as_of_s", copy.as_of_s},   {"summary", view.summary}};
+}
+
 Json database_json(const DatabaseView& database) {
   return {{"resource", database.resource},
           {"primary", database.primary},
@@ -283,6 +290,7 @@ std::string status_text(const StatusView& view, bool colours, bool verbose) {
                         database.durability.empty() ? "" : ", durability " + database.durability, database.risk);
     if (!database.versions.empty()) text += fmt::format("    {}\n", database.versions);
   }
+  for (const FollowView& each : view.following) text += fmt::format("  {}\n", each.summary);
   for (const BackupView& each : view.backups)
     text += fmt::format("\nBackups of {}: {}\n", each.resource, join(backup_lines(each), "\n  "));
   text += "\n";
@@ -315,6 +323,7 @@ std::string status_json(const StatusView& view) {
                   {"databases", array(view.databases, database_json)},
                   {"addresses", array(view.addresses, address_json)},
                   {"backups", array(view.backups, backups_json)},
+                  {"following", array(view.following, following_json)},
                   {"maintenance", view.maintenance},
                   {"health", to_words(view.health())},
                   {"under_way", cluster.under_way},

@@ -257,6 +257,14 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
   init.add_option("--backup-at", setup.backup["at"], "the time of the daily backup (default: 03:00)")->needs(database);
   init.add_option("--backup-keep", setup.backup["keep"], "for how many days backups are kept (default: 7)")
       ->needs(database);
+  auto* const from =
+      init.add_option(
+              "--from", setup.source.from,
+              "fill the empty database from a running server (USER@HOST[:PORT]; the password is asked for) or from a "
+              "cluster (the token of 'node add --remote'), and follow that until 'systole mysql cutover'")
+          ->needs(database);
+  init.add_option("--from-ca", setup.source.ca, "verify the source's certificate with this file, which each node needs")
+      ->needs(from);
   join.add_flag("--witness", setup.witness, "join as a witness, which votes but runs no resources");
   join.add_flag("--discard-data", setup.discard_data, "move a datadir that contains databases aside");
   join.add_flag("--later", setup.later)->group("");
@@ -267,7 +275,17 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
   node->require_subcommand(1);
   auto* const add = node->add_subcommand("add", "print the commands with which a node and a witness can join");
   add->add_flag("--serve", command.serve)->group("");
-  auto* const remove = node->add_subcommand("remove", "take a node or a witness out of the cluster");
+  auto* const remote =
+      add->add_option("--remote", setup.source.remote, "print the command for a copy at another site, with this name")
+          ->expected(0, 1)
+          ->default_str("remote");
+  add->add_option("--address", setup.source.addresses,
+                  "HOST[:PORT] at which the copy reaches the database (default: that of each node); can be repeated")
+      ->needs(remote);
+  for (const auto& [verb, needed] : {std::pair(&init, from), {add, remote}})
+    verb->add_option("--delay", setup.source.delay, "the copy applies each write so much later, such as 6h")
+        ->needs(needed);
+  auto* const remove = node->add_subcommand("remove", "take a node, a witness or a remote copy out of the cluster");
   remove->add_option("node", command.node, "its name")->required();
   remove->add_flag("--yes", command.yes, "do it; otherwise the command only says what it would do");
   node->add_subcommand("secret", "print a random secret for --secret");
@@ -276,6 +294,7 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
                      "the token is ADDRESS/SECRET ('-': read it from standard input; default: a random one)");
   for (auto* const verb : {&init, &join, add}) verb->add_flag("--json", setup.json, "print the result as JSON");
   for (const char* const option : {"--secret", "--json"}) init.get_option(option)->needs(database);
+  remote->excludes("--secret", "--json");
   describe_config(app, command.config);
 }
 
@@ -504,6 +523,8 @@ int change_members(const CLI::App& verb, const Command& command) {
   if (verb.get_name() == "keygen") return rotate_key(daemon, console);
   const std::string what = verb.get_subcommands().front()->get_name();
   if (verb.get_name() == "config") return config_command(daemon, console, what, command.config);
+  if (const auto code = what == "remove" ? remove_remote(command.node, command.yes) : std::nullopt) return *code;
+  if (what == "add" && verb.get_subcommands().front()->count("--remote") > 0) return add_remote(command.setup.source);
   if (what == "remove") return remove_member(daemon, console, command.node, command.yes);
   if (what == "secret") return print_secret(console);
   return command.serve ? serve_invitation(console) : add_member(console, command.setup);

@@ -1,3 +1,3 @@
-foreach(folder binlog protocol policy store server jobs backup instance helper)
+foreach(folder binlog protocol policy store server jobs backup follower source instance helper)
   add_subdirectory(${folder})
 endforeach()

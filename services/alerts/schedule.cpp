@@ -181,9 +181,10 @@ std::string main_reason(const health::StatusView& view) {
 Condition condition_of(const health::StatusView& view) {
   const std::vector<health::Finding> outages = view.findings.of(health::Health::out_of_service);
   std::string topic = outages.empty() ? main_reason(view) : "";
-  // These texts have the free space of the moment, which must not cause a message each minute.
+  // These texts have the free space or the lag of the moment, which must not cause a message each minute.
   for (const health::Finding& each : view.findings.all())
-    if (each.text == topic && (each.kind == health::Kind::archive_behind || each.kind == health::Kind::backup_failed))
+    if (each.text == topic && (each.kind == health::Kind::archive_behind || each.kind == health::Kind::backup_failed ||
+                               each.kind == health::Kind::copy_behind))
       topic = std::string(name_of(each.kind)) + each.resource + each.node;
   // The reasons change while the cluster tries to recover. Only other resources make it another outage.
   for (const health::ResourceView& resource : view.resources)

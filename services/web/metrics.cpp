@@ -173,6 +173,10 @@ std::string metrics_text(const health::Situation& situation, const std::vector<w
             "When a TLS certificate expires; without a resource: that of the web page",
             static_cast<double>(each.expires_s), {{"resource", each.resource}, {"node", each.node}});
   for (const health::BackupView& each : view.backups) add_backups(each, all);
+  for (const health::FollowView& each : view.following)
+    all.set("systole_copy_timestamp_seconds",
+            "Up to when a remote copy, or this copy of a source, has every write; 0: none",
+            static_cast<double>(each.report.as_of_s), {{"resource", each.resource}, {"name", each.report.name}});
   add_links(situation.cluster, all);
   add_outages(entries, all);
   return all.text();

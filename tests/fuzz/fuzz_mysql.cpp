@@ -8,6 +8,7 @@
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/gtid_set.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
+#include "agents/mysql/follower/replay.hpp"
 #include "agents/mysql/instance/cluster.hpp"
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/credentials.hpp"
@@ -95,6 +96,11 @@ void check_logs(const std::string& text) {
     ensure(errant->begin.has_value() == !errant->transactions.empty());
   }
   if (const auto relay = scan_relay_log(files, primary)) ensure(!relay->resume || relay->resume->offset < text.size());
+  Replayer replayer({.place = {"log.1", 4}});
+  ReplaySteps steps;
+  const std::vector<std::uint64_t> offsets = event_offsets(files[0]);
+  for (std::size_t i = 1; i < offsets.size(); ++i)
+    static_cast<void>(replayer.read(text.substr(offsets[i - 1], offsets[i] - offsets[i - 1]), steps));
   std::istringstream undo(text);
   for (;;) {
     const auto statement = next_undo_statement(undo);

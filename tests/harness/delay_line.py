@@ -22,8 +22,11 @@ class DelayLine(threading.Thread):
     def __init__(self, rig, nodes, round_trip):
         super().__init__(daemon=True)
         self.delay, self.stopped = round_trip / 2, False
-        self.devices = {socket.inet_aton(rig.address(node)): self.plug(rig, node, nodes) for node in nodes}
+        self.devices = self.connect(rig, nodes)
         self.start()
+
+    def connect(self, rig, nodes):
+        return {socket.inet_aton(rig.address(node)): self.plug(rig, node, nodes) for node in nodes}
 
     @staticmethod
     def plug(rig, node, nodes):
@@ -39,7 +42,7 @@ class DelayLine(threading.Thread):
         waiting = collections.deque()  # (when it is due, packet)
         while not self.stopped:
             pause = max(0, waiting[0][0] - time.monotonic()) if waiting else 0.1
-            for device in select.select(list(self.devices.values()), [], [], pause)[0]:
+            for device in select.select(set(self.devices.values()), [], [], pause)[0]:
                 waiting.append((time.monotonic() + self.delay, os.read(device, 1 << 16)))
             while waiting and waiting[0][0] <= time.monotonic():
                 packet = waiting.popleft()[1]
@@ -49,5 +52,18 @@ class DelayLine(threading.Thread):
     def stop(self):
         self.stopped = True
         self.join()
-        for device in self.devices.values():
+        for device in set(self.devices.values()):
             os.close(device)
+
+
+class LongDistance(DelayLine):
+    """Only the first node is far from the others, which can lose power. Its packets get the whole delay, and reach them
+    through the gateway, so rig.cut() of both breaks the link."""
+
+    def connect(self, rig, nodes):
+        self.delay *= 2
+        far, near = self.plug(rig, nodes[0], nodes), self.plug(rig, "gw", [])
+        for name in (nodes[0], "gw"):
+            run("ip", "netns", "exec", rig.netns(name), "sh", "-c",
+                "cd /proc/sys/net/ipv4; echo 1 >ip_forward; echo 0 | tee conf/*/rp_filter")
+        return {socket.inet_aton(rig.address(node)): far if node == nodes[0] else near for node in nodes}

@@ -16,7 +16,8 @@ LINE_MAX, FUNCTION_MAX = 120, 70
 LAYERS = [("cmake", "common", "cib"), ("crmd", "guardian", "agents"), ("health",), ("services", "compat"), ("tools",),
           ("tests",)]
 # These folders do no I/O, and include only each other.
-PURE = ("common/base", "common/bzip2", "common/pattern", "common/wire", "cib/model", "cib/xml", "crmd/attributes",
+PURE = ("agents/mysql/follower",
+        "common/base", "common/bzip2", "common/pattern", "common/wire", "cib/model", "cib/xml", "crmd/attributes",
         "crmd/chronicle", "crmd/controller", "crmd/executor", "crmd/fencer", "crmd/membership", "crmd/replica",
         "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/protocol",
         "agents/mysql/policy", "health", "compat/pacemaker/protocol")

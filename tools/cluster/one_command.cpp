@@ -148,6 +148,19 @@ int join_database(const Console& console, bool discard_data) {
   return mysql_join(options);
 }
 
+/// Checks the options before the cluster is founded. See prepare_following() for the result.
+Result<std::function<Result<void>()>> prepare_database(const OneCommandOptions& more) {
+  for (const auto& [key, value] : more.backup) {
+    if (value.empty()) continue;
+    const OwnServer server = check_server(SetupNames{"db"}.credentials_file());
+    const auto valid = mysql::check_backup_setting(server.settings, server.options, key, value);
+    if (!valid) return valid.error();
+  }
+  SourceOptions source = more.source;
+  source.from = or_from_input(source.from);
+  return more.source.from.empty() ? std::function<Result<void>()>() : prepare_following("db", source);
+}
+
 }  // namespace
 
 int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more) {
@@ -157,12 +170,8 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
     return fail(console, {Errc::invalid, "--database needs an unused address, as in 192.0.2.100/24, or 'none'"});
   const auto secret = chosen_secret(more);
   if (!secret) return fail(console, secret.error());
-  for (const auto& [key, value] : more.backup) {
-    if (value.empty()) continue;
-    const OwnServer server = check_server(SetupNames{"db"}.credentials_file());
-    const auto valid = mysql::check_backup_setting(server.settings, server.options, key, value);
-    if (!valid) return fail(console, valid.error());
-  }
+  const auto follow = prepare_database(more);
+  if (!follow) return fail(console, {follow.error().code, without_controls(follow.error().what, "\n")});
   config::Founding& founding = options.founding;
   const bool is_new = ::access(options.paths.config.c_str(), F_OK) != 0;
   if (founding.node_name.empty()) founding.node_name = host_name();
@@ -191,21 +200,28 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   const Consent consent = more.fix ? Consent::all : more.json ? Consent::none : Consent::ask;
   const bool has_cured =
       (creates || more.fix) && offer_cures(server_of(setup.resource), setup.resource, consent).applied > 0;
+  if (const auto begun = *follow ? (*follow)() : Result<void>(); !begun) return fail(console, begun.error());
+  if (!more.source.from.empty())
+    applications =
+        "\nThe source is copied in the background, and then followed: see 'systole status'.\n"
+        "Clients can only read here, until 'systole mysql cutover'.\n";
   SocketLink daemon;
   const auto has_set = set_backups(daemon, setup.resource, more.backup);
   if (!has_set) return fail(console, has_set.error());
   const bool lacks_node = before->cib.databases.size() < 2,
              lacks_witness = own->conf.nodes.size() < 3 && !own->conf.has_witness();
-  const bool invites = lacks_node || lacks_witness;
+  const bool invites =
+      (lacks_node || lacks_witness) && (wanted || more.source.from.empty() || !more.source.has_token());
   const std::string no_secret = own->here().addresses.front() + "/";  // enough for those that have joined
   const auto tokens =
       invites ? open_invitation({*secret, lacks_node, lacks_witness, true}) : JoinTokens{no_secret, no_secret};
   if (!tokens) return fail(console, tokens.error());
   if (!lacks_node) print_summary(console, before->cib.address);
-  if (lacks_node) console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
+  if (lacks_node && more.source.from.empty())
+    console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
   if (invites) print_commands(console, *tokens, lacks_node, lacks_witness);
   console.out(applications);
-  return outcome.end(is_new || *started || creates || has_cured || *has_set, *tokens);
+  return outcome.end(is_new || *started || creates || has_cured || *has_set || *follow, *tokens);
 }
 
 int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more) {

@@ -7,6 +7,7 @@
 
 #include "cib/model/configuration.hpp"
 #include "tools/cluster/founding.hpp"
+#include "tools/mysql/source.hpp"
 
 namespace systole::tools {
 
@@ -21,6 +22,7 @@ struct OneCommandOptions {
   int timeout_s = 300;        // join: how long to wait for the inviting node
 
   cib::Pairs backup;  // init: the settings backup.KEY
+  SourceOptions source;
 };
 
 int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more);

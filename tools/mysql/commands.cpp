@@ -27,6 +27,7 @@
 #include "common/os/files.hpp"
 #include "health/backups.hpp"
 #include "health/database.hpp"
+#include "health/following.hpp"
 #include "services/web/check_options.hpp"
 #include "tools/mysql/backup.hpp"
 #include "tools/mysql/check.hpp"
@@ -230,6 +231,20 @@ void describe_backups(CLI::App& verb, MysqlOptions& options) {
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");
 }
 
+void describe_cutover(CLI::App& verb, MysqlOptions& options) {
+  SourceOptions& own = options.source;
+  auto* const cutover =
+      verb.add_subcommand("cutover", "close the source that this database follows, and accept writes here");
+  cutover->add_flag("--force", own.forces, "do without the source, which is lost (loses its last writes)");
+  cutover->add_option("--until", own.until, "leave out the delayed writes from this time on")->needs("--force");
+  cutover->add_flag("--cancel", own.cancels, "undo a cutover that was interrupted")->excludes("--force");
+  cutover->add_option("--nodes", own.addresses, "all nodes of a Galera cluster (default: those that the source names)")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  cutover->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
+  cutover->add_option("resource", options.resource, "the database's resource (default: the only one)");
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> recorded_databases() {
@@ -336,6 +351,9 @@ std::string mysql_status_text(const MysqlView& view) {
     text += fmt::format("  {:<12} {}\n", "backups",
                         backups->all.folder.empty() ? "none: the parameter backup_to is not set"
                                                     : join(backup_lines(*backups), fmt::format("\n{:15}", "")));
+  health::Findings repeated;
+  for (const health::FollowView& each : judge_following(view.resource, facts_of(view), std::time(nullptr), repeated))
+    text += fmt::format("  {:<12} {}\n", "copy", each.summary);
   text += "\n" + health::verdict_on(view).text + "\n";
   for (const health::Finding& each : findings.all()) text += each.text + "\n";
   for (const std::string& each : mysql::warnings_of(facts_of(view), view.resource)) text += each + "\n";
@@ -397,10 +415,14 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   auto* const reseed =
       verb->add_subcommand("reseed", "replace the database of a replica by a new copy of the primary's");
   reseed->add_option("--node", options.node, "the replica's node (default: this one)");
+  reseed
+      ->add_flag("--source", options.source.is_meant, "copy all data again from the source that this database follows")
+      ->excludes("--node");
   reseed->add_flag("--yes", options.yes, "replace the database even if no fault is known");
   reseed->add_option("resource", options.resource, "the database's resource (default: the only one)");
   describe_setup(*verb, options.setup);
   describe_backups(*verb, options);
+  describe_cutover(*verb, options);
   endpoint::describe(
       *verb->add_subcommand("endpoint", "answer the health checks of load balancers over HTTP, in the foreground"),
       options.endpoint);
@@ -443,6 +465,8 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   };
   if (name == "restore" && (options.backup.list || options.backup.beside))
     return inspect_backups(options.backup, *resource);
+  if (name == "cutover") return mysql_cutover(*resource, options.source, options.yes);
+  if (options.source.is_meant) return reseed_from_source(*resource, options.yes);
   if (name == "backup") return mysql_backup(options.backup, *resource);
   if (name == "restore") return mysql_restore(options, *resource, read_view, log);
   if (name == "upgrade") return mysql_upgrade(here, options, read_view);

@@ -18,6 +18,7 @@
 #include "common/log/log.hpp"
 #include "common/os/process.hpp"
 #include "services/web/check_options.hpp"
+#include "tools/mysql/source.hpp"
 
 namespace CLI {
 class App;
@@ -62,6 +63,7 @@ struct MysqlOptions {
   bool restored = false;  // force: accept a database that is not the recorded one
   SetupOptions setup;
   BackupOptions backup;
+  SourceOptions source;
   endpoint::Options endpoint;
 };
 

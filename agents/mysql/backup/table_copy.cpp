@@ -3,11 +3,9 @@
 #include "agents/mysql/backup/table_copy.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include <span>
 
 #include "agents/mysql/backup/as_user.hpp"
+#include "agents/mysql/backup/row_copy.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/literal.hpp"
 #include "common/base/text.hpp"
@@ -16,13 +14,11 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration table_timeout = 24h, table_write_timeout = 10min;
-constexpr std::size_t batch_bytes = 256 << 10;
 constexpr const char* drop_unfinished = "DROP TABLE IF EXISTS systole.restoring";
-constexpr const char* exact_session =
-    "SET NAMES utf8mb4, character_set_results = NULL, time_zone = '+00:00', net_write_timeout = 86400, sql_mode = "
-    "'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_DIR_IN_CREATE', explicit_defaults_for_timestamp = 1, binlog_format "
-    "= ROW /*M! , check_constraint_checks = 0 */ /*!80013 , sql_require_primary_key = 0 */ /*!80030 , "
-    "sql_generate_invisible_primary_key = 0, show_gipk_in_create_table_and_information_schema = 1 */";
+
+std::string exact_session() {
+  return std::string(exact_reading) + exact_writing;
+}
 
 /// The schema is empty if the text is invalid.
 ComparedTable table_named(std::string_view text) {
@@ -58,45 +54,13 @@ Result<LocalServer> connect_for_copy(const Settings& settings, const std::string
       return Error{Errc::invalid, fmt::format("'{}' does not have the form SCHEMA.TABLE", name)};
   const Deadline deadline = Deadline::in(1min);
   auto server = LocalServer::connect(settings, deadline);
-  auto done = server ? run_on_primary(*server, exact_session) : server.error();
+  auto done = server ? run_on_primary(*server, exact_session()) : server.error();
   if (done) done = server->run("USE " + sql_identifier(table_named(copy).schema), deadline);
   if (!done) return done.error();
   const auto found = describe_table(*server, "1 FROM information_schema.TABLES", table_named(copy));
   if (!found) return Error(found.error());
   if (!found->rows.empty()) return Error{Errc::exists, fmt::format("{} exists already: choose another name", copy)};
   return server;
-}
-
-/// `casts` has a format for each column of the question but the first, which makes its value from a binary string.
-Result<void> send_rows(LocalServer& old, const std::string& question, LocalServer& primary, const std::string& columns,
-                       const std::vector<std::string>& casts) {
-  Result<void> done;
-  std::string rows;
-  const auto run = [&](const std::string& statement) { done = done ? run_on_primary(primary, statement) : done; };
-  const auto flush = [&] {
-    run(fmt::format("INSERT systole.restoring ({}) VALUES {}", columns, std::exchange(rows, "")));
-  };
-  const auto literal = [](std::string_view bytes) {
-    return fmt::format("UNHEX('{:02x}')", fmt::join(std::as_bytes(std::span(bytes)), ""));
-  };
-  const auto read = old.connection().stream(question, Deadline::in(table_timeout), [&](const auto& row) {
-    bool is_full = rows.size() > batch_bytes;
-    rows += rows.empty() ? "(" : ",(";
-    for (std::size_t i = 1; i < row.size(); ++i) {
-      const bool is_long = row[i] && row[i]->size() > 100 && rows.size() + row[i]->size() > 2 * batch_bytes;
-      for (std::size_t at = 0; is_long && at < row[i]->size(); at += batch_bytes)  // because of max_allowed_packet
-        run(fmt::format("SET @v{} = CONCAT({}{})", i, at > 0 ? fmt::format("@v{}, ", i) : "",
-                        literal(row[i]->substr(at, batch_bytes))));
-      const std::string value = is_long ? fmt::format("@v{}", i) : row[i] ? literal(*row[i]) : "NULL";
-      rows += (i > 1 ? "," : "") + fmt::format(fmt::runtime(casts[i - 1]), value);
-      is_full |= is_long;
-    }
-    rows += ')';
-    if (is_full) flush();
-    return done || done.error().code == Errc::invalid;  // the second attempt needs this connection
-  });
-  if (read && !rows.empty()) flush();
-  return read ? done : read;
 }
 
 /// Returns the number of rows. `is_plain`: the copy gets only columns, and text in place of ENUM, SET and JSON.
@@ -111,20 +75,15 @@ Result<std::uint64_t> fill_copy(LocalServer& old, const ComparedTable& table, Lo
   auto done = all ? old.run(drop_unfinished, deadline) : Error(all.error());
   // LIKE leaves out triggers and foreign keys, and gives MySQL's checks new names.
   if (done && !is_plain) done = old.run("CREATE TABLE systole.restoring LIKE " + table.quoted(), deadline);
-  std::vector<std::string> names, casts, plain;
-  std::string values, sums;
+  RowCopy columns;
+  std::vector<std::string> plain;
   for (std::size_t i = 0; done && i < all->rows.size(); ++i) {
     const std::string name = sql_identifier(all->text(i, "n")), type = all->text(i, "d"), order = all->text(i, "c");
-    const std::string value = type == "float" || type == "double" ? name + " * 1e0" : name;  // with all digits
-    const bool is_list = type == "enum" || type == "set", is_number = is_list && !is_plain;
+    const bool is_list = type == "enum" || type == "set";
     if (all->text(i, "s") == "1" && !is_plain)  // the default uses a sequence
       done = old.run("ALTER TABLE systole.restoring ALTER " + name + " DROP DEFAULT", deadline);
-    if (!all->text(i, "x").starts_with("VIRTUAL")) sums += fmt::format(", IFNULL(CRC32({}), '')", value);
-    if (!all->text(i, "g").empty() && !is_plain) continue;
-    names.push_back(name);
-    values += ", " + (is_number ? "CAST(" + name + " AS UNSIGNED)" : value);
-    const bool is_text = type == "json" || type == "uuid" || type.starts_with("inet");
-    casts.emplace_back(is_number ? "CAST({} AS UNSIGNED)" : is_text ? "CONVERT({} USING utf8mb4)" : "{}");
+    if (all->text(i, "g").empty() || is_plain) columns.add(all->text(i, "n"), is_list && is_plain ? "text" : type);
+    if (!all->text(i, "x").starts_with("VIRTUAL")) columns.add_to_sum(all->text(i, "n"), type);
     plain.push_back(fmt::format("{} {} {} NULL", name, is_list || type == "json" ? "LONGTEXT" : all->text(i, "t"),
                                 order.empty() ? "" : "COLLATE " + sql_identifier(order)));
   }
@@ -134,10 +93,10 @@ Result<std::uint64_t> fill_copy(LocalServer& old, const ComparedTable& table, Lo
   if (!shown) return Error(shown.error());
   for (const std::string& statement : {std::string("USE systole"), {drop_unfinished}, shown->text(0, "Create Table")})
     if (done) done = run_on_primary(primary, statement);
-  if (done) done = send_rows(old, "SELECT 0" + values + " FROM " + table.quoted(), primary, join(names, ","), casts);
-  const std::string sum = fmt::format("SELECT COUNT(*), SUM(CRC32(CONCAT_WS(',', 0{}))) FROM ", sums);
-  const auto expected = done ? old.ask(sum + table.quoted(), deadline) : sql::Failure(done.error());
-  const auto found = expected ? primary.ask(sum + "systole.restoring", deadline) : expected;
+  const auto run = [&](const std::string& statement) { return run_on_primary(primary, statement); };
+  if (done) done = columns.send(old.connection(), table.quoted(), run, "systole.restoring");
+  const auto expected = done ? old.ask(columns.sum_question(table.quoted()), deadline) : sql::Failure(done.error());
+  const auto found = expected ? primary.ask(columns.sum_question("systole.restoring"), deadline) : expected;
   if (!found) return Error(found.error());
   if (found->rows != expected->rows) return Error{Errc::invalid, "the primary has stored other values"};
   return parse_int<std::uint64_t>(found->value()).value_or(0);
@@ -153,7 +112,7 @@ Result<void> check_table_copy(const Settings& settings, const std::string& table
 Result<std::string> copy_table(SideServer& side, const Settings& settings, const std::string& table,
                                const std::string& copy) {
   auto primary = connect_for_copy(settings, table, copy);
-  auto done = primary ? side.session.run(exact_session, Deadline::in(1min)) : primary.error();
+  auto done = primary ? side.session.run(exact_session(), Deadline::in(1min)) : primary.error();
   if (!done) return done.error();
   const auto kind = describe_table(side.session,
                                    "IF(TABLE_TYPE IN ('VIEW', 'SEQUENCE'), TABLE_TYPE, ENGINE) FROM "

@@ -15,6 +15,7 @@
 #include "agents/mysql/helper/repair_job.hpp"
 #include "agents/mysql/helper/restore_job.hpp"
 #include "agents/mysql/helper/session_watch.hpp"
+#include "agents/mysql/helper/source_watch.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
@@ -123,6 +124,7 @@ class Helper {
       case InstanceState::primary:
         maintain_server(seen);
         send_copies();
+        if (sync_.leads()) sources_.step();
         if (sync_.leads() && (!role_.is_primary || observer_.evidence().occupies_primary()))
           run_comparison({.is_primary = true});
         remove_unused_databases();
@@ -164,6 +166,7 @@ class Helper {
     if (close_if_opened(seen)) seen = observer_.sample(seen.alive, settings_.ack_timeout);
     sessions_.add_findings(seen);
     seen.checks.backups = with_parameters(backups_.report(), call_.params());
+    seen.checks.following = sources_.report();
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;
     constexpr Duration repair_begins_within = 5s;
     const bool is_early = state_ != InstanceState::detached || boot_time() - since_ < repair_begins_within;
@@ -288,6 +291,7 @@ class Helper {
   PasswordPolicy passwords_{instance_.ports(), password_port_};
   Donor donor_{call_, settings_, instance_.cluster.self()};
   BackupJobs backups_{instance_};
+  SourceWatch sources_{instance_};
 
   HelperLog log_{call_};
   MonitorService monitors_{instance_};

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agents/mysql/protocol/following.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "agents/mysql/server/sessions.hpp"
@@ -103,7 +104,8 @@ Result<void> ClientCensus::count(const Question& question, Outcome& outcome, Dea
 std::optional<ClientAccount> ClientCensus::client_of(const std::string& user, const std::string& host) const {
   const auto ip = parse_ip(host);
   const bool is_local = host == local_client || (ip && ip->is_loopback());
-  if (user.empty() || host.empty() || (is_local && has(own_users(settings_), user)) ||
+  if (user.empty() || host.empty() || user.starts_with(follower_prefix) ||
+      (is_local && has(own_users(settings_), user)) ||
       has({settings_.replication.user, "system user", "unauthenticated user", "event_scheduler"}, user))
     return std::nullopt;
   return ClientAccount{user, is_local ? std::string(local_client) : host};

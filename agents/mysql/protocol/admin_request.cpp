@@ -9,6 +9,7 @@
 #include <span>
 
 #include "agents/mysql/protocol/report.hpp"
+#include "common/base/enumeration.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -23,12 +24,6 @@ constexpr std::array<std::string_view, 18> request_stages{
     "upgrading", "leaving", "yielding",   "rebuilding", "closing",  "replacing", "withdrawing", "done",    "failed"};
 constexpr std::string_view no_word = "-";
 constexpr std::size_t request_fields = 9;
-
-template <class Enum>
-std::optional<Enum> value_named(std::span<const std::string_view> names, std::string_view name) {
-  const auto found = std::ranges::find(names, name);
-  return found == names.end() ? std::nullopt : std::optional(static_cast<Enum>(found - names.begin()));
-}
 
 std::string_view as_field(std::string_view text) {
   return text.empty() ? no_word : text;

@@ -80,6 +80,7 @@ struct CheckReport {
   ClientReport clients = {};
   DataReport data = {};
   BackupReport backups = {};
+  std::string following = {};  // primary: see parse_follow_reports()
   bool operator==(const CheckReport&) const = default;
 };
 

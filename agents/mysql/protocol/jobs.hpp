@@ -41,6 +41,7 @@ enum class Job {
   archiver,     // appends the primary's transactions to this node's backups
   backup,       // takes a backup, and tests it
   restore,      // carries out a request of that kind
+  follower,     // applies the transactions of a source outside the cluster (ADR 88)
 };
 
 class InstanceStates {
@@ -65,7 +66,7 @@ struct JobSpec {
 /// In the order of Job. The helper comes first, because it would start the others again after they were ended.
 inline constexpr std::array job_table = [] {
   using enum InstanceState;
-  return std::array<JobSpec, 13>{{
+  return std::array<JobSpec, 14>{{
       {Job::helper, "helper", {stopped, unresponsive, primary, replica, detached}},
       {Job::start, "start", {starting, reloading, stopped, unresponsive, primary, replica, detached}, {}, true},
       {Job::start_watch, "start-watch", {stopping, stopped}},
@@ -82,6 +83,7 @@ inline constexpr std::array job_table = [] {
        "restore",
        {starting, changing_role, reloading, stopping, stopped, unresponsive, primary, replica, detached},
        72h},
+      {Job::follower, "follower", {unresponsive, primary}},
   }};
 }();
 

@@ -76,6 +76,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("backup-takes", report.checks.backups.restore_s);
   field("backup-room", report.checks.backups.room_bytes);
   field("backup-due", report.checks.backups.is_due);
+  field("following", report.checks.following);
   field("held", report.held_up_by);
   field("off", report.events_off);
   field("replaced", report.release.replaced);

@@ -38,6 +38,8 @@ namespace {
 
 using Result_ = std::unique_ptr<MYSQL_RES, decltype(&mysql_free_result)>;
 
+constexpr std::size_t event_flags_at = 17;
+
 Errc code_of(unsigned number) {
   switch (number) {
     case 2002:
@@ -308,7 +310,21 @@ Result<bool> expect_tls(MYSQL* mysql, Deadline deadline) {
   return Error{Errc::invalid, "the server does not offer TLS, which is required"};
 }
 
-/// Returns the certificate's SHA-1 fingerprint, which is the only kind that libmariadb 3.2 and 3.3 know.
+Result<void> use_tls(MYSQL* mysql, const Tls& tls) {
+  const auto or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
+  mysql_ssl_set(mysql, or_null(tls.key), or_null(tls.cert), or_null(tls.ca), nullptr, nullptr);
+  const my_bool on = 1;
+  mysql_options(mysql, MYSQL_OPT_SSL_ENFORCE, &on);
+  if (tls.verifies_host && !tls.is_pinned) mysql_options(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &on);
+  if (!tls.is_pinned) return {};
+  const auto fingerprint = tls.fingerprint.empty() ? fingerprint_of(tls.ca) : tls.fingerprint;
+  if (!fingerprint) return fingerprint.error();
+  if (mysql_options(mysql, MARIADB_OPT_TLS_PEER_FP, fingerprint->c_str()) == 0) return {};
+  return Error{Errc::not_found, "the client library cannot check a certificate's fingerprint"};
+}
+
+}  // namespace
+
 Result<std::string> fingerprint_of(const std::string& path) {
   const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), &BIO_free);
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(
@@ -318,21 +334,6 @@ Result<std::string> fingerprint_of(const std::string& path) {
     return Error{Errc::not_found, fmt::format("'{}' has no valid certificate", path)};
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
-
-Result<void> use_tls(MYSQL* mysql, const Tls& tls) {
-  const auto or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
-  mysql_ssl_set(mysql, or_null(tls.key), or_null(tls.cert), or_null(tls.ca), nullptr, nullptr);
-  const my_bool on = 1;
-  mysql_options(mysql, MYSQL_OPT_SSL_ENFORCE, &on);
-  if (tls.verifies_host && !tls.is_pinned) mysql_options(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &on);
-  if (!tls.is_pinned) return {};
-  const auto fingerprint = fingerprint_of(tls.ca);
-  if (!fingerprint) return fingerprint.error();
-  if (mysql_options(mysql, MARIADB_OPT_TLS_PEER_FP, fingerprint->c_str()) == 0) return {};
-  return Error{Errc::not_found, "the client library cannot check a certificate's fingerprint"};
-}
-
-}  // namespace
 
 void leave_tls_alone() {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
@@ -481,33 +482,47 @@ Result<void> Connection::send(const std::string& statement, Deadline deadline) {
 Result<void> Connection::read_log(const std::string& file, std::uint64_t offset,
                                   const std::function<bool(std::string_view)>& take, Deadline deadline) {
   constexpr char dont_wait = 1, with_statements = 2, artificial = 0x20;  // the last one is in the flags of an event
-  constexpr std::size_t flags_at = 18;
-  constexpr unsigned unreadable = 1236;
   constexpr int silence_max_s = 20;
-  MYSQL* const mysql = mysql_.get();
-  const auto is_mariadb = script(
-      "USE systole; SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE', @mariadb_slave_capability "
-      "= 4; SELECT 0 /*M! + 1 */",
-      deadline.within(silence_max_s * 1s));
+  const auto is_mariadb = script(fmt::format("USE systole; {}; SELECT 0 /*M! + 1 */", log_reader_settings),
+                                 deadline.within(silence_max_s * 1s));
   if (!is_mariadb) return Error(is_mariadb.error());
   if (offset > UINT32_MAX) return Error{Errc::not_found, "a binary log cannot be read from beyond 4 GiB"};
   std::string request(10, '\0');
   for (std::size_t i = 0; i < 4; ++i) request[i] = static_cast<char>(offset >> 8 * i);
   request[4] = is_mariadb->value() == "1" ? dont_wait | with_statements : dont_wait;
   request += file;
-  // The library has no non-blocking form of these calls. The kernel notices if the server's machine is gone.
-  const TlsLimit limit(mysql_get_socket(mysql), deadline);
+  // The kernel notices if the server's machine is gone.
   for (const auto& [option, value] : {std::pair{TCP_KEEPIDLE, silence_max_s / 2}, {TCP_KEEPINTVL, 1}})
-    ::setsockopt(mysql_get_socket(mysql), IPPROTO_TCP, option, &value, sizeof value);
+    ::setsockopt(descriptor(), IPPROTO_TCP, option, &value, sizeof value);
   unsigned files = 0;
-  if (mysql->methods->db_command(mysql, COM_BINLOG_DUMP, request.data(), request.size(), 1, nullptr) == 0)
-    for (unsigned long size = 0; (size = mysql_net_read_packet(mysql)) != packet_error && size > flags_at + 1;) {
-      const std::string_view packet(reinterpret_cast<const char*>(mysql->net.read_pos), size);
-      if ((packet[flags_at] & artificial) == 0 && !take(packet.substr(1))) return {};
-      if ((packet[flags_at] & artificial) != 0 && ++files > 1) break;
-    }
-  const Failure error = error_of(mysql, fmt::format("reading the binary log '{}'", file));
-  return Error{files > 1 || error.number == unreadable ? Errc::not_found : Errc::io, error.what};
+  const auto pass = [&](std::string_view event) {
+    return (event[event_flags_at] & artificial) == 0 ? take(event) : ++files < 2;
+  };
+  auto done = request_log(COM_BINLOG_DUMP, request);
+  if (done) done = read_events(pass, deadline);
+  if (files > 1) done = Error{Errc::not_found, "it has ended too early"};
+  return done ? done : Error{done.error().code, fmt::format("'{}': {}", file, done.error().what)};
+}
+
+// The library has no non-blocking form of these calls.
+
+Result<void> Connection::request_log(std::uint8_t command, std::string_view request) {
+  MYSQL* const mysql = mysql_.get();
+  const TlsLimit limit(descriptor(), Deadline::in(20s));
+  if (mysql->methods->db_command(mysql, static_cast<enum_server_command>(command), request.data(), request.size(), 1,
+                                 nullptr) == 0)
+    return {};
+  return Error{Errc::io, error_of(mysql, "asking for the binary log").what};
+}
+
+Result<void> Connection::read_events(const std::function<bool(std::string_view)>& take, Deadline deadline) {
+  constexpr unsigned unreadable = 1236;
+  MYSQL* const mysql = mysql_.get();
+  const TlsLimit limit(descriptor(), deadline);
+  for (unsigned long size = 0; (size = mysql_net_read_packet(mysql)) != packet_error && size > event_flags_at + 2;)
+    if (!take({reinterpret_cast<const char*>(mysql->net.read_pos) + 1, size - 1})) return {};
+  const Failure error = error_of(mysql, "reading the binary log");
+  return Error{error.number == unreadable ? Errc::not_found : Errc::io, error.what};
 }
 
 int Connection::descriptor() const {

@@ -50,6 +50,10 @@ inline constexpr std::string_view session_settings =
     "/*M!100300 , idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
     "idle_write_transaction_timeout = 0 */ /*!50720 , max_execution_time = 0, transaction_read_only = 0 */";
 
+/// A session needs this before it asks for a binary log.
+inline constexpr std::string_view log_reader_settings =
+    "SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE', @mariadb_slave_capability = 4";
+
 /// The error of a statement.
 struct Failure : Error {
   Failure() = default;
@@ -68,9 +72,13 @@ struct Tls {
   /// Instead, it must present the very certificate that is in `ca`, whatever the address at which it is reached.
   /// Any other server counts as Errc::not_connected.
   bool is_pinned = false;
+  std::string fingerprint = {};  // of that certificate, in place of `ca`
   bool encrypts() const { return required || !ca.empty(); }
   bool is_used() const { return required || !ca.empty() || !key.empty(); }
 };
+
+/// Returns the SHA-1 fingerprint of the certificate in this file. libmariadb 3.2 and 3.3 know no other kind.
+Result<std::string> fingerprint_of(const std::string& path);
 
 /// Keeps OpenSSL from reading its configuration, which takes longer than all questions of a monitor. Must be called
 /// before the first connection of a process that never uses TLS.
@@ -132,6 +140,10 @@ class Connection {
   /// connection can only be closed.
   Result<void> read_log(const std::string& file, std::uint64_t offset,
                         const std::function<bool(std::string_view)>& take, Deadline deadline);
+  /// Sends a command of the replication protocol. Afterwards the connection can only be used for read_events().
+  Result<void> request_log(std::uint8_t command, std::string_view request);
+  /// Passes the next events to `take`, until that returns false. Errc::not_found: the server cannot read its log.
+  Result<void> read_events(const std::function<bool(std::string_view)>& take, Deadline deadline);
   /// Returns whether a query has missed its deadline, or the server has closed the connection.
   bool is_broken() const;
   /// Returns the text as an SQL string literal, including the quotes.

@@ -267,6 +267,8 @@ constexpr std::array dialects{
     Line{Phrase::apply_relay_log, y, any,
          "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'none', RELAY_LOG_FILE = '{0}', RELAY_LOG_POS = 4; START REPLICA "
          "SQL_THREAD"},
+    Line{Phrase::any_definer, either, any, "SET_USER_ID"},
+    Line{Phrase::any_definer, y, {8, 2, 0}, "SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER"},
     Line{Phrase::disable_on_replica, a, any, "DISABLE ON SLAVE"},
     Line{Phrase::disable_on_replica, y, any, "DISABLE ON SLAVE"},
     Line{Phrase::disable_on_replica, y, {8, 2, 0}, "DISABLE ON REPLICA"},
@@ -293,7 +295,10 @@ const Traits& traits_of(Product product) {
                                      .logging_lines =
                                          "# Transactions that no replica received can be rolled back only from "
                                          "complete rows.\nbinlog-format = ROW\nbinlog-row-image = FULL\n",
-                                     .standalone_lines = "skip-slave-start\n"};
+                                     .standalone_lines = "skip-slave-start\n",
+                                     .locates_snapshots = true,
+                                     .oldest_source = {10, 2, 5},
+                                     .removed_modes = ""};
   static constexpr Traits of_mysql{.has_gtid_sets = true,
                                    .clones = true,
                                    .has_extra_port = false,
@@ -312,7 +317,12 @@ const Traits& traits_of(Product product) {
                                    "--gtid-mode=ON --enforce-gtid-consistency=ON --loose-mysqlx=OFF "
                                    "--innodb-directories= --skip-log-replica-updates --replica-parallel-workers=0",
                                    .logging_lines = "gtid-mode = ON\nenforce-gtid-consistency = ON\n",
-                                   .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n"};
+                                   .standalone_lines = "skip-replica-start\nrelay-log-recovery = OFF\n",
+                                   .locates_snapshots = false,
+                                   .oldest_source = {5, 7, 8},
+                                   .removed_modes =
+                                       "NO_AUTO_CREATE_USER DB2 MAXDB MSSQL MYSQL323 MYSQL40 ORACLE POSTGRESQL "
+                                       "NO_FIELD_OPTIONS NO_KEY_OPTIONS NO_TABLE_OPTIONS"};
   return product == Product::mysql ? of_mysql : of_mariadb;
 }
 
@@ -348,11 +358,15 @@ std::string Dialect::without_refusal(const std::string& init_connect) const {
                                                                      : init_connect;
 }
 
+std::optional<Version> version_in(std::string_view text) {
+  auto found = parse_version(trim(text));
+  if (found) found->product = says_mariadb(text) ? Product::mariadb : Product::mysql;
+  return found;
+}
+
 Result<Dialect> Dialect::of(std::string_view version) {
-  auto found = parse_version(trim(version));
-  if (!found) return Error{Errc::invalid, fmt::format("the server's version '{}' is unknown", version)};
-  found->product = says_mariadb(version) ? Product::mariadb : Product::mysql;
-  return of(*found);
+  const auto found = version_in(version);
+  return found ? of(*found) : Error{Errc::invalid, fmt::format("the server's version '{}' is unknown", version)};
 }
 
 Result<Dialect> Dialect::of(const Version& version) {

@@ -31,6 +31,9 @@ struct Traits {
   std::string_view trial_option;                     // makes a server create an empty database and exit
   std::string_view side_options;                     // of a second server on the same machine, separated by blanks
   std::string_view logging_lines, standalone_lines;  // of the drop-in file
+  bool locates_snapshots;                            // it tells their place in the binary log, so they need no lock
+  Version oldest_source;                             // that a database can follow from outside its cluster
+  std::string_view removed_modes;                    // of sql_mode, which such a source may still have
 };
 const Traits& traits_of(Product product);
 
@@ -126,6 +129,7 @@ enum class Phrase {
   log_position,        // selects `state` and `purged` of the binary log, and the primary `record`
   committed_end,       // selects the log's file and offset after the last complete commit; no rows: `state` ends there
   apply_relay_log,     // has a server at the position {1} apply the file {0}
+  any_definer,         // the privileges to name another account as a definer
   disable_on_replica,  // of ALTER EVENT
   last = disable_on_replica,
 };
@@ -149,6 +153,8 @@ class Dialect {
   static Result<Dialect> of(const Version& version);
   /// Does the same with the output of `mysqld --version` or `mariadbd --version`.
   static Result<Dialect> of_program(std::string_view printed);
+  /// For a source, which can be older than all supported releases. Some phrases are wrong then.
+  static Dialect nearest(const Version& version) { return Dialect(version); }
   /// The dialect that is assumed while the server's is unknown.
   static Dialect usual() { return Dialect(Version{10, 11, 0, Product::mariadb}); }
 
@@ -162,5 +168,7 @@ class Dialect {
 /// MariaDB's configuration can replace its version with any text, but only MariaDB runs a comment with M.
 inline constexpr const char* version_query = "SELECT CONCAT(VERSION() /*M! , ' MariaDB' */)";
 bool says_mariadb(std::string_view text);
+/// Parses the answer to version_query.
+std::optional<Version> version_in(std::string_view text);
 
 }  // namespace systole::mysql

@@ -284,6 +284,15 @@ std::vector<Param> return_params() {
        .fallback = "7",
        .brief = "Days for which backups are kept",
        .about = "Any moment of this many days can be restored. With an invalid value, no backup expires."},
+      {.name = "source",
+       .brief = "Name of the server or cluster that this database follows",
+       .about = "'systole init --from' sets it, and the cutover removes it."},
+      {.name = "source_secret",
+       .brief = "One half of the password for the source",
+       .about = "The other half is in the database. 'systole init --from' sets both."},
+      {.name = "remote_copies",
+       .brief = "Names of the copies at other sites",
+       .about = "'systole node add --remote' and 'systole node remove' change it."},
   };
 }
 
@@ -519,6 +528,7 @@ Settings settings_from(const agents::Values& values) {
   settings.enable_creation = values.flag("enable_creation");
   settings.evict_outdated = values.flag("evict_outdated_slaves");
   settings.backup = backup_settings_from(values);
+  settings.source_secret = values.text("source_secret");
   return settings;
 }
 

@@ -82,6 +82,7 @@ export interface Status {
   unsupported: string[];
   moves: string[];
   updates: string[];
+  following: {summary: string}[];
   findings: Finding[];
   advice: string[];
   version: string;

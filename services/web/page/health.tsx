@@ -68,6 +68,7 @@ export function HealthStatement({state, onOpen}: {state: State; onOpen: (prompt:
       )}
       <Notes title="Under way" items={status.under_way} />
       <Notes title="Moves that apply until they are cleared" items={status.moves} />
+      <Notes title="Remote copies and sources" items={status.following.map((each) => each.summary)} />
       <Notes title="Updates and reboots" items={status.updates} />
       <Notes title="In the configuration, but not supported" items={status.unsupported} />
     </section>

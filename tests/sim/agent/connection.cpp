@@ -140,6 +140,14 @@ Result<void> Connection::stream(const std::string&, Deadline,
   return Error{Errc::invalid, "backups are not simulated"};
 }
 
+Result<void> Connection::request_log(std::uint8_t, std::string_view) {
+  return Error{Errc::invalid, "sources have a simulator of their own"};
+}
+
+Result<void> Connection::read_events(const std::function<bool(std::string_view)>&, Deadline) {
+  return request_log(0, "");
+}
+
 int Connection::descriptor() const {
   return -1;
 }

@@ -10,3 +10,4 @@ systole_test(mysql_record_test SOURCES connection_test.cpp cluster_manager_test.
 systole_test(mysql_durability_test SOURCES durability_test.cpp disk_check_test.cpp USES agent_mysql)
 systole_test(mysql_checks_test SOURCES checks_test.cpp USES agent_mysql)
 systole_test(mysql_backup_test SOURCES backup_test.cpp USES mysql_backup)
+systole_test(mysql_replay_test SOURCES replay_test.cpp USES mysql_source)

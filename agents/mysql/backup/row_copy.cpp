@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/backup/row_copy.hpp"
+
+#include <fmt/format.h>
+
+#include <boost/algorithm/hex.hpp>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration rows_timeout = 7 * 24h;
+constexpr std::size_t batch_bytes = 256 << 10;
+
+std::string with_all_digits(const std::string& name, const std::string& type) {
+  return sql_identifier(name) + (type == "float" || type == "double" ? " * 1e0" : "");
+}
+
+}  // namespace
+
+void RowCopy::add(const std::string& name, const std::string& type) {
+  const bool is_number = type == "enum" || type == "set";
+  const bool is_text = type == "json" || type == "uuid" || type.starts_with("inet");
+  names.push_back(sql_identifier(name));
+  values_ += ", " + (is_number ? "CAST(" + names.back() + " AS UNSIGNED)" : with_all_digits(name, type));
+  casts_.emplace_back(is_number ? "CAST({} AS UNSIGNED)" : is_text ? "CONVERT({} USING utf8mb4)" : "{}");
+}
+
+void RowCopy::add_to_sum(const std::string& name, const std::string& type) {
+  const std::string value = with_all_digits(name, type);
+  // As a text, a DECIMAL in MySQL's JSON becomes a DOUBLE, which 5.7 prints without ".0".
+  sums_ += type == "json" && tolerates_json
+               ? fmt::format(", IFNULL(CRC32(REPLACE(CAST(CAST({} AS CHAR) AS JSON), '.0', '')), '')", value)
+               : fmt::format(", IFNULL(CRC32({}), '')", value);
+}
+
+std::string RowCopy::sum_question(const std::string& table) const {
+  return fmt::format("SELECT COUNT(*) AS n, SUM(CRC32(CONCAT_WS(',', 0{}))) AS x FROM {}", sums_, table);
+}
+
+Result<void> RowCopy::send(sql::Connection& from, const std::string& table,
+                           const std::function<Result<void>(const std::string&)>& run, const std::string& copy) const {
+  Result<void> done;
+  std::string rows;
+  const auto pass = [&](const std::string& statement) { done = done ? run(statement) : done; };
+  const auto flush = [&] {
+    pass(fmt::format("INSERT {} ({}) VALUES {}", copy, join(names, ","), std::exchange(rows, "")));
+  };
+  const auto literal = [](std::string_view bytes) {
+    return "UNHEX('" + boost::algorithm::hex(std::string(bytes)) + "')";
+  };
+  const auto read =
+      from.stream("SELECT 0" + values_ + " FROM " + table, Deadline::in(rows_timeout), [&](const auto& row) {
+        bool is_full = rows.size() > batch_bytes;
+        rows += rows.empty() ? "(" : ",(";
+        for (std::size_t i = 1; i < row.size() && i <= casts_.size(); ++i) {
+          const bool is_long = row[i] && row[i]->size() > 100 && rows.size() + row[i]->size() > 2 * batch_bytes;
+          for (std::size_t at = 0; is_long && at < row[i]->size(); at += batch_bytes)  // because of max_allowed_packet
+            pass(fmt::format("SET @v{} = CONCAT({}{})", i, at > 0 ? fmt::format("@v{}, ", i) : "",
+                             literal(row[i]->substr(at, batch_bytes))));
+          const std::string value = is_long ? fmt::format("@v{}", i) : row[i] ? literal(*row[i]) : "NULL";
+          rows += (i > 1 ? "," : "") + fmt::format(fmt::runtime(casts_[i - 1]), value);
+          is_full |= is_long;
+        }
+        rows += ')';
+        if (is_full) flush();
+        return done || done.error().code == Errc::invalid;
+      });
+  if (read && !rows.empty()) flush();
+  return read ? done : read;
+}
+
+}  // namespace systole::mysql

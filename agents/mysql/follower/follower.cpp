@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/follower/follower.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/protocol/errors.hpp"
+#include "common/base/probe.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration batch_time = 200ms, report_every = 5s, short_round = 1s;
+
+std::string differences(Checksums expected, Checksums found) {
+  std::vector<std::string> names;
+  for (const auto& [name, sum] : found) expected.try_emplace(name);
+  for (const auto& [name, sum] : expected)
+    if (found[name] != sum && names.size() < 5) names.push_back(name);
+  return names.empty() ? "" : "it differs from the source in " + join(names, ", ");
+}
+
+}  // namespace
+
+Result<void> Follower::poll() {
+  const std::int64_t serial = state_.serial;
+  if (const auto loaded = load(); !loaded) return loaded;
+  if (state_.serial != serial) reported_ = pause_ = {};
+  if (abs(port_.time() - failed_) < pause_) return {};
+  if (const auto advanced = advance(); !advanced) return fail(advanced.error());
+  failures_ = 0;
+  return {};
+}
+
+Result<void> Follower::load() {
+  const auto state = store_.load();
+  if (!state) return state.error();
+  state_ = *state;
+  steps_ = dequeued_ = 0;
+  FollowProgress& progress = state_.progress;
+  if (!progress.pending.empty()) {
+    const auto has_run = port_.exists(std::exchange(progress.pending, ""));
+    if (!has_run) return has_run.error();
+    probe(*has_run ? "follower: an interrupted definition has run" : "follower: an interrupted definition is repeated");
+    if (*has_run) ++progress.done_steps;
+  }
+  stored_ = progress;
+  return {};
+}
+
+Result<void> Follower::advance() {
+  using enum FollowStage;
+  const FollowStage stage = state_.stage;
+  if (stage == done) return {};
+  if (stage == opening) return this->open();
+  if (stage == open && !state_.source_is_cluster) return store_.change_stage(state_, done);
+  if (state_.source_is_cluster && (stage >= closing || abs(port_.time() - reported_) >= report_every)) {
+    const auto is_closed = port_.report(state_);
+    if (!is_closed) return is_closed.error();
+    reported_ = port_.time();
+    if (stage == closing && *is_closed) return store_.change_stage(state_, draining);
+    if (stage == open) return *is_closed ? store_.change_stage(state_, done) : Result<void>();
+  }
+  if (stage == copying) return copy();
+  if (stage == following) return follow();
+  if (stage == comparing) return prepare_cutover();
+  const auto followed = run_round(false);
+  return followed && stage == draining ? store_.change_stage(state_, opening) : followed;
+}
+
+/// A definition can change between the snapshot and its reading. The copy counts only after it has passed that moment.
+Result<void> Follower::copy() {
+  if (state_.progress.position.empty()) {
+    has_accounts_ = false;
+    const auto position = port_.copy();
+    if (!position) return position.error();
+    state_.progress = {.position = *position};
+    if (const auto stored = commit(); !stored) return stored;
+  }
+  auto done = copy_accounts();
+  if (done) done = run_round(false);
+  if (done) done = run_round(true);
+  if (done && !state_.progress.defect.empty()) return Error{errc::diverged, state_.progress.defect};
+  return done ? store_.change_stage(state_, FollowStage::following) : done;
+}
+
+/// An account that cannot be copied must not hold the data up.
+Result<void> Follower::follow() {
+  const auto copied = copy_accounts();
+  if (!copied && copied.error().code != Errc::invalid) return copied;
+  if (!copied) port_.reset();
+  constexpr std::string_view prefix = "an account cannot be copied: ";
+  if (std::string& defect = state_.progress.defect; defect.empty() || defect.starts_with(prefix))
+    defect = copied ? "" : std::string(prefix) + copied.error().what;
+  if (!copied) std::tie(failed_, pause_) = std::pair(port_.time(), report_every);
+  return run_round(false);
+}
+
+/// Clients of the source will wait for the last round, so that must be short.
+Result<void> Follower::prepare_cutover() {
+  if (const auto compared = run_round(true); !compared) return compared;
+  if (!state_.progress.defect.empty()) return store_.change_stage(state_, FollowStage::following);
+  has_accounts_ = false;
+  for (Duration last = Duration::max();;) {
+    const Duration begin = port_.time();
+    const auto copied = copy_accounts();
+    if (copied && !has_accounts_) return Error{Errc::refused, "the source is closed for another cutover"};
+    if (const auto followed = copied ? run_round(false) : copied; !followed) return followed;
+    const Duration taken = port_.time() - begin;
+    if (taken < short_round || std::exchange(last, taken) <= taken)
+      return store_.change_stage(state_, FollowStage::closing);
+  }
+}
+
+Result<void> Follower::open() {
+  auto done = apply_queue(state_.until_s != 0 ? state_.until_s : INT64_MAX);
+  const auto refused = done ? port_.open() : done.error();
+  if (!refused) return refused.error();
+  state_.progress.fault.clear();
+  state_.progress.defect = *refused;
+  done = commit();
+  return done ? store_.change_stage(state_, FollowStage::open) : done;
+}
+
+Result<void> Follower::fail(const Error& error) {
+  port_.reset();
+  if (error.code == errc::conflict) return {};
+  const std::int64_t serial = state_.serial;
+  if (const auto loaded = load(); !loaded || state_.serial != serial) return loaded;
+  const bool has_gap = error.code == errc::archive_ended;
+  // An administrator may want the old data: that is what a delay is for.
+  if (has_gap && state_.stage == FollowStage::following && may_copy_again_ && state_.delay_s == 0) {
+    probe("follower: a gap is repaired by a new copy");
+    return store_.change_stage(state_, FollowStage::copying);
+  }
+  const bool is_stuck = has_gap || error.code == errc::diverged || error.code == Errc::invalid;
+  const bool begins_again = is_stuck && state_.stage == FollowStage::copying;
+  if (begins_again) state_.progress = {};
+  state_.progress.fault = error.what;
+  failed_ = port_.time();
+  pause_ = is_stuck ? report_every : short_round;
+  if (state_.progress.position.empty())  // each attempt is a burden for the source
+    pause_ = std::min<Duration>(pause_ * (1 << std::min(failures_++, 20U)), is_stuck ? 1h : 1min);
+  return state_.progress == stored_ ? Result<void>() : commit();
+}
+
+Result<void> Follower::copy_accounts() {
+  const auto copied = has_accounts_ ? Result<bool>(true) : port_.copy_accounts();
+  if (copied) has_accounts_ = *copied;
+  return copied ? Result<void>() : copied.error();
+}
+
+/// Takes all that the source has committed so far.
+Result<void> Follower::run_round(bool compares) {
+  FollowProgress& progress = state_.progress;
+  const std::int64_t now_s = port_.time() / 1s;
+  const auto expected = port_.begin_round(progress.position, compares);
+  if (!expected) return expected.error();
+  committed_ = port_.time();
+  const std::int64_t end_s = committed_ / 1s;
+  const std::string before = progress.position;
+  for (auto steps = port_.receive(); !steps || !steps->empty(); steps = port_.receive()) {
+    if (!steps) return steps.error();
+    for (ReplayStep& step : *steps) {
+      step.time_s = std::min(std::max(step.time_s, progress.as_of_s), end_s);  // a client can set the logged time
+      if (const auto taken = take(step); !taken) return taken;
+    }
+  }
+  if (progress.position != before || std::abs(now_s - progress.as_of_s) >= report_every / 1s) progress.as_of_s = now_s;
+  if (state_.delay_s > 0) {
+    auto done = progress == stored_ ? Result<void>() : commit();
+    if (done) done = apply_queue(state_.stage == FollowStage::following ? now_s - state_.delay_s : INT64_MAX);
+    if (!done) return done;
+  }
+  if (compares) {
+    const auto stored = commit();
+    const auto found = stored ? port_.checksums() : stored.error();
+    if (!found) return found.error();
+    progress.defect = differences(*expected, *found);
+  }
+  progress.fault.clear();
+  return progress == stored_ ? Result<void>() : commit();
+}
+
+Result<void> Follower::take(ReplayStep& step) {
+  if (step.kind == ReplayStep::Kind::accounts) {
+    has_accounts_ = false;
+    return {};
+  }
+  const bool is_end = step.kind == ReplayStep::Kind::end;
+  if (is_end) state_.progress.position = std::exchange(step.text, "");
+  const auto done = state_.delay_s == 0 ? apply(step) : port_.enqueue(step);
+  return done && is_end && abs(port_.time() - committed_) >= batch_time ? commit() : done;
+}
+
+Result<void> Follower::apply_queue(std::int64_t before_s) {
+  const auto finish = [&] { return dequeued_ == 0 ? Result<void>() : commit(); };
+  for (std::uint64_t last = 0;;) {
+    const auto steps = port_.queued(last);
+    if (!steps || steps->empty()) return steps ? finish() : steps.error();
+    for (const ReplayStep& step : *steps) {
+      if (steps_ == 0 && step.time_s >= before_s) return finish();
+      last = step.id;
+      auto done = apply(step);
+      if (done && steps_ == 0 && abs(port_.time() - committed_) >= batch_time) done = commit();
+      if (!done) return done;
+    }
+  }
+}
+
+/// A definition cannot be committed together with the progress. So the progress names its GTID beforehand.
+Result<void> Follower::apply(const ReplayStep& step) {
+  FollowProgress& progress = state_.progress;
+  if (step.kind == ReplayStep::Kind::end) {
+    steps_ = progress.done_steps = 0;
+    dequeued_ = step.id;
+    progress.applied_s = std::max(progress.applied_s, step.time_s);
+    return {};
+  }
+  if (++steps_ <= progress.done_steps) return {};
+  if (step.kind == ReplayStep::Kind::change) {
+    // MySQL accepts the format of another file only between transactions.
+    const auto ready = std::exchange(format_, step.context) != step.context && steps_ == 1 ? commit() : Result<void>();
+    return ready ? port_.change(step) : ready;
+  }
+  const auto gtid = port_.unused_gtid();
+  if (!gtid) return gtid.error();
+  progress.done_steps = steps_ - 1;
+  progress.pending = *gtid;
+  const auto announced = commit();
+  progress.done_steps = steps_;
+  progress.pending.clear();
+  return announced ? port_.define(step, *gtid) : announced;
+}
+
+Result<void> Follower::commit() {
+  const auto done = port_.commit(state_, std::exchange(dequeued_, 0));
+  stored_ = state_.progress;
+  committed_ = port_.time();
+  return done;
+}
+
+Result<void> Cutover::run() {
+  const auto done = attempt();
+  if (done) return done;
+  const auto cancelled = cancel();
+  return Error{done.error().code,
+               cancelled ? done.error().what + ". The cutover is cancelled"
+                         : fmt::format("{}. THE SOURCE MAY BE CLOSED, because the cutover cannot be cancelled: {}. Run "
+                                       "this command again on the primary, with or without --cancel",
+                                       done.error().what, cancelled.error().what)};
+}
+
+Result<void> Cutover::attempt() {
+  using enum FollowStage;
+  for (bool has_begun = false;; has_begun = true) {
+    const auto state = store_.load();
+    if (!state || state->stage >= open) return state ? Result<void>() : state.error();
+    if (state->stage == copying) return Error{Errc::refused, "the copy is not complete"};
+    if (state->stage == following && has_begun)
+      return Error{Errc::refused, "the copy is unfit: " + state->progress.defect};
+    const bool closes = state->stage == closing && !state->source_is_cluster;
+    auto step = state->stage == following ? store_.change_stage(*state, comparing) : actions_.wait(*state);
+    if (step && closes) step = actions_.close_source();
+    if (step && closes) step = store_.change_stage(*state, draining);
+    if (!step) return step;
+  }
+}
+
+/// The stage leaves `draining` before the source is opened, and `closing` afterwards.
+Result<void> Cutover::cancel() {
+  using enum FollowStage;
+  for (;;) {
+    const auto state = store_.load();
+    if (!state || state->stage <= following) return state ? Result<void>() : state.error();
+    if (state->stage >= opening) return Error{Errc::refused, "this database has taken over"};
+    const bool needs_command = !state->source_is_cluster;
+    auto step = needs_command && state->stage == closing ? actions_.reopen_source() : Result<void>();
+    if (step) step = store_.change_stage(*state, needs_command && state->stage == draining ? closing : following);
+    if (!step && step.error().code != errc::conflict) return step;
+  }
+}
+
+}  // namespace systole::mysql

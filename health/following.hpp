@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// How far a database's remote copies are, or the database itself if it follows a source (ADR 88).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agents/mysql/protocol/following.hpp"
+#include "agents/mysql/protocol/takeover.hpp"
+#include "health/finding.hpp"
+
+namespace systole::health {
+
+struct FollowView {
+  std::string resource;
+  mysql::FollowReport report;
+  std::string summary;
+};
+
+/// Returns nothing while no primary reports.
+std::vector<FollowView> judge_following(const std::string& resource, const mysql::DatabaseFacts& facts,
+                                        std::int64_t now_s, Findings& findings);
+
+}  // namespace systole::health

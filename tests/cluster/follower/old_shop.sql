@@ -1,0 +1,36 @@
+-- What a server collects over the years. It is valid on MariaDB, and on MySQL since 5.7.
+SET NAMES utf8mb4, sql_mode = 'NO_AUTO_VALUE_ON_ZERO';
+CREATE DATABASE `old-shop` CHARSET latin1;
+USE `old-shop`;
+CREATE TABLE kinds (id INT AUTO_INCREMENT PRIMARY KEY, f FLOAT, d DOUBLE, n DECIMAL(30, 10), b BIT(9), e ENUM('2', '1'),
+  s SET('a', 'b'), day DATE DEFAULT '0000-00-00', at TIMESTAMP(3) NULL, y YEAR, l VARCHAR(9), u TEXT CHARSET utf8mb4,
+  x LONGBLOB, j JSON, g GEOMETRY, twice DOUBLE AS (2 * d));
+INSERT kinds VALUES (0, 16777217.1, 0.1e0 + 0.2e0, -1.5, 257, '1', 'b', '2020-00-01', '2021-10-31 01:30:00.123', 0, X'81E400', '😀\\',
+  REPEAT(X'FF27', 1500000), JSON_OBJECT('price', 1.10, 'one', 1e0, 'é', NULL), POINT(1, 2), DEFAULT);
+INSERT kinds (e) VALUES ('neither');
+CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES kinds (id)) CHARSET utf8mb4;
+INSERT child VALUES (0);
+CREATE TABLE visits (f FLOAT, page CHAR(20), FULLTEXT (page)) ENGINE = MyISAM ROW_FORMAT = FIXED;
+INSERT visits VALUES (1.2345678, 'home'), (1.2345678, 'home');
+CREATE TABLE sessions (id INT PRIMARY KEY) ENGINE = MEMORY;
+INSERT sessions VALUES (1);
+CREATE TABLE ticks (at DATETIME(6) PRIMARY KEY);
+/*M! CREATE SEQUENCE numbers */;
+/*M! CREATE TABLE bills (id INT PRIMARY KEY DEFAULT NEXTVAL(numbers), n INT, hidden INT INVISIBLE DEFAULT 3) WITH SYSTEM VERSIONING */;
+/*M! INSERT bills (n) VALUES (1), (2) */;
+/*M! UPDATE bills SET n = 5, hidden = 4 */;
+CREATE USER clerk IDENTIFIED BY 'clerk', boss IDENTIFIED BY 'boss';
+CREATE USER former IDENTIFIED BY 'former' ACCOUNT LOCK;
+GRANT ALL ON `old-shop`.* TO clerk;
+GRANT ALL ON *.* TO boss WITH GRANT OPTION;
+SET sql_mode = DEFAULT;
+CREATE FUNCTION gross (x INT) RETURNS TEXT CHARSET utf8mb4 DETERMINISTIC RETURN CONCAT(x, ' €');
+CREATE DEFINER = clerk VIEW z AS SELECT gross(id) AS price FROM kinds;
+CREATE DEFINER = clerk VIEW a AS SELECT price FROM z;
+CREATE TRIGGER second BEFORE UPDATE ON kinds FOR EACH ROW SET NEW.n = NEW.n * 2;
+CREATE TRIGGER third BEFORE UPDATE ON kinds FOR EACH ROW PRECEDES second SET NEW.n = NEW.n + 1;
+CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT ticks VALUES (NOW(6));
+CREATE TABLE gone (id INT);
+CREATE VIEW broken AS SELECT id FROM gone;
+GRANT SELECT (id), INSERT ON gone TO app;
+DROP TABLE gone;

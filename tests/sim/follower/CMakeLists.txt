@@ -1,0 +1,1 @@
+systole_test(sim_follower_test SOURCES follower_test.cpp USES mysql_follower)

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `systole init --from`. The token of a remote copy is NAME/PASSWORD/HOST:PORT,…/FINGERPRINT,…
+#include "tools/mysql/source_setup.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <iostream>
+
+#include "agents/mysql/source/accounts.hpp"
+#include "cib/xml/cib_xml.hpp"
+#include "common/base/text.hpp"
+#include "common/client/manager.hpp"
+#include "tools/mysql/setup.hpp"
+#include "tools/mysql/source.hpp"
+#include "tools/mysql/versions.hpp"
+
+namespace systole::tools {
+namespace {
+
+using ServerVariables = std::map<std::string, std::string>;
+
+std::string parameter_xpath(const std::string& resource, const std::string& name) {
+  return fmt::format("//primitive[@id='{}']/instance_attributes/nvpair[@name='{}']", resource, name);
+}
+
+Result<mysql::SourceAccess> access_from(const SourceOptions& options) {
+  mysql::SourceAccess access{.is_cluster = options.has_token(), .ca = options.ca};
+  if (!options.ca.empty() && !options.ca.starts_with('/'))
+    return Error{Errc::invalid, "--from-ca needs an absolute path"};
+  if (!access.is_cluster) {
+    const std::size_t at = options.from.rfind('@');
+    const auto hosts = with_ports({options.from.substr(at + 1)});
+    if (!hosts) return hosts.error();
+    access.hosts = *hosts;
+    access.administrator = options.from.substr(0, at);
+    access.account = {access.administrator, ask_password(access.administrator, access.hosts[0])};
+    return access;
+  }
+  const std::vector<std::string> parts = split(options.from, '/');
+  if (parts.size() != 4)
+    return Error{Errc::invalid,
+                 "--from needs USER@HOST, where USER is an administrator of that server, or the token that "
+                 "'systole node add --remote' prints"};
+  if (parts[3].empty() && options.ca.empty())
+    return Error{Errc::invalid, "that cluster has certificates of its own: name their authority with --from-ca"};
+  access.account = {std::string(mysql::follower_prefix) + parts[0], parts[1]};
+  access.hosts = split(parts[2], ',');
+  if (options.ca.empty()) access.fingerprints = split(parts[3], ',');
+  return access;
+}
+
+ServerVariables variables_of(mysql::Dialogue& server) {
+  ServerVariables all;
+  for (const auto& row : server.ask("SHOW GLOBAL VARIABLES").rows)
+    all[row.front().value_or("")] = row.back().value_or("");
+  return all;
+}
+
+std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVariables its, const OwnServer& server,
+                                          mysql::Dialogue& own) {
+  const std::string release = fmt::format("{} {}", product_of(source.version), to_string(source.version));
+  if (source.version < server.traits().oldest_source)
+    return {fmt::format("{} is too old to be followed: load a dump of it, or upgrade it to {}", release,
+                        to_string(server.traits().oldest_source))};
+  if (source.version.series() > server.release->series())
+    return {fmt::format("it runs {}, but this machine has only {}", release, server.version)};
+  std::vector<std::string> faults, needed;
+  const mysql::Dialect dialect = mysql::Dialect::nearest(source.version);
+  const sql::Table log = source.session.ask(std::string(dialect[mysql::Phrase::show_log]));
+  if (its["log_bin"] != "ON") needed = {"log_bin", "binlog_format=ROW"};
+  if (its["server_id"] == "0") needed.emplace_back("server_id=1");
+  if ((its["wsrep_on"] == "ON" || is_replicating(source.session)) && its["log_slave_updates"] == "OFF")
+    needed.emplace_back("log_slave_updates");
+  if (!needed.empty()) faults.push_back(fmt::format("add {} to its configuration, and restart it", join(needed, ", ")));
+  if (!(log.text(0, "Binlog_Do_DB") + log.text(0, "Binlog_Ignore_DB")).empty())
+    faults.emplace_back("remove binlog_do_db and binlog_ignore_db from its configuration, and restart it");
+  for (const auto& [name, value] :
+       {std::pair("binlog_format", "ROW"), {"log_bin_compress", "OFF"}, {"binlog_transaction_compression", "OFF"}})
+    if (its["log_bin"] == "ON" && its.contains(name) && its[name] != value)
+      faults.push_back(
+          fmt::format("run SET GLOBAL {} = {} there, add that to its configuration, and let its clients "
+                      "reconnect",
+                      name, value));
+  if (const std::string& wanted = its["lower_case_table_names"];
+      own.ask("SELECT @@lower_case_table_names").value() != wanted)
+    faults.push_back(
+        fmt::format("it has lower_case_table_names={}: set this machine's server up with the same", wanted));
+  for (const auto& row : source.session
+                             .ask("SELECT plugin, MIN(User) FROM mysql.user WHERE plugin <> '' AND NOT (Host = "
+                                  "'localhost' AND User RLIKE '^(root|mysql|debian)') GROUP BY 1")
+                             .rows)
+    if (own.ask("SELECT PLUGIN_STATUS FROM information_schema.PLUGINS WHERE PLUGIN_NAME = " +
+                sql_literal(row.front().value_or("")))
+            .value() != "ACTIVE")
+      faults.push_back(
+          fmt::format("its account '{}' needs the plugin {}: enable that in this machine's configuration, and "
+                      "restart the server",
+                      row.back().value_or(""), row.front().value_or("")));
+  return faults;
+}
+
+/// `systole mysql create` writes what was set at run time to the configuration.
+void take_settings_over(ServerVariables its, mysql::Dialogue& own, mysql::Product product) {
+  its["sql_mode"] = portable_sql_mode(its["sql_mode"], product);
+  its["log_bin_trust_function_creators"] = "ON";
+  if (its.contains("tx_isolation")) its["transaction_isolation"] = its["tx_isolation"];
+  ServerVariables ours = variables_of(own);
+  for (const std::string& name :
+       words("sql_mode time_zone character_set_server collation_server tx_isolation transaction_isolation autocommit "
+             "explicit_defaults_for_timestamp group_concat_max_len max_allowed_packet max_connections wait_timeout "
+             "div_precision_increment default_week_format lc_time_names log_bin_trust_function_creators")) {
+    if (!its.contains(name) || !ours.contains(name) || its[name] == ours[name]) continue;
+    const auto number = parse_int<std::uint64_t>(its[name]);
+    if (name.starts_with("max_") && number < parse_int<std::uint64_t>(ours[name])) continue;
+    const std::string setting = fmt::format("{} = {}", name, number ? its[name] : sql_literal(its[name]));
+    if (const auto set = own.attempt("SET GLOBAL " + setting); !set)
+      say(without_controls(
+              fmt::format("Note: the source has {}. Set that here before the cutover; now it fails with {}", setting,
+                          set.error().what)) +
+          "\n");
+  }
+  if (its["time_zone"] == "SYSTEM" && its["system_time_zone"] != ours["system_time_zone"])
+    say(fmt::format("Note: the source's machine has the time zone {}, and this one {}, so NOW() will differ.\n",
+                    without_controls(its["system_time_zone"]), ours["system_time_zone"]));
+}
+
+/// Neither the administrator's password nor that of the token is stored.
+Result<int> begin_following(OwnPrimary& own, const std::string& resource, mysql::SourceAccess access,
+                            std::int64_t delay_s) {
+  const auto password = mysql::new_password();
+  const auto secret = password ? mysql::new_password() : password;
+  auto source =
+      secret ? mysql::SourceServer::connect(access, own.server.settings.product, own.session.error) : secret.error();
+  if (!source) return source.error();
+  access.account.password = *password + *secret;
+  if (access.is_cluster) {
+    source->session.ask(
+        fmt::format("SET PASSWORD = /*M! PASSWORD( */ {} /*M! ) */", sql_literal(access.account.password)));
+  } else {
+    access.account.user = std::string(mysql::follower_prefix) + time_for_names();
+    provide_reader(source->session, source->version, access.account, access.encrypts);
+  }
+  const std::string name = access.hosts[0].substr(0, access.hosts[0].rfind(':'));
+  auto set = own.session.error.result();
+  if (set) set = set_parameter(resource, "source_secret", *secret);
+  if (set) set = set_parameter(resource, "source", name);
+  if (!set) return set.error();
+  access.account.password = *password;
+  own.tables.create(access, delay_s);
+  return own.session.error.result(0);
+}
+
+}  // namespace
+
+Result<int> on_primary(const std::string& resource, const std::function<Result<int>(OwnPrimary&)>& work) {
+  const auto lock = lock_command("source", "command for a source or a remote copy");
+  if (!lock) return lock.error();
+  const OwnServer server = server_of(resource);
+  if (!server.release) return Error{Errc::not_found, join(server.faults, "; ")};
+  auto connection = connect_to_primary(server.settings);
+  if (!connection) return Error{Errc::refused, connection.error().what + ": run this command on the primary's node"};
+  mysql::FirstError error;
+  mysql::Dialogue session{std::move(*connection), error, 1min};
+  OwnPrimary own{server, session};
+  const auto code = work(own);
+  return code ? error.result(*code) : code;
+}
+
+int conclude_command(const Result<int>& result) {
+  return result ? *result
+                : fail(Console{say, complain}, {result.error().code, without_controls(result.error().what, "\n")});
+}
+
+Result<std::string> parameter_of(const std::string& resource, const std::string& name) {
+  const auto found = query_cib(parameter_xpath(resource, name));
+  if (!found && found.error().code != Errc::not_found) return found;
+  return found ? cib::select_first(*found, "//nvpair", "value").value_or("") : "";
+}
+
+Result<void> set_parameter(const std::string& resource, const std::string& name, const std::string& value) {
+  if (!value.empty())
+    return modify_cib(
+        fmt::format(R"(<primitive id="{0}"><instance_attributes id="{0}-params">)"
+                    R"(<nvpair id="{0}-params-{1}" name="{1}" value="{2}"/></instance_attributes></primitive>)",
+                    resource, name, escape_xml(value)));
+  const auto removed = delete_from_cib(parameter_xpath(resource, name));
+  return removed || removed.error().code == Errc::not_found ? Result<void>() : removed;
+}
+
+std::string ask_password(const std::string& user, const std::string& host) {
+  std::string line;
+  if (::isatty(STDIN_FILENO) == 0)
+    std::getline(std::cin, line);
+  else if (const char* const typed = ::getpass(fmt::format("Password of {} on {}: ", user, host).c_str()))
+    line = typed;
+  return line;
+}
+
+Result<std::vector<std::string>> with_ports(const std::vector<std::string>& hosts, unsigned usual) {
+  std::vector<std::string> all;
+  for (const std::string& text : hosts) {
+    const bool has_port = std::ranges::count(text, ':') == 1 || text.find("]:") != text.npos;
+    std::string host = text.substr(0, has_port ? text.rfind(':') : text.npos);
+    const auto port = parse_int<std::uint16_t>(has_port ? text.substr(host.size() + 1) : "0");
+    host = between(host, "[", "]").value_or(host);
+    if (!port || !mysql::is_host(host)) return Error{Errc::invalid, fmt::format("'{}' is not HOST or HOST:PORT", text)};
+    all.push_back(fmt::format("{}:{}", host, *port == 0 ? usual : *port));
+  }
+  return all;
+}
+
+Result<std::int64_t> parse_delay(const std::string& text) {
+  if (const auto delay = parse_duration(text.empty() ? "0" : text)) return std::int64_t{*delay / 1s};
+  return Error{Errc::invalid, "--delay needs a time such as 30min or 6h"};
+}
+
+Result<std::function<Result<void>()>> prepare_following(const std::string& resource, const SourceOptions& options) {
+  const OwnServer server = check_server(SetupNames{resource}.credentials_file());
+  if (!server.release) return Error{Errc::not_found, join(server.faults, "; ")};
+  const auto delay_s = parse_delay(options.delay);
+  auto access = delay_s ? access_from(options) : delay_s.error();
+  auto connection = access ? connect_to_primary(server.settings) : access.error();
+  if (!connection) return connection.error();
+  mysql::FirstError error;
+  mysql::Dialogue own{std::move(*connection), error};
+  const auto state = mysql::SourceTables(own).load();
+  if (!state && state.error().code != Errc::not_found) return state.error();
+  const std::string used = own.ask(fmt::format("SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_SCHEMA "
+                                               "NOT IN {0} UNION SELECT ROUTINE_SCHEMA FROM "
+                                               "information_schema.ROUTINES WHERE ROUTINE_SCHEMA NOT IN {0}",
+                                               mysql::system_schemas),
+                                   1h)
+                               .value();
+  if (state ? state->stage > mysql::FollowStage::following : !used.empty())
+    return Error{Errc::exists,
+                 fmt::format("--from needs an empty server, but this one has data, as in the schema '{}'", used)};
+  if (state && (state->source_is_cluster != access->is_cluster || state->delay_s != *delay_s))
+    return Error{Errc::exists, "this database follows another source already, or with another delay"};
+
+  const mysql::Product product = server.settings.product;
+  const auto connect = [&](mysql::SourceAccess& how) { return mysql::SourceServer::connect(how, product, error); };
+  if (state)
+    if (auto known = mysql::SourceTables(own).access(server_of(resource).settings.source_secret);
+        std::ranges::is_permutation(known.hosts, access->hosts) && connect(known))
+      return std::function<Result<void>()>();
+  if (!access->is_cluster && access->ca.empty())
+    if (const auto tried = connect(*access); !tried && tried.error().code == Errc::protocol) access->encrypts = false;
+  auto source = connect(*access);
+  if (!source) return source.error();
+  const ServerVariables variables = variables_of(source->session);
+  const std::vector<std::string> faults = faults_of_source(*source, variables, server, own);
+  const auto locked = std::ranges::count(list_tables(source->session), true, &mysql::DumpedTable::needs_lock);
+  if (!faults.empty()) error.note({Errc::refused, "the source cannot be followed yet:" + numbered(faults)});
+  if (error.is_set()) return error.result().error();
+  if (!access->encrypts) say("Note: the source offers no usable TLS, so its data crosses the network unencrypted.\n");
+  if (locked > 0)
+    say(
+        fmt::format("Note: all tables become InnoDB tables here. On the source, writes to its {} of other engines wait "
+                    "during the copy and the comparisons.\n",
+                    plural(static_cast<std::uint64_t>(locked), "table")));
+  if (!state) take_settings_over(variables, own, product);
+  return error.result(std::function([=]() -> Result<void> {
+    const auto begun =
+        on_primary(resource, [&](OwnPrimary& it) { return begin_following(it, resource, *access, *delay_s); });
+    return begun ? Result<void>() : begun.error();
+  }));
+}
+
+}  // namespace systole::tools
