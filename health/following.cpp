@@ -26,14 +26,15 @@ std::string state_of_copy(const mysql::FollowReport& copy, std::int64_t now_s) {
 std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s) {
   const mysql::FollowReport& copy = view.report;
   const auto finding = [&](Kind kind, const std::string& advice) {
-    return Finding{kind, "", view.resource, view.summary,
-                   advice.empty() ? std::vector<std::string>() : std::vector{advice}};
+    if (kind == Kind::taken_over) return Finding{kind, "", view.resource, view.summary, {advice}};
+    return Finding{kind, "", view.resource, view.summary + (advice.empty() ? "" : ". What to do: " + advice)};
   };
   if (copy.is_remote && copy.stage >= FollowStage::closing)
-    return finding(Kind::taken_over,
-                   fmt::format("let the applications use {0}; remote-copy.md has the way back. Only if "
-                               "none has written there, 'systole node remove {0}' opens {1} again",
-                               copy.name, view.resource));
+    return finding(
+        Kind::taken_over,
+        fmt::format("when {0} accepts writes, let the applications use it; remote-copy.md has the way back. Only if "
+                    "none has written there, 'systole node remove {0}' opens {1} again",
+                    copy.name, view.resource));
   if (copy.stage == FollowStage::open)
     return finding(Kind::copy_behind, fmt::format("if {0} is gone for good, run 'systole node remove {0}'", copy.name));
   if (copy.stage >= FollowStage::closing)

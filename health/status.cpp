@@ -265,6 +265,13 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
                        true});
 }
 
+bool is_read_only_copy(const mysql::DatabaseFacts& facts) {
+  Findings ignored;
+  return std::ranges::any_of(judge_following("", facts, 0, ignored), [](const FollowView& each) {
+    return !each.report.is_remote && each.report.stage && each.report.stage < mysql::FollowStage::opening;
+  });
+}
+
 /// `endings`: what would stop if its node failed now.
 void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
   for (const auto& [id, facts] : situation.databases) {
@@ -294,6 +301,8 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
                                 !has_second ? "the service stops, and newer writes exist only on its disk"
                                 : stops     ? "the service stops, but no acknowledged write is lost"
                                             : in_sync + " takes over with every acknowledged write");
+    if (!has_second && is_read_only_copy(facts))
+      database.risk = fmt::format("if {} fails now, only this copy stops", primary);
     if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
     if (has_second && !stops) database.failover_s = facts.reports.at(in_sync).failover_s;
     if (database.failover_s > 0) {
@@ -578,8 +587,9 @@ void judge_certificates(const Situation& now, Findings& findings) {
 void judge_mode(const Situation& now, Findings& findings) {
   if (std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) == 1)
     for (const auto& [id, facts] : now.databases)
-      findings.add({Kind::database_warning, "", id,
-                    fmt::format("{} has no second server: 'systole node add' prints the command for one", id)});
+      if (!is_read_only_copy(facts))
+        findings.add({Kind::database_warning, "", id,
+                      fmt::format("{} has no second server: 'systole node add' prints the command for one", id)});
   const auto accepted = cib::property(now.configuration, cib::split_brain_accepted);
   if ((now.cluster.mode != "none" && now.cluster.mode != "ping") || parse_bool(accepted.value_or("")).value_or(true))
     return;

@@ -186,6 +186,12 @@ Condition condition_of(const health::StatusView& view) {
     if (each.text == topic && (each.kind == health::Kind::archive_behind || each.kind == health::Kind::backup_failed ||
                                each.kind == health::Kind::copy_behind))
       topic = std::string(name_of(each.kind)) + each.resource + each.node;
+  // A problem that stays must not hide one of another kind.
+  std::set<health::Kind> kinds;
+  for (const health::Finding& each : view.findings.of(health::Health::problems))
+    if (view.health() == health::Health::problems && each.kind != health::Kind::tables_unproven &&
+        kinds.insert(each.kind).second)
+      topic += name_of(each.kind);
   // The reasons change while the cluster tries to recover. Only other resources make it another outage.
   for (const health::ResourceView& resource : view.resources)
     if (std::ranges::count(outages, resource.id, &health::Finding::resource) > 0) topic += resource.id + " ";

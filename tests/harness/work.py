@@ -219,6 +219,15 @@ class Galera(Alone):
                 "wsrep-cluster-address = gcomm://{all}\nwsrep-node-address = {node}\nwsrep-slave-threads = 16\n"
                 f"wsrep-sst-method = same\ninnodb-autoinc-lock-mode = 2\nwsrep-provider-options = '{self.timeouts}'\n")
 
+    @classmethod
+    def copy_state(cls, cluster, nodes):
+        first, second = (cluster.rig.disk(node, "var/lib/mysql") for node in nodes)
+        subprocess.run(["cp", "-a", f"{first}/.", second], check=True)
+        script = cluster.stage / "bin/wsrep_sst_same"
+        position = re.findall(r"(?m)^(?:uuid|seqno): +(\S+)", (first / "grastate.dat").read_text())
+        script.write_text(cls.NO_TRANSFER.format(":".join(position)))
+        script.chmod(0o755)
+
     def await_members(self, count):
         size = "SHOW STATUS LIKE 'wsrep_cluster_size'"
         wait_until(lambda: self.sql("n2", size) == [["wsrep_cluster_size", str(count)]], 60, f"{count} members", 0.2)
@@ -227,12 +236,7 @@ class Galera(Alone):
         self.launch("n1", "--wsrep-new-cluster")
         self.run("n1", "SHUTDOWN")
         self.children.pop("server-n1").wait(120)
-        first, second = (self.rig.disk(node, "var/lib/mysql") for node in self.names)
-        subprocess.run(["cp", "-a", f"{first}/.", second], check=True)
-        script = self.stage / "bin/wsrep_sst_same"
-        position = re.findall(r"(?m)^(?:uuid|seqno): +(\S+)", (first / "grastate.dat").read_text())
-        script.write_text(self.NO_TRANSFER.format(":".join(position)))
-        script.chmod(0o755)
+        self.copy_state(self, self.names)
         self.launch("n1", "--wsrep-new-cluster")
         self.launch("n2")
         self.await_members(2)

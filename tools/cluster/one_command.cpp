@@ -194,6 +194,7 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   SetupOptions setup;
   setup.ip = wanted ? more.database : "";
   setup.yes = setup.is_one_step = true;
+  setup.has_source = !more.source.from.empty();
   std::string applications;
   if (const int code = creates ? mysql_create(setup, &applications) : exit_code::ok; code != exit_code::ok) return code;
   // Before the invitation, so that the other server copies the cured tables. A failed cure does not fail the setup.

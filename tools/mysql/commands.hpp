@@ -41,6 +41,7 @@ struct SetupOptions {
   bool finishes = false;      // leave: only complete or withdraw an earlier run
   bool discard_data = false;  // join: an existing datadir may be moved aside
   bool is_one_step = false;   // create: `systole init` says what comes next
+  bool has_source = false;    // create: the data will come from there
 };
 
 /// For `backup` and `restore`; see backup.hpp.

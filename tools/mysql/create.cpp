@@ -278,7 +278,7 @@ void check_data(Creation& it) {
             ? fmt::format("'{}' contains an incomplete copy: run this command on the server that has the data", datadir)
             : fmt::format("the copy in '{}' would replace the database at its next start: move it away",
                           places.ready()));
-  if (data.state == State::fresh)
+  if (data.state == State::fresh && !it.options.has_source)
     it.warnings.push_back(
         fmt::format("'{}' contains no user data. This is fine for a new database; if the other server has the data, "
                     "run this command there",

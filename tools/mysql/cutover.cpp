@@ -142,10 +142,8 @@ struct CutoverWatch {
 };
 
 Result<void> forget_source(OwnPrimary& own, const std::string& resource) {
-  auto removed = set_parameter(resource, "source_secret", "");
-  if (removed) removed = set_parameter(resource, "source", "");
-  if (removed) own.tables.drop();
-  return removed;
+  own.tables.drop();
+  return own.session.error.is_set() ? own.session.error.result() : set_parameter(resource, "source_secret", "");
 }
 
 /// Says what a forced cutover keeps, and sets `until_s`.
@@ -154,7 +152,8 @@ Result<void> announce_loss(mysql::FollowState& state, const std::string& until) 
   const auto target = mysql::parse_target(until);
   if (!target || !target->gtid.empty())
     return Error{Errc::invalid, "--until needs a time such as '2027-01-31 14:05:00'"};
-  if (!until.empty() && (state.delay_s == 0 || target->time_s <= progress.applied_s))
+  if (!until.empty() && state.stage != FollowStage::opening &&
+      (state.delay_s == 0 || target->time_s <= progress.applied_s))
     return Error{Errc::refused,
                  fmt::format("this database has already applied the writes up to {}",
                              mysql::time_in_words(state.delay_s == 0 ? progress.as_of_s : progress.applied_s))};
@@ -175,6 +174,22 @@ Result<void> announce_loss(mysql::FollowState& state, const std::string& until) 
   if (!progress.defect.empty()) say(fmt::format("But {}.\n", progress.defect));
   say(fmt::format("LATER WRITES ARE LOST. Make sure that no client uses the source any more{}.\n",
                   state.source_is_cluster ? ": it closes itself only when this machine can reach it" : ""));
+  return {};
+}
+
+/// Says what the applications will miss here.
+Result<void> note_differences(OwnPrimary& own, const std::string& resource) {
+  const auto accounts = login_accounts(own.server);
+  if (!accounts) return accounts.error();
+  for (const auto& row : *accounts)
+    if (has({"localhost", "127.0.0.1"}, row.at(1)) && !has(own_users(own.server.settings), row.at(0)))
+      say(fmt::format("Note: the account {}@{} cannot log in from another machine.\n", without_controls(row[0]),
+                      row[1]));
+  mysql::ServerVariables its;
+  for (const mysql::ReplayStep& each : own.tables.read(mysql::StepList::settings)) its[each.schema] = each.text;
+  for (const auto& [name, value] : missing_settings(its, variables_of(own.session), own.server.settings.product))
+    say(fmt::format("Note: to behave like the source, run: systole config set {}.server.{}={} --yes\n", resource, name,
+                    sql_literal(without_controls(value))));
   return {};
 }
 
@@ -220,18 +235,13 @@ Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceO
   if (const auto ready = forces ? announce_loss(*state, options.until) : old ? old->check() : Result<void>(); !ready)
     return ready.error();
   if (!forces && !yes)
-    say("The cutover:" +
+    say("The cutover:\n" +
         numbered({"all rows are compared with the source, which still serves its clients",
                   "the source's accounts are locked, and its clients are disconnected",
                   "when the last write has arrived, clients can write here, and scheduled events run"}));
   if (state->delay_s > 0 && options.until.empty())
     say("All delayed writes are applied first, even if it then fails.\n");
-  const auto accounts = login_accounts(own.server);
-  if (!accounts) return accounts.error();
-  for (const auto& row : *accounts)
-    if (has({"localhost", "127.0.0.1"}, row.at(1)) && !has(own_users(own.server.settings), row.at(0)))
-      say(fmt::format("Note: the account {}@{} cannot log in from another machine.\n", without_controls(row[0]),
-                      row[1]));
+  if (const auto noted = note_differences(own, resource); !noted) return noted.error();
   if (!yes) return end_dry_run("cutover");
   const InterruptMark mark;
   const TerminalMayGo terminal;
@@ -345,7 +355,8 @@ std::optional<int> remove_remote(const std::string& name, bool yes) {
   if (!databases) return std::nullopt;  // the removal of a member says why the cluster does not answer
   for (const std::string& resource : *databases) {
     const auto remotes = parameter_of(resource, "remote_copies");
-    const auto source = remotes ? parameter_of(resource, "source") : remotes;
+    const auto secret = remotes ? parameter_of(resource, "source_secret") : remotes;
+    const auto source = secret && !secret->empty() ? parameter_of(resource, "source") : secret;
     if (!source) return conclude_command(source.error());
     if (name.empty() || (name != *source && !has(words(*remotes), name))) continue;
     return conclude_command(on_primary(resource, [&](OwnPrimary& own) -> Result<int> {

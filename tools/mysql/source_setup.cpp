@@ -7,6 +7,7 @@
 
 #include <iostream>
 
+#include "agents/mysql/server/profile.hpp"
 #include "agents/mysql/source/accounts.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
@@ -18,7 +19,7 @@
 namespace systole::tools {
 namespace {
 
-using ServerVariables = std::map<std::string, std::string>;
+using mysql::ServerVariables;
 
 std::string parameter_xpath(const std::string& resource, const std::string& name) {
   return fmt::format("//primitive[@id='{}']/instance_attributes/nvpair[@name='{}']", resource, name);
@@ -48,13 +49,6 @@ Result<mysql::SourceAccess> access_from(const SourceOptions& options) {
   access.hosts = split(parts[2], ',');
   if (options.ca.empty()) access.fingerprints = split(parts[3], ',');
   return access;
-}
-
-ServerVariables variables_of(mysql::Dialogue& server) {
-  ServerVariables all;
-  for (const auto& row : server.ask("SHOW GLOBAL VARIABLES").rows)
-    all[row.front().value_or("")] = row.back().value_or("");
-  return all;
 }
 
 std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVariables its, const OwnServer& server,
@@ -102,24 +96,19 @@ std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVar
 
 /// `systole mysql create` writes what was set at run time to the configuration.
 void take_settings_over(ServerVariables its, mysql::Dialogue& own, mysql::Product product) {
-  its["sql_mode"] = portable_sql_mode(its["sql_mode"], product);
-  its["log_bin_trust_function_creators"] = "ON";
-  if (its.contains("tx_isolation")) its["transaction_isolation"] = its["tx_isolation"];
+  own.ask("SET GLOBAL log_bin_trust_function_creators = ON");
+  for (const auto& [name, value] : missing_settings(its, variables_of(own), product))  // the note names what is refused
+    static_cast<void>(own.attempt(
+        fmt::format("SET GLOBAL {} = {}", name, parse_int<std::uint64_t>(value) ? value : sql_literal(value))));
   ServerVariables ours = variables_of(own);
-  for (const std::string& name :
-       words("sql_mode time_zone character_set_server collation_server tx_isolation transaction_isolation autocommit "
-             "explicit_defaults_for_timestamp group_concat_max_len max_allowed_packet max_connections wait_timeout "
-             "div_precision_increment default_week_format lc_time_names log_bin_trust_function_creators")) {
-    if (!its.contains(name) || !ours.contains(name) || its[name] == ours[name]) continue;
-    const auto number = parse_int<std::uint64_t>(its[name]);
-    if (name.starts_with("max_") && number < parse_int<std::uint64_t>(ours[name])) continue;
-    const std::string setting = fmt::format("{} = {}", name, number ? its[name] : sql_literal(its[name]));
-    if (const auto set = own.attempt("SET GLOBAL " + setting); !set)
-      say(without_controls(
-              fmt::format("Note: the source has {}. Set that here before the cutover; now it fails with {}", setting,
-                          set.error().what)) +
-          "\n");
-  }
+  std::vector<std::string> others;
+  for (const auto& [name, value] : ours)
+    if (its.contains(name) && its[name] != value && name.find("log") == name.npos &&
+        mysql::kind_of_variable(name) == mysql::VariableKind::behaviour)
+      others.push_back(name);
+  if (!others.empty())
+    say(fmt::format("Note: these settings differ from the source's, and are not taken over: {}.\n",
+                    join(others, ", ")));
   if (its["time_zone"] == "SYSTEM" && its["system_time_zone"] != ours["system_time_zone"])
     say(fmt::format("Note: the source's machine has the time zone {}, and this one {}, so NOW() will differ.\n",
                     without_controls(its["system_time_zone"]), ours["system_time_zone"]));
@@ -251,14 +240,19 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
   const ServerVariables variables = variables_of(source->session);
   const std::vector<std::string> faults = faults_of_source(*source, variables, server, own);
   const auto locked = std::ranges::count(list_tables(source->session), true, &mysql::DumpedTable::needs_lock);
-  if (!faults.empty()) error.note({Errc::refused, "the source cannot be followed yet:" + numbered(faults)});
+  if (!faults.empty()) error.note({Errc::refused, "the source cannot be followed yet:\n" + numbered(faults)});
   if (error.is_set()) return error.result().error();
   if (!access->encrypts) say("Note: the source offers no usable TLS, so its data crosses the network unencrypted.\n");
+  if (const auto flushes = variables.find("sync_binlog"); flushes != variables.end() && flushes->second != "1")
+    say("Note: without sync_binlog=1, a power loss of the source takes writes out of its log. The cutover would then "
+        "find a difference, and ask for a new copy.\n");
   if (locked > 0)
     say(
-        fmt::format("Note: all tables become InnoDB tables here. On the source, writes to its {} of other engines wait "
+        fmt::format("Note: all tables become InnoDB tables here, whose full-text search has other rules. On the "
+                    "source, writes to its {} of other engines wait "
                     "during the copy and the comparisons.\n",
                     plural(static_cast<std::uint64_t>(locked), "table")));
+  if (!state) copy_time_zones(source->session, own);
   if (!state) take_settings_over(variables, own, product);
   return error.result(std::function([=]() -> Result<void> {
     const auto begun =

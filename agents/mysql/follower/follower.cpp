@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/follower/follower.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
@@ -93,7 +95,20 @@ Result<void> Follower::follow() {
   if (std::string& defect = state_.progress.defect; defect.empty() || defect.starts_with(prefix))
     defect = copied ? "" : std::string(prefix) + copied.error().what;
   if (!copied) std::tie(failed_, pause_) = std::pair(port_.time(), report_every);
-  return run_round(false);
+  const auto followed = run_round(false);
+  return followed && state_.source_is_cluster && state_.delay_s == 0 ? compare_if_due() : followed;
+}
+
+/// A definition can have another result here, as with DEFAULT UUID(). An old server is compared at its cutover, but a
+/// remote copy must take over without that. The source works for this at most 1 % of the time.
+Result<void> Follower::compare_if_due() {
+  const Duration begin = port_.time();
+  if (abs(begin - compared_) < std::max<Duration>(rest_, is_unproven_ ? 1min : 24h)) return {};
+  const auto compared = run_round(true);
+  compared_ = port_.time();
+  rest_ = 99 * std::clamp<Duration>(compared_ - begin, 0s, 2h);
+  is_unproven_ = !compared;
+  return compared;
 }
 
 /// Clients of the source will wait for the last round, so that must be short.
@@ -114,6 +129,12 @@ Result<void> Follower::prepare_cutover() {
 
 Result<void> Follower::open() {
   auto done = apply_queue(state_.until_s != 0 ? state_.until_s : INT64_MAX);
+  if (!done && done.error().code == errc::diverged)
+    return Error{
+        errc::diverged,
+        fmt::format(
+            "to open without this write and all later ones, run 'systole mysql cutover --force --until {:%FT%TZ}': {}",
+            fmt::gmtime(applying_s_), done.error().what)};
   const auto refused = done ? port_.open() : done.error();
   if (!refused) return refused.error();
   state_.progress.fault.clear();
@@ -145,7 +166,10 @@ Result<void> Follower::fail(const Error& error) {
 }
 
 Result<void> Follower::copy_accounts() {
-  const auto copied = has_accounts_ ? Result<bool>(true) : port_.copy_accounts();
+  if (has_accounts_ && abs(port_.time() - asked_) < 1h) return {};  // the log does not show changes of settings
+  asked_ = port_.time();
+  has_accounts_ = false;
+  const auto copied = port_.copy_accounts();
   if (copied) has_accounts_ = *copied;
   return copied ? Result<void>() : copied.error();
 }
@@ -201,6 +225,7 @@ Result<void> Follower::apply_queue(std::int64_t before_s) {
     for (const ReplayStep& step : *steps) {
       if (steps_ == 0 && step.time_s >= before_s) return finish();
       last = step.id;
+      applying_s_ = step.time_s;
       auto done = apply(step);
       if (done && steps_ == 0 && abs(port_.time() - committed_) >= batch_time) done = commit();
       if (!done) return done;
@@ -223,6 +248,9 @@ Result<void> Follower::apply(const ReplayStep& step) {
     const auto ready = std::exchange(format_, step.context) != step.context && steps_ == 1 ? commit() : Result<void>();
     return ready ? port_.change(step) : ready;
   }
+  StatementEffects effects;
+  add_effects(effects, step.text, {}, {});
+  is_unproven_ |= !effects.tables.empty();
   const auto gtid = port_.unused_gtid();
   if (!gtid) return gtid.error();
   progress.done_steps = steps_ - 1;
@@ -244,6 +272,7 @@ Result<void> Cutover::run() {
   const auto done = attempt();
   if (done) return done;
   const auto cancelled = cancel();
+  if (const auto now = store_.load(); now && now->stage >= FollowStage::opening) return done;
   return Error{done.error().code,
                cancelled ? done.error().what + ". The cutover is cancelled"
                          : fmt::format("{}. THE SOURCE MAY BE CLOSED, because the cutover cannot be cancelled: {}. Run "
@@ -253,6 +282,11 @@ Result<void> Cutover::run() {
 
 Result<void> Cutover::attempt() {
   using enum FollowStage;
+  // An earlier command may have left the source open, so its comparison and its accounts are out of date.
+  const auto found = store_.load();
+  if (!found) return found.error();
+  if (found->stage == closing && !found->source_is_cluster)
+    if (const auto cancelled = cancel(); !cancelled) return cancelled;
   for (bool has_begun = false;; has_begun = true) {
     const auto state = store_.load();
     if (!state || state->stage >= open) return state ? Result<void>() : state.error();
@@ -273,7 +307,7 @@ Result<void> Cutover::cancel() {
   for (;;) {
     const auto state = store_.load();
     if (!state || state->stage <= following) return state ? Result<void>() : state.error();
-    if (state->stage >= opening) return Error{Errc::refused, "this database has taken over"};
+    if (state->stage >= opening) return Error{Errc::refused, "this database is being opened, or is open"};
     const bool needs_command = !state->source_is_cluster;
     auto step = needs_command && state->stage == closing ? actions_.reopen_source() : Result<void>();
     if (step) step = store_.change_stage(*state, needs_command && state->stage == draining ? closing : following);

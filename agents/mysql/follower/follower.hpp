@@ -56,8 +56,8 @@ class FollowerPort {
 
   /// Replaces all data by a snapshot of the source, and returns the position of that.
   virtual Result<std::string> copy() = 0;
-  /// Takes the source's accounts over, with the right to read. Their other privileges, and scheduled events, are kept
-  /// for open(). Returns false if the source has locked the accounts for a cutover.
+  /// Takes the source's accounts over, with the right to read. Their other privileges, scheduled events and
+  /// settings are kept for the cutover. Returns false if the source has locked the accounts for a cutover.
   virtual Result<bool> copy_accounts() = 0;
   /// Lets receive() go from this position to what the source has committed now. Returns the checksums at that end, if
   /// they are wanted.
@@ -96,6 +96,7 @@ class Follower {
   Result<void> advance();
   Result<void> copy();
   Result<void> follow();
+  Result<void> compare_if_due();
   Result<void> prepare_cutover();
   Result<void> open();
   Result<void> fail(const Error& error);
@@ -113,10 +114,13 @@ class Follower {
   FollowProgress stored_;
   std::uint64_t steps_ = 0;  // of the present transaction
   std::uint64_t dequeued_ = 0;
-  std::string format_;         // the context of the last change
-  bool has_accounts_ = false;  // as the source has them now
+  std::int64_t applying_s_ = 0;  // the time of the last step from the queue
+  std::string format_;           // the context of the last change
+  bool has_accounts_ = false;    // as the source has them now
   unsigned failures_ = 0;
-  Duration committed_{}, reported_{}, failed_{}, pause_{};
+  Duration committed_{}, reported_{}, failed_{}, pause_{}, asked_{};
+  bool is_unproven_ = false;  // see ADR 76
+  Duration compared_ = port_.time(), rest_{};
 };
 
 /// Carries a cutover out or cancels it, for a command. After an interruption, either can be done again.

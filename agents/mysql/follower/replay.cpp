@@ -128,7 +128,11 @@ std::string context_of(StatusVariables status, std::uint32_t time_s, bool has_gt
   set("foreign_key_checks", ~flags >> 26 & 1);
   set("sql_mode", status[sql_mode].number(8) & ~(has_gtid_sets ? modes_removed_in_mysql_8 : 0));
   take(auto_increment, 2, "auto_increment_increment auto_increment_offset");
-  take(character_sets, 2, "character_set_client collation_connection collation_server");
+  if (status.contains(character_sets))  // the log has a collation here, too
+    set("character_set_client", fmt::format("(SELECT CHARACTER_SET_NAME FROM information_schema.{} WHERE ID = {})",
+                                            has_gtid_sets ? "COLLATIONS" : "COLLATION_CHARACTER_SET_APPLICABILITY",
+                                            status[character_sets].number(2)));
+  take(character_sets, 2, "collation_connection collation_server");
   take(time_names, 2, "lc_time_names");
   take(explicit_timestamps, 1, "explicit_defaults_for_timestamp");
   set("time_zone", status.contains(time_zone) ? name_literal(status[time_zone].counted()) : "DEFAULT");

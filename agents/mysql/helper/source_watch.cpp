@@ -41,6 +41,8 @@ class SourceSurvey {
                state->delay_s,
                state->progress.fault,
                state->progress.defect};
+      else if (state.error().code == Errc::not_found && settings_.source_secret.empty())
+        own.stage = FollowStage::done;
       else
         own.fault = state.error().what;
     }
@@ -61,12 +63,13 @@ void SourceWatch::step() {
   if (const auto answer = worker_.answer())
     report_ = *answer ? **answer : to_string(unknown_reports(source_, remotes_, answer->error().what));
   if (worker_.is_busy() || !check_.is_due()) return;
+  const std::vector<FollowReport> known = parse_follow_reports(report_);
+  if (known.size() == 1 && !known[0].is_remote && known[0].stage == FollowStage::done) return worker_.end();
   worker_.ask("", [survey = std::make_shared<SourceSurvey>(instance_.settings), this](const std::string&) {
     const auto all = survey->run(unknown_reports(source_, remotes_, "systole.remotes has no row for it"));
     return to_string(all ? *all : unknown_reports(source_, remotes_, all.error().what));
   });
-  const std::vector<FollowReport> all = parse_follow_reports(report_);
-  if (all.empty() || all[0].is_remote || !all[0].stage || all[0].stage == FollowStage::done) return;
+  if (known.empty() || known[0].is_remote || !known[0].stage || known[0].stage == FollowStage::done) return;
   if (instance_.jobs.may_be_alive(Job::follower) || !start_.is_due()) return;
   const auto child = instance_.jobs.start(Job::follower, instance_.settings, [](agents::Call& own, Settings& settings) {
     own.log().notice("the follower ends: {}", run_follower(settings).what);

@@ -70,30 +70,40 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
   using enum ReplayStep::Kind;
   source.ask("SET @unused = 0 /*!80017 , print_identified_with_as_hex = ON */");
   AccountSteps steps;
+  std::string everything;
+  std::vector<std::size_t> with_default_role;
   std::vector<std::string> definers;  // their views cannot be opened unless they may call functions
   for (const auto& row : source.ask("SELECT DISTINCT DEFINER FROM information_schema.VIEWS", 1h).rows)
     definers.push_back(row.front().value_or(""));
   for (const ListedAccount& account : list_accounts(source, settings)) {
-    if (account.name == "`PUBLIC`") {
-      steps.removal.push_back({attempt, "REVOKE ALL PRIVILEGES, GRANT OPTION FROM PUBLIC"});
-    } else {
-      steps.removal.push_back(
-          {definition, (account.is_role ? "DROP ROLE IF EXISTS " : "DROP USER IF EXISTS ") + account.name});
-      steps.creation.push_back({definition, account.is_role ? "CREATE ROLE " + account.name
-                                                            : source.ask("SHOW CREATE USER " + account.name).value()});
-    }
+    const bool is_public = account.name == "`PUBLIC`";
+    std::string all =
+        account.is_role ? "CREATE ROLE " + account.name : source.ask("SHOW CREATE USER " + account.name).value();
+    if (const std::size_t name_at = sizeof "CREATE USER"; !is_public && all.size() > name_at)
+      steps.creation.push_back({definition, all.insert(name_at, "IF NOT EXISTS ")});
     const sql::Table grants = source.ask("SHOW GRANTS FOR " + account.name);
     const bool has_exceptions = std::ranges::any_of(
         grants.rows, [](const auto& row) { return row.front().value_or("").starts_with("REVOKE"); });
     for (const auto& row : grants.rows) {
       std::string line = row.front().value_or("");
+      all += line;
       for (const std::string& kept : words(has(definers, account.plain) ? "SELECT EXECUTE" : "SELECT"))
         if (const std::string part = reading_grant(line, kept); !part.empty() && !has_exceptions)
           steps.creation.push_back({attempt, part});
       if (!line.starts_with("GRANT USAGE ") || line.find(" GRANT OPTION") != line.npos)
         steps.opening.push_back({definition, std::move(line)});
     }
+    const char* const verb = is_public         ? "REVOKE ALL PRIVILEGES, GRANT OPTION FROM"
+                             : account.is_role ? "DROP ROLE IF EXISTS"
+                                               : "DROP USER IF EXISTS";
+    if (all.find("DEFAULT ROLE") != all.npos) with_default_role.push_back(steps.removal.size());
+    steps.removal.push_back(
+        {is_public ? attempt : definition, fmt::format("{} {} -- {}", verb, account.name, text_fingerprint(all))});
+    everything += all;
   }
+  // They lose it whenever that role is made again.
+  for (const std::size_t each : with_default_role)
+    steps.removal[each].text += fmt::format(" {}", text_fingerprint(everything));
   return steps;
 }
 
@@ -118,6 +128,12 @@ void provide_reader(Dialogue& source, const Version& version, const sql::Account
       fmt::format("GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT{} "
                   "ON *.* TO {}",
                   for_snapshots, name));
+}
+
+void end_sessions_of(Dialogue& server, const std::string& user) {
+  const std::string question = "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER = ";
+  for (const auto& row : server.ask(question + sql_literal(user)).rows)
+    static_cast<void>(server.attempt("KILL CONNECTION " + row.front().value_or("")));
 }
 
 void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster) {

@@ -9,7 +9,7 @@ namespace systole::mysql {
 
 /// Each list can be repeated. None concerns the accounts that every server has for itself, such as root@localhost.
 struct AccountSteps {
-  ReplaySteps removal = {};
+  ReplaySteps removal = {};   // the text of each changes with its account
   ReplaySteps creation = {};  // after the removal; with only what reading needs
   ReplaySteps opening = {};   // all privileges
 };
@@ -22,6 +22,8 @@ Result<std::string> new_password();
 /// Creates or resets the account with which a follower reads this server.
 void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls);
 
+/// Spares this session, and does not wait.
+void end_sessions_of(Dialogue& server, const std::string& user);
 /// Ends the sessions of all clients, and waits until they are gone. On a server of a cluster, local administrators
 /// stay.
 void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster);

@@ -53,6 +53,8 @@ void take_turn(Dialogue& own, std::string_view name) {
 }
 
 void prepare_for_copies(Dialogue& own) {
+  static_cast<void>(own.attempt("ROLLBACK"));  // it also gives up a GTID that no statement has used
+  own.ask("SET /*M! server_id = @@global.server_id */ /*!80000 gtid_next = AUTOMATIC */");
   own.ask(std::string(exact_reading) + exact_writing +
           ", timestamp = DEFAULT, foreign_key_checks = 0, auto_increment_increment = 1, auto_increment_offset = 1, "
           "lc_time_names = en_US /*M! , sql_if_exists = 0, binlog_annotate_row_events = 0, binlog_alter_two_phase = 0, "
@@ -68,9 +70,7 @@ sql::Reply run_step(Dialogue& own, const ReplayStep& step, const History& gtid) 
     own.ask(gtid.list.empty() ? fmt::format("SET gtid_next = '{}'", to_string(gtid))
                               : fmt::format("SET server_id = {}", gtid.list.front().server));
   sql::Reply reply = own.attempt(step.text);
-  if (!reply && !gtid.empty()) static_cast<void>(own.attempt("ROLLBACK"));  // which gives the GTID up
-  if (!gtid.empty()) own.ask(gtid.list.empty() ? "SET gtid_next = AUTOMATIC" : "SET server_id = @@global.server_id");
-  if (!step.context.empty()) prepare_for_copies(own);
+  if (!step.context.empty() || !gtid.empty()) prepare_for_copies(own);
   return reply;
 }
 

@@ -43,7 +43,7 @@ std::string bytes_literal(std::string_view bytes);
 /// Takes a named lock for this session. Any client could hold it, so only sessions of the same account are waited for.
 void take_turn(Dialogue& own, std::string_view name);
 
-/// Gives a session on this database the settings for exact copies.
+/// Rolls a session on this database back, and gives it the settings for exact copies.
 void prepare_for_copies(Dialogue& own);
 /// Runs a step in its context, and with this GTID unless that is empty. Returns a refusal like Dialogue::attempt().
 sql::Reply run_step(Dialogue& own, const ReplayStep& step, const History& gtid = {});

@@ -34,6 +34,12 @@ std::vector<DumpedObject> list_objects(Dialogue& server, std::string_view list) 
   return all;
 }
 
+std::string portable_sql_mode(const std::string& mode, Product product) {
+  std::vector<std::string> all = split(mode, ',');
+  std::erase_if(all, [&](const std::string& each) { return has(words(traits_of(product).removed_modes), each); });
+  return join(all, ",");
+}
+
 ReplayStep definition_of(Dialogue& source, const DumpedObject& object, Product product) {
   const sql::Table shown = source.ask("SHOW CREATE " + object.in_sql());
   ReplayStep step{.text = shown.text(0, object.kind == "TRIGGER" ? "SQL Original Statement" : "Create " + object.kind),
@@ -83,13 +89,23 @@ void copy_rows(Dialogue& source, const DumpedRows& rows, Dialogue& own, const Co
     own.error.note(sent.error());
 }
 
-void copy_time_zones(Dialogue& source, Dialogue& own) {
-  if (source.ask("SELECT 1 FROM mysql.time_zone_name LIMIT 1").rows.empty()) return;
-  for (const char* const name : {"time_zone", "time_zone_name", "time_zone_transition", "time_zone_transition_type"}) {
-    const DumpedTable table{{"mysql", name}};
-    own.ask("TRUNCATE " + table.name.quoted());
-    copy_rows(source, rows_of(source, table), own, table.name);
+/// SHOW CREATE TABLE can print a question mark for a character of four bytes.
+ReplaySteps exact_defaults(Dialogue& source) {
+  const sql::Table all = source.ask(
+      "SELECT TABLE_SCHEMA s, TABLE_NAME t, COLUMN_NAME c FROM information_schema.COLUMNS WHERE CHARACTER_SET_NAME = "
+      "'utf8mb4' AND DATA_TYPE LIKE '%char' AND EXTRA = '' AND COLUMN_DEFAULT LIKE CONCAT(/*M! '\\'', */ '%?%')",
+      catalog_timeout);
+  ReplaySteps steps;
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const std::string table = ComparedTable{all.text(i, "s"), all.text(i, "t")}.quoted(),
+                      column = sql_identifier(all.text(i, "c"));
+    const auto found = source.attempt(
+        fmt::format("SELECT DEFAULT(t.{}) FROM (SELECT 1) one LEFT JOIN {} t ON 1 LIMIT 1", column, table));
+    if (found && !found->value().empty())  // the table may be empty, or a view
+      steps.push_back({ReplayStep::Kind::attempt, fmt::format("ALTER TABLE {} ALTER {} SET DEFAULT {}", table, column,
+                                                              sql_literal(found->value()))});
   }
+  return steps;
 }
 
 void create_all(Dialogue& own, const ReplaySteps& steps) {
@@ -140,6 +156,7 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
     add(before_rows, {"TABLE", table.name});
     rows.push_back(rows_of(session, table));
   }
+  std::ranges::move(exact_defaults(session), std::back_inserter(before_rows));
   for (const std::string_view list : {routine_list, view_list, trigger_list})
     for (const DumpedObject& object : list_objects(session, list)) {
       add(after_rows, object);
@@ -158,7 +175,6 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
   source.locked.reset();
   session.ask(source.release);
   own.ask("SET @unused = 0 /*M! , system_versioning_insert_history = 0 */");
-  copy_time_zones(session, own);
   copy_accounts();
   create_all(own, after_rows);
 }
@@ -202,10 +218,35 @@ ReplaySteps event_steps(Dialogue& source, Product product) {
   return steps.size() > 1 ? steps : ReplaySteps();
 }
 
-std::string portable_sql_mode(const std::string& mode, Product product) {
-  std::vector<std::string> all = split(mode, ',');
-  std::erase_if(all, [&](const std::string& each) { return has(words(traits_of(product).removed_modes), each); });
-  return join(all, ",");
+void copy_time_zones(Dialogue& source, Dialogue& own) {
+  const std::string any = "SELECT 1 FROM mysql.time_zone_name LIMIT 1";
+  if (source.ask(any).rows.empty() || !own.ask(any).rows.empty()) return;
+  for (const char* const name : {"time_zone", "time_zone_transition", "time_zone_transition_type", "time_zone_name"}) {
+    const DumpedTable table{{"mysql", name}};
+    own.ask("TRUNCATE " + table.name.quoted());
+    copy_rows(source, rows_of(source, table), own, table.name);
+  }
+}
+
+ServerVariables variables_of(Dialogue& server) {
+  ServerVariables all;
+  for (const auto& row : server.ask("SHOW GLOBAL VARIABLES").rows)
+    all[row.front().value_or("")] = row.back().value_or("");
+  return all;
+}
+
+ServerVariables missing_settings(ServerVariables its, ServerVariables ours, Product product) {
+  if (its.contains("sql_mode")) its["sql_mode"] = portable_sql_mode(its["sql_mode"], product);
+  if (its.contains("tx_isolation")) its["transaction_isolation"] = its["tx_isolation"];
+  ServerVariables missing;
+  for (const std::string& name :
+       words("sql_mode time_zone character_set_server collation_server tx_isolation transaction_isolation autocommit "
+             "explicit_defaults_for_timestamp group_concat_max_len max_allowed_packet max_connections wait_timeout "
+             "div_precision_increment default_week_format lc_time_names innodb_strict_mode"))
+    if (its.contains(name) && ours.contains(name) && its[name] != ours[name] &&
+        !(name.starts_with("max_") && parse_int<std::uint64_t>(its[name]) < parse_int<std::uint64_t>(ours[name])))
+      missing[name] = its[name];
+  return missing;
 }
 
 }  // namespace systole::mysql

@@ -36,7 +36,12 @@ void make_transactional(Dialogue& own);
 
 /// Returns repeatable steps that create the source's scheduled events.
 ReplaySteps event_steps(Dialogue& source, Product product);
-/// Removes the modes that this product no longer has.
-std::string portable_sql_mode(const std::string& mode, Product product);
+
+/// Does nothing if this server has named time zones already.
+void copy_time_zones(Dialogue& source, Dialogue& own);
+using ServerVariables = std::map<std::string, std::string>;
+ServerVariables variables_of(Dialogue& server);
+/// Returns the source's values of the settings that applications rely on most, as far as ours differ.
+ServerVariables missing_settings(ServerVariables its, ServerVariables ours, Product product);
 
 }  // namespace systole::mysql

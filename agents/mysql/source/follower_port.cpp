@@ -25,9 +25,8 @@ class SqlFollowerPort : public FollowerPort {
 
   void reset() override {
     source_.reset();
-    if (is_session_spoilt_) return;  // the error stays, and the job ends
     error_ = {};
-    end_transaction("ROLLBACK");
+    is_in_transaction_ = false;
     prepare_for_copies(own_);
   }
 
@@ -53,6 +52,9 @@ class SqlFollowerPort : public FollowerPort {
     std::ranges::move(event_steps(source, settings_.product), std::back_inserter(wanted.opening));
     if (closures() != before) return error_.result(false);
     store_accounts(std::move(wanted));
+    const ServerVariables missing = missing_settings(variables_of(source), variables_of(own_), settings_.product);
+    tables_.remove(StepList::settings);
+    for (const auto& [name, value] : missing) tables_.add(StepList::settings, {.text = value, .schema = name});
     for (const RefusedStep& each : run_in_any_order(own_, tables_.read(StepList::accounts)))
       error_.note({Errc::invalid, each.why.what});
     tables_.remove(StepList::accounts);
@@ -71,6 +73,7 @@ class SqlFollowerPort : public FollowerPort {
   Result<ReplaySteps> receive() override { return error_.result(source_->read_log(end_)); }
 
   Result<bool> report(const FollowState& state) override {
+    if (state.stage == FollowStage::open && settings_.source_secret.empty()) return true;
     return error_.result(connect() && report_to_cluster(source_->session, access_.account.user, state));
   }
 
@@ -99,7 +102,7 @@ class SqlFollowerPort : public FollowerPort {
     if (dequeued != 0) begin_transaction();
     if (dequeued != 0) tables_.remove(StepList::queue, dequeued);
     tables_.store_progress(state);
-    end_transaction("COMMIT");
+    end_transaction();
     return error_.result();
   }
 
@@ -117,9 +120,10 @@ class SqlFollowerPort : public FollowerPort {
   Result<void> define(const ReplayStep& step, const std::string& gtid) override {
     may_lack_transactions_ |= lower(step.text).find("engine") != std::string::npos;
     const auto done = run_step(own_, step, gtid_from(gtid));
-    is_session_spoilt_ = error_.is_set();
-    constexpr unsigned nothing_to_drop = 1051;  // MariaDB also logs the names that it has not found
-    if (!done && step.kind != ReplayStep::Kind::attempt && done.error().number != nothing_to_drop) refuse(done.error());
+    // MariaDB also logs a DROP of tables that it has not found, and a RENAME of temporary ones.
+    std::string_view text = step.text;
+    const unsigned no_such_table = lower(take_sql_token(text)) == "rename" ? 1146 : 1051;
+    if (!done && step.kind != ReplayStep::Kind::attempt && done.error().number != no_such_table) refuse(done.error());
     return error_.result();
   }
 
@@ -145,6 +149,8 @@ class SqlFollowerPort : public FollowerPort {
  private:
   bool connect() {
     if (source_) return true;
+    if (settings_.source_secret.empty()) error_.note(restored_before_cutover());
+    if (error_.is_set()) return false;
     const std::string last = access_.hosts.empty() ? "" : access_.hosts.front();
     access_ = tables_.access(settings_.source_secret);
     std::ranges::stable_partition(access_.hosts, [&](const std::string& host) { return host == last; });
@@ -152,6 +158,8 @@ class SqlFollowerPort : public FollowerPort {
       source_.emplace(std::move(*found));
     else
       error_.note(found.error());
+    // Those of a node that has lost power may still hold locks.
+    if (source_) end_sessions_of(source_->session, access_.account.user);
     return source_.has_value();
   }
 
@@ -165,10 +173,16 @@ class SqlFollowerPort : public FollowerPort {
         !known.empty() && known[0].text == wanted.opening[0].text)
       return;
     begin_transaction();
-    ReplaySteps earlier = tables_.read(StepList::accounts);
-    std::erase_if(earlier, [](const ReplayStep& step) { return !step.text.starts_with("DROP "); });
+    // Readers notice when their account is made again, so only those are dropped that have changed.
+    ReplaySteps dropped = tables_.read(StepList::accounts), earlier = tables_.read(StepList::removal);
+    std::erase_if(dropped, [](const ReplayStep& step) {
+      return !step.text.starts_with("DROP ") && !step.text.starts_with("REVOKE ");
+    });
+    std::ranges::sort(wanted.removal, {}, &ReplayStep::text);
+    std::ranges::set_symmetric_difference(earlier, wanted.removal, std::back_inserter(dropped), {}, &ReplayStep::text,
+                                          &ReplayStep::text);
     tables_.remove(StepList::accounts);
-    for (const ReplaySteps& steps : {earlier, tables_.read(StepList::removal), wanted.removal, wanted.creation})
+    for (const ReplaySteps& steps : {dropped, wanted.creation})
       for (const ReplayStep& step : steps) tables_.add(StepList::accounts, step);
     for (const auto& [list, steps] :
          {std::pair(StepList::removal, wanted.removal), {StepList::opening, wanted.opening}}) {
@@ -176,7 +190,7 @@ class SqlFollowerPort : public FollowerPort {
       for (const ReplayStep& step : steps)
         tables_.add(list, {step.kind, with_present_privileges(step.text), step.context, step.schema});
     }
-    end_transaction("COMMIT");
+    end_transaction();
   }
 
   std::string with_present_privileges(std::string text) const {
@@ -193,8 +207,8 @@ class SqlFollowerPort : public FollowerPort {
     own_.ask("BEGIN");
   }
 
-  void end_transaction(const char* how) {
-    if (std::exchange(is_in_transaction_, false)) own_.ask(how);
+  void end_transaction() {
+    if (std::exchange(is_in_transaction_, false)) own_.ask("COMMIT");
     own_.ask("SET timestamp = DEFAULT");  // rows leave theirs in the session
   }
 
@@ -219,7 +233,6 @@ class SqlFollowerPort : public FollowerPort {
   std::string format_, origin_;
   std::uint64_t definitions_ = 0;
   bool is_in_transaction_ = false, may_lack_transactions_ = true;
-  bool is_session_spoilt_ = false;  // it may still have the context or the GTID of a definition
 };
 
 /// A changed row is larger as an event than in any statement of the source. A session gets its limit when it begins.

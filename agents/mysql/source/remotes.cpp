@@ -23,6 +23,11 @@ void update_remote(Dialogue& server, const std::string& name, std::string_view a
 
 }  // namespace
 
+Error restored_before_cutover() {
+  return {Errc::refused,
+          "it was restored to a moment before its cutover: 'systole mysql cutover --force' opens it again"};
+}
+
 /// The serial keeps a statement from taking effect that has waited behind a dead link.
 bool report_to_cluster(Dialogue& source, const std::string& user, const FollowState& state) {
   const std::string name = user.substr(std::min(user.size(), follower_prefix.size()));
@@ -34,10 +39,11 @@ bool report_to_cluster(Dialogue& source, const std::string& user, const FollowSt
                   state.serial, to_string(state.stage), progress.as_of_s != 0, std::time(nullptr) - progress.as_of_s,
                   state.delay_s, bytes_literal(progress.fault), bytes_literal(progress.defect)),
       fmt::format("serial <= {} AND stage <> 'open'", state.serial));
-  return source
-             .ask(fmt::format("SELECT is_closed FROM systole.remotes WHERE name = {} AND serial = {}",
-                              sql_literal(name), state.serial))
-             .value() == "1";
+  const sql::Table row = source.ask(
+      fmt::format("SELECT is_closed AND (serial = {} OR stage = 'open'), stage FROM systole.remotes WHERE name = {}",
+                  state.serial, sql_literal(name)));
+  if (row.text(0, "stage") == "open" && state.stage < FollowStage::open) source.error.note(restored_before_cutover());
+  return row.value() == "1";
 }
 
 std::optional<std::string> closures_of(Dialogue& source) {
@@ -65,11 +71,10 @@ void Remotes::add(const std::string& name, const std::string& password, const Ve
 }
 
 void Remotes::remove(const std::string& name) {
-  const std::string user = sql_literal(std::string(follower_prefix) + name);
+  const std::string user = std::string(follower_prefix) + name;
   take_turn(own_, "systole.remotes");
-  own_.ask("DROP USER IF EXISTS " + user);
-  for (const auto& row : own_.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE USER = " + user).rows)
-    static_cast<void>(own_.attempt("KILL CONNECTION " + row.front().value_or("")));
+  own_.ask("DROP USER IF EXISTS " + sql_literal(user));
+  end_sessions_of(own_, user);
   // A restore can have removed the table.
   if (const auto found = own_.attempt("SELECT 1 FROM systole.remotes"); !found && found.error().is_missing_table())
     return;

@@ -8,6 +8,9 @@
 
 namespace systole::mysql {
 
+/// A database that has taken over must never follow again, because that would undo the restore.
+Error restored_before_cutover();
+
 /// For the remote copy. See FollowerPort::report().
 bool report_to_cluster(Dialogue& source, const std::string& user, const FollowState& state);
 /// Returns a text that changes whenever the cluster closes itself; nullopt: accounts may be locked for a cutover now.

@@ -171,9 +171,8 @@ SourcePosition SourceServer::begin_snapshot(const std::function<void()>& lock_ta
 }
 
 SourcePosition SourceServer::with_snapshot(const std::function<void(Snapshot&)>& read) {
-  // If the link dies, a cluster must soon give up what it keeps for this follower.
-  const std::string limits = fmt::format("SET lock_wait_timeout = 1, wait_timeout = {0}, net_write_timeout = {0}",
-                                         access_.is_cluster ? 300 : 28'800);
+  // If the link dies, the source must not keep the locks for long.
+  const std::string limits = "SET lock_wait_timeout = 1, wait_timeout = 300, net_write_timeout = 300";
   std::vector<std::string> locks;
   for (const DumpedTable& table : list_tables(session))
     if (table.needs_lock) locks.push_back(table.name.quoted() + " READ");
@@ -194,7 +193,11 @@ SourcePosition SourceServer::with_snapshot(const std::function<void(Snapshot&)>&
 
 /// The source refuses a reader with the same error if its log is damaged. The copy is needed most then.
 bool SourceServer::has_purged(const SourcePosition& from) {
-  const std::string first = session.ask("SHOW BINARY LOGS").value();
+  const sql::Table files = session.ask("SHOW BINARY LOGS");
+  const std::string first = files.value();
+  for (std::size_t i = 0; i + 1 < files.rows.size() && !access_.is_cluster; ++i)  // a power loss can shorten a file
+    if (files.text(i, "Log_name") == from.place.file)
+      return parse_int<std::uint64_t>(files.text(i, "File_size")).value_or(UINT64_MAX) < from.place.position;
   if (!access_.is_cluster) return is_before(from.place, {first, 0});
   const auto purged = parse_history(
       session
@@ -211,7 +214,7 @@ void SourceServer::seek(const std::string& position) {
   if (access_.is_cluster && (from->origin != cluster_.origin || diverged(from->gtids, cluster_.gtids)))
     return error.note({errc::diverged, "the source has another history now, as after a restore or a forced promotion"});
   if (replayer_ && position == delivered_) return;
-  if (has_purged(*from)) error.note({errc::archive_ended, "the source has deleted a part of its log that is needed"});
+  if (has_purged(*from)) error.note({errc::archive_ended, "the source no longer has a part of its log that is needed"});
   auto log = another_session();
   if (!log) return;
   if (access_.is_cluster) log->ask("USE systole");  // see Connection::read_log()

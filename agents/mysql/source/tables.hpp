@@ -20,6 +20,7 @@ enum class StepList {
   removal = 2,    // see AccountSteps
   opening = 3,    // privileges and scheduled events
   reopening = 4,  // for a cutover that is cancelled: scripts, with their hosts as `schema`
+  settings = 5,   // for the cutover to name: see missing_settings(); the names are in `schema`
 };
 
 class SourceTables : public FollowStore {

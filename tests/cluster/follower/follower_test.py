@@ -23,6 +23,7 @@ from harness.episodes import SEED, Generator, Server
 from harness.programs import build_folder, logs_of
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import Failure, wait_until
+from harness.work import Galera
 
 BUILD = build_folder()
 ON_MYSQL = "--mysql" in sys.argv and not sys.argv.remove("--mysql")
@@ -36,6 +37,8 @@ OLD_ROWS = """USE `old-shop`; SELECT id, f * 1e0, d, n, b + 0, e + 0, s, day, at
   SHA2(x, 256), HEX(g), twice FROM kinds; SELECT f * 1e0, page FROM visits; SELECT * FROM sessions; SELECT gross(1);
   /*M! SELECT id, n, hidden, row_start, row_end FROM bills FOR SYSTEM_TIME ALL */;
   SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = SCHEMA() ORDER BY ACTION_ORDER"""
+ZONE = """USE mysql; INSERT time_zone VALUES (1, 'N'); INSERT time_zone_name VALUES ('Shop/Town', 1);
+  INSERT time_zone_transition_type VALUES (1, 0, 3600, 0, 'ST'); SET GLOBAL time_zone = 'Shop/Town'"""
 LEDGER = "SELECT COUNT(*), SUM(CRC32(CONCAT_WS(' ', id, writer, seq, mark))) FROM demo.ledger"
 
 
@@ -170,24 +173,27 @@ class MovingIn(Case):
         self.sql("n1", "CREATE DATABASE mine; CREATE TABLE mine.t (id INT)")
         self.assertIn("'mine'", self.systole("n1", *init, code=1))
         self.sql("n1", "DROP DATABASE mine")
+        self.sql("n4", ZONE)
         self.start_clients()
         said = self.systole("n1", *init)
         self.until_current("n1")
         self.complete_pair(said)
         self.assertIn("Nothing had to be changed", self.systole("n1", *init))
         self.expect_read_only("n1")
-        self.assertEqual(self.sql("n2", "SELECT @@group_concat_max_len"), [["4321"]])
+        self.assertEqual(self.sql("n2", "SELECT @@group_concat_max_len, @@time_zone"), [["4321", "Shop/Town"]])
         self.assertEqual(self.sql("n2", OLD_ROWS), self.sql("n4", OLD_ROWS))
 
     @given("following")
     def test_everyday_and_hostile_statements_are_followed(self):
         self.sql("n4", "USE `old-shop`; UPDATE kinds SET x = REVERSE(x); DELETE FROM visits LIMIT 1; DROP VIEW broken;"
                        "INSERT sessions VALUES (2); CREATE TABLE late (id INT PRIMARY KEY) ENGINE = MyISAM;"
-                       "INSERT late VALUES (1); FLUSH BINARY LOGS")
+                       "INSERT late VALUES (1); FLUSH BINARY LOGS; CREATE TEMPORARY TABLE x (id INT);"
+                       "/*M! RENAME TABLE x TO y */; SET GLOBAL div_precision_increment = 7; FLUSH PRIVILEGES")
         self.run_episodes("n4")
         self.until_current(primary := self.primary())
         self.assertEqual(self.sql(primary, OLD_ROWS), self.sql("n4", OLD_ROWS))
         self.assertEqual(self.sql(primary, "SHOW TABLE STATUS IN `old-shop` WHERE Engine <> 'InnoDB'"), [])
+        self.until("a note", lambda: "db.server.div_precision_increment='7'" in self.cut_over(code=1))
 
     @given("following")
     def test_no_definition_runs_twice_after_kills_and_a_failover(self):
@@ -221,6 +227,18 @@ class MovingIn(Case):
         self.expect_read_only(primary)
 
     @given("following")
+    def test_a_source_that_loses_the_end_of_its_log(self):
+        if len(self.old_servers) > 1:
+            self.skipTest("the other node of Galera would not let it return as it is")
+        file, size, *_ = self.sql("n4", "SHOW BINARY LOGS")[-1]
+        self.until_current(primary := self.primary())
+        self.pair.at("n4", self.pair.service, "stop")
+        os.truncate(self.pair.rig.disk("n4", f"var/lib/mysql/{file}"), int(size))
+        self.pair.at("n4", self.pair.service, "start")
+        self.sql("n4", "SET GLOBAL time_zone = 'Shop/Town'")
+        self.until_current(primary)
+
+    @given("following")
     def test_a_copy_that_differs_does_not_take_over(self):
         self.sql(self.primary(), "DELETE FROM `old-shop`.child")
         self.assertIn("differs from the source in `old-shop`.`child`", self.cut_over("--yes", code=1))
@@ -231,6 +249,9 @@ class MovingIn(Case):
     @given("following", leaves=SPENT)
     def test_the_cutover_loses_nothing_and_closes_the_source(self):
         self.assertIn("dry run", self.cut_over(code=1))
+        self.sql(primary := self.primary(), "UPDATE systole.source_state SET stage = 'comparing', serial = serial + 1")
+        self.until_said(primary, "(closing)")  # as if the command had been killed
+        self.sql("n4", "CREATE USER late IDENTIFIED BY 'late'; REVOKE SELECT ON *.* FROM boss")
         print(re.search("pause of .*? s", self.cut_over("--yes"))[0], end=" ", file=sys.stderr)
         primary = self.primary()
         for node in self.old_servers:
@@ -241,6 +262,10 @@ class MovingIn(Case):
         self.expect_same_dump("n4", primary)
         self.assertEqual(self.as_client(primary, "clerk", "USE `old-shop`; SELECT * FROM a; DELETE FROM child"), "")
         self.assertIn("locked", self.as_client(primary, "former", "DO 1"))
+        self.assertEqual(self.as_client(primary, "late", "DO 1"), "")
+        self.assertIn("denied", self.as_client(primary, "boss", "SELECT * FROM demo.ledger"))
+        face = "USE `old-shop`; INSERT moods (id) VALUES (1); SELECT face FROM moods WHERE id = 1"
+        self.assertEqual(self.sql(primary, face), [["😀?"]])
         ticks = "SELECT MAX(at) FROM `old-shop`.ticks"
         self.until("the scheduled event", lambda: self.sql(primary, ticks) > self.sql("n4", ticks))
         self.until("the source to be forgotten", lambda: not self.copy(primary)["summary"])
@@ -304,9 +329,14 @@ class FromGalera(WithWordPress):
         self.pair.at("n4", self.pair.service, "stop")
         for node, others in (("n4", ""), ("n5", self.pair.rig.address("n4"))):
             self.set_options(node, "wsrep-on\nwsrep-provider = /usr/lib/galera/libgalera_smm.so\nbinlog-format = ROW\n"
+                                   "wsrep-auto-increment-control = OFF\n"  # the visitors comment on post 1
                                    f"wsrep-cluster-address = gcomm://{others}\ninnodb-autoinc-lock-mode = 2\n"
-                                   f"wsrep-node-address = {self.pair.rig.address(node)}\n" +
+                                   f"wsrep-node-address = {self.pair.rig.address(node)}\nwsrep-sst-method = same\n" +
                                    ("event-scheduler = OFF\n" if others else "log-bin = old\nlog-slave-updates\n"))
+        for action in ("start", "stop"):
+            self.pair.at("n4", self.pair.service, action)
+        Galera.copy_state(self.pair, self.old_servers)
+        for node in self.old_servers:
             self.pair.at(node, self.pair.service, "start", check=False)
             self.until(f"Galera on {node}", lambda: self.pair.sql(node, "SELECT COUNT(*) FROM demo.ledger"))
 
@@ -365,6 +395,7 @@ class LostSite(Remote):
     def test_one_command_makes_a_copy(self):
         self.set_up_copy()
         self.until("a backup there", lambda: self.pair.status("n4", PATIENCE)["backups"][0]["spans"])
+        self.assertNotIn("second server", self.systole("n4", "status"))
 
     @given("a copy")
     def test_it_follows_through_failovers_and_breaks(self):
@@ -385,6 +416,16 @@ class LostSite(Remote):
         breaker.join()
         self.expect_equal()
         self.expect_nothing_lost("n4")
+
+    @given("a copy")
+    def test_a_definition_with_another_result_is_noticed(self):
+        self.sql(self.primary(), "USE demo; CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)")
+        self.until_current("n4")
+        self.sql("n4", "DELETE FROM demo.u")
+        self.sql(self.primary(), "ALTER TABLE demo.u ADD at DATETIME DEFAULT NOW()")
+        self.until_said("n1", "differs from the source in `demo`.`u`")
+        self.systole("n4", "mysql", "reseed", "--source", "--yes")
+        self.until_current("n4")
 
     @given("a copy")
     def test_a_gap_in_the_log_is_repaired(self):
@@ -424,7 +465,7 @@ class LostSite(Remote):
         self.assertIn("add --force", self.systole("n4", "mysql", "cutover", "--yes", code=1))
         said = self.systole("n4", "mysql", "cutover", "--force", code=1)
         moment = re.search(r"every write up to (\S+ \S+)", said)[1]
-        before = self.sql("n4", LEDGER)
+        before, forced = self.sql("n4", LEDGER), time.time()
         self.assertIn(moment, self.systole("n4", "mysql", "cutover", "--force", "--yes"))
         self.assertEqual(self.sql("n4", LEDGER), before)
         lost = set(acknowledged) - {int(at) for at, in self.sql("n4", "SELECT at FROM demo.clock")}
@@ -434,6 +475,12 @@ class LostSite(Remote):
             self.boot(node)
         self.expect_closed_pair()
         self.fail_over()
+        self.expect_closed_pair()
+        self.until("the archive", lambda: self.pair.status("n4", PATIENCE)["backups"][0]["spans"][-1]["to_s"] > forced)
+        self.systole("n4", "mysql", "restore", "--until", time.strftime("%F %T", time.localtime(forced - 1)), "--yes")
+        self.until_said("n4", "restored to a moment before its cutover")
+        self.systole("n4", "mysql", "cutover", "--force", "--yes")
+        self.assertEqual(self.sql("n4", LEDGER), before)
         self.expect_closed_pair()
         self.systole(self.primary(), "node", "remove", "far", "--yes")
         self.assertEqual(self.as_client(self.primary(), "boss", "DO 1"), "")

@@ -231,5 +231,13 @@ TEST(AlertTopic, stays_while_the_free_space_for_backups_changes) {
   EXPECT_NE(topic("n1", "9 MB are free"), topic("n2", "9 MB are free"));
 }
 
+TEST(AlertTopic, changes_with_a_second_kind_of_problem) {
+  health::StatusView view;
+  view.findings.add({health::Kind::database_warning, "", "db", "it stays"});
+  const std::int32_t before = condition_of(view).topic;
+  view.findings.add({health::Kind::copy_behind, "", "db", "it is new"});
+  EXPECT_NE(condition_of(view).topic, before);
+}
+
 }  // namespace
 }  // namespace systole::tools
