@@ -468,6 +468,26 @@ If the database on this node is not the one that the record refers to, for examp
 Lists the errant transactions that were rolled back and archived on this node, so that its database could follow the primary again. Each
 archive contains the command that applies them again. Default: all databases.
 
+## systole mysql cutover [RESOURCE]
+
+On the primary of a database that follows a source (*systole init --from*): compares all rows, closes the source, waits for its last write,
+and lets clients write here. Unless the source is a cluster of Systole, it asks for the password of its administrator.
+
+*--force*
+	Do without the source. The command says up to which moment this database has its writes.
+
+*--until* _TIME_
+	With *--force*, on a delayed copy: leave out the writes from that time on.
+
+*--cancel*
+	Open the source again after a cutover that was interrupted.
+
+*--nodes* _HOST_,_HOST_
+	All nodes of a Galera cluster. Default: those that the source names.
+
+*--yes*
+	Do it. Otherwise the command only says what it would do.
+
 ## systole mysql reseed [RESOURCE]
 
 Replaces this node's database by a new copy of the primary's. Use it if the database cannot follow the primary and does not get a copy
@@ -478,6 +498,9 @@ If the replica's server is not running, the cluster tries to start it once more,
 
 *--node* _NODE_
 	Replace the replica on that node instead.
+
+*--source*
+	On the primary of a database that follows a source: drop all data, and copy it from there again. It needs *--yes*.
 
 *--yes*
 	Replace the database even if no fault is known. The primary's database is never replaced. Without this option, the command says in
@@ -661,6 +684,16 @@ files.
 *--backup-to* _DIR_, *--backup-at* _HH:MM_, *--backup-keep* _DAYS_
 	With *--database*: set _backup.to_, _backup.at_ and _backup.keep_; see *systole config*. They also apply to nodes that join later.
 
+*--from* _SOURCE_
+	With *--database*: fill the empty database from a running server, and follow that until *systole mysql cutover*. _SOURCE_ is
+	_USER_@_HOST_[:_PORT_], whose password is asked for or read from standard input, or the token of *systole node add --remote*.
+
+*--from-ca* _FILE_
+	Verify the source's certificate with this authority. The server's user must be able to read the file on each node.
+
+*--delay* _TIME_
+	With *--from*: apply each write so much later, such as _6h_.
+
 *--secret* _SECRET_, *--json*
 	With *--database*: as for *systole node add*.
 
@@ -697,6 +730,15 @@ files.
 Prints the commands with which one more node and one witness can join the running cluster within an hour. No resource moves. A machine can
 also take the place of an offline member with the same name and address.
 
+*--remote* [_NAME_]
+	On the primary's node: print the command for a copy at another site instead. Default: _remote_.
+
+*--address* _HOST_[:_PORT_]
+	Where that copy reaches the database; it can be repeated. Default: at each node.
+
+*--delay* _TIME_
+	That copy applies each write so much later.
+
 *--secret* _SECRET_
 	Use a secret from *systole node secret*; *-* reads it from standard input. The token is this node's address, a slash and the secret.
 
@@ -710,7 +752,7 @@ Prints a random secret for *--secret*. It needs no cluster.
 ## systole node remove NODE
 
 Takes a node or a witness out of the running cluster. If it is online, it stops its resources first. If it is offline, make sure that it
-stays off.
+stays off. _NODE_ can also be a remote copy, or the source from which this cluster has taken over.
 
 *--yes*
 	Do it. Otherwise the command only says what it would do.

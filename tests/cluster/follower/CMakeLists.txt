@@ -8,6 +8,8 @@ set_tests_properties(moving_in remote_copy PROPERTIES COST 300 LABELS full TIMEO
 add_test(NAME moving_in_wordpress COMMAND ${follower} WithWordPress FromGalera)
 add_test(NAME remote_copy_20 COMMAND ${follower} TwentyFailovers)
 set_tests_properties(moving_in_wordpress remote_copy_20 PROPERTIES COST 600 LABELS all TIMEOUT 7200)
+add_test(NAME follower_trixie COMMAND ${in_trixie} ${follower} MovingIn Delayed)
+set_tests_properties(follower_trixie PROPERTIES COST 250 LABELS all TIMEOUT 3600 SKIP_RETURN_CODE 77)
 add_test(NAME moving_in_from_5.7 COMMAND ${follower} --mysql FromOldMysql)
 needs_mysql(moving_in_from_5.7 8.4.2)
 foreach(release ${mysql_releases})

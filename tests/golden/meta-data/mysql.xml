@@ -248,6 +248,21 @@
 <shortdesc lang="en">Days for which backups are kept</shortdesc>
 <content type="string" default="7"/>
 </parameter>
+<parameter name="source" unique="0" required="0" reloadable="1">
+<longdesc lang="en">'systole init --from' sets it. It stays after the cutover, because a restore can undo that.</longdesc>
+<shortdesc lang="en">Name of the server or cluster that this database follows</shortdesc>
+<content type="string"/>
+</parameter>
+<parameter name="source_secret" unique="0" required="0" reloadable="1">
+<longdesc lang="en">The other half is in the database. 'systole init --from' sets both, and the cutover removes them.</longdesc>
+<shortdesc lang="en">One half of the password for the source</shortdesc>
+<content type="string"/>
+</parameter>
+<parameter name="remote_copies" unique="0" required="0" reloadable="1">
+<longdesc lang="en">'systole node add --remote' and 'systole node remove' change it.</longdesc>
+<shortdesc lang="en">Names of the copies at other sites</shortdesc>
+<content type="string"/>
+</parameter>
 </parameters>
 <actions>
 <action name="start" timeout="120s"/>

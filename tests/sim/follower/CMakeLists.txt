@@ -1,1 +1,1 @@
-systole_test(sim_follower_test SOURCES follower_test.cpp USES mysql_follower)
+systole_test(sim_follower_test LABEL sim SOURCES follower_test.cpp USES mysql_follower)
