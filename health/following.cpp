@@ -35,6 +35,8 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
         fmt::format("when {0} accepts writes, let the applications use it; remote-copy.md has the way back. Only if "
                     "none has written there, 'systole node remove {0}' opens {1} again",
                     copy.name, view.resource));
+  if (copy.stage == FollowStage::done)
+    return finding(Kind::copy_behind, fmt::format("add what is missing, and run 'systole node remove {}'", copy.name));
   if (copy.stage == FollowStage::open)
     return finding(Kind::copy_behind, fmt::format("if {0} is gone for good, run 'systole node remove {0}'", copy.name));
   if (copy.stage >= FollowStage::closing)

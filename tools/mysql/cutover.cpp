@@ -203,9 +203,12 @@ Result<int> conclude_cutover(OwnPrimary& own, const std::string& resource, bool 
                           resource);
   if (!state->source_is_cluster) say("Then stop the old server, and disable its service.\n");
   if (!state->progress.defect.empty())
-    say(fmt::format("WARNING: some privileges or scheduled events are missing: {}\n", state->progress.defect));
+    return Error{
+        Errc::refused,
+        "some privileges or scheduled events are missing, whose statements are in the table systole.source_steps: " +
+            state->progress.defect};
   const auto forgotten = state->stage == FollowStage::done ? forget_source(own, resource) : Result<void>();
-  return forgotten ? Result<int>(state->progress.defect.empty() ? exit_code::ok : exit_code::error) : forgotten.error();
+  return forgotten ? Result<int>(exit_code::ok) : forgotten.error();
 }
 
 Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceOptions& options, bool yes) {
@@ -245,7 +248,8 @@ Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceO
   if (!yes) return end_dry_run("cutover");
   const InterruptMark mark;
   const TerminalMayGo terminal;
-  end_client_sessions(own.session, own.server.settings, true);  // a reader's lock could hold the follower up
+  // A reader's lock could hold the follower up.
+  if (state->stage < FollowStage::open) end_client_sessions(own.session, own.server.settings, true);
   auto done = forces ? own.tables.change_stage(*state, FollowStage::opening) : Result<void>();
   if (done) done = cutover.run();
   if (!done) return Error{done.error().code, done.error().what + (forces ? "" : reopens)};
