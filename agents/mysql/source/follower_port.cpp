@@ -153,7 +153,8 @@ class SqlFollowerPort : public FollowerPort {
     if (error_.is_set()) return false;
     const std::string last = access_.hosts.empty() ? "" : access_.hosts.front();
     access_ = tables_.access(settings_.source_secret);
-    std::ranges::stable_partition(access_.hosts, [&](const std::string& host) { return host == last; });
+    std::stable_partition(access_.hosts.begin(), access_.hosts.end(),
+                          [&](const std::string& host) { return host == last; });
     if (auto found = SourceServer::connect(access_, settings_.product, error_))
       source_.emplace(std::move(*found));
     else
