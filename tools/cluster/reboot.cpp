@@ -33,11 +33,11 @@ Result<bool> ask_needs_restarting(Time deadline) {
   if (!is_installed("needs-restarting") && (!is_installed("dnf") || is_installed("apt-get"))) return false;
   const std::string line =
       fmt::format("systemd-run --quiet --wait --pipe --collect --property=RuntimeMaxSec=60 {} needs-restarting -r",
-                  is_installed("needs-restarting") ? "" : "dnf --quiet");
+                  is_installed("needs-restarting") ? "" : "dnf");
   const auto ran = run_child({.argv = words(line)}, deadline);
   if (!ran) return ran.error();
-  // It also exits with 1 if it fails, but then it writes only to stderr.
-  if (ran->code == 0 || (ran->code == 1 && !trim(ran->out).empty())) return ran->code == 1;
+  // It also exits with 1 if it fails, but then it lists no packages.
+  if (ran->code == 0 || (ran->code == 1 && ran->out.find("  * ") != std::string::npos)) return ran->code == 1;
   return Error{Errc::io, fmt::format("needs-restarting exited with {}: {}", ran->code, trim(ran->err))};
 }
 
