@@ -223,8 +223,12 @@ class Galera(Alone):
     def copy_state(cls, cluster, nodes):
         first, second = (cluster.rig.disk(node, "var/lib/mysql") for node in nodes)
         subprocess.run(["cp", "-a", f"{first}/.", second], check=True)
+        cls.note_position(cluster, first)
+
+    @classmethod
+    def note_position(cls, cluster, datadir):
         script = cluster.stage / "bin/wsrep_sst_same"
-        position = re.findall(r"(?m)^(?:uuid|seqno): +(\S+)", (first / "grastate.dat").read_text())
+        position = re.findall(r"(?m)^(?:uuid|seqno): +(\S+)", (datadir / "grastate.dat").read_text())
         script.write_text(cls.NO_TRANSFER.format(":".join(position)))
         script.chmod(0o755)
 

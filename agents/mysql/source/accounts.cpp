@@ -110,7 +110,7 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
 Result<std::string> new_password() {
   const auto key = config::random_key();
   if (!key) return key.error();
-  return fmt::format("Sy-{:02x}", fmt::join(std::as_bytes(std::span(&*key, 1)).first(16), ""));
+  return fmt::format("Sy-{:02x}", fmt::join(std::span(*key).first(16), ""));
 }
 
 void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls) {

@@ -22,7 +22,7 @@ Result<std::string> new_password();
 /// Creates or resets the account with which a follower reads this server.
 void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls);
 
-/// Spares this session, and does not wait.
+/// Spares the calling connection, and does not wait.
 void end_sessions_of(Dialogue& server, const std::string& user);
 /// Ends the sessions of all clients, and waits until they are gone. On a server of a cluster, local administrators
 /// stay.

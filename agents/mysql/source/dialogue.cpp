@@ -64,7 +64,8 @@ void prepare_for_copies(Dialogue& own) {
 
 sql::Reply run_step(Dialogue& own, const ReplayStep& step, const History& gtid) {
   // If the schema does not exist, the statement does not depend on it.
-  if (!step.schema.empty()) static_cast<void>(own.attempt("USE " + sql_identifier(step.schema)));
+  const auto used = step.schema.empty() ? sql::Table() : own.attempt("USE " + sql_identifier(step.schema));
+  if (!used && !used.error().is_missing_table()) return used;
   if (const auto set = step.context.empty() ? sql::Table() : own.attempt(step.context); !set) return set;
   if (!gtid.empty())
     own.ask(gtid.list.empty() ? fmt::format("SET gtid_next = '{}'", to_string(gtid))

@@ -40,7 +40,7 @@ struct Dialogue {
 /// Returns a literal for any bytes.
 std::string bytes_literal(std::string_view bytes);
 
-/// Takes a named lock for this session. Any client could hold it, so only sessions of the same account are waited for.
+/// Takes a named lock. Any client could hold it, so only sessions of the same account are waited for.
 void take_turn(Dialogue& own, std::string_view name);
 
 /// Rolls a session on this database back, and gives it the settings for exact copies.

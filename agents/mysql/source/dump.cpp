@@ -11,13 +11,11 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration catalog_timeout = 1h;
-constexpr std::string_view schema_list = "'DATABASE', SCHEMA_NAME AS s, '' FROM information_schema.SCHEMATA",
-                           routine_list =
-                               "ROUTINE_TYPE, ROUTINE_SCHEMA AS s, ROUTINE_NAME FROM information_schema.ROUTINES",
-                           view_list = "'VIEW', TABLE_SCHEMA AS s, TABLE_NAME FROM information_schema.VIEWS",
-                           trigger_list =
-                               "'TRIGGER', TRIGGER_SCHEMA AS s, TRIGGER_NAME FROM information_schema.TRIGGERS",
-                           event_list = "'EVENT', EVENT_SCHEMA AS s, EVENT_NAME FROM information_schema.EVENTS";
+constexpr std::string_view schema_list = "'DATABASE', SCHEMA_NAME, '' FROM information_schema.SCHEMATA",
+                           routine_list = "ROUTINE_TYPE, ROUTINE_SCHEMA, ROUTINE_NAME FROM information_schema.ROUTINES",
+                           view_list = "'VIEW', TABLE_SCHEMA, TABLE_NAME FROM information_schema.VIEWS",
+                           trigger_list = "'TRIGGER', TRIGGER_SCHEMA, TRIGGER_NAME FROM information_schema.TRIGGERS",
+                           event_list = "'EVENT', EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS";
 
 struct DumpedObject {
   std::string kind;

@@ -157,6 +157,9 @@ class MovingIn(Case):
         self.set_options("n4", "log-bin = old\nserver-id = 1\nbinlog-format = ROW\n")
         self.pair.at("n4", self.pair.service, "start")
 
+    def stop_source(self):
+        self.pair.at("n4", self.pair.service, "stop")
+
     def start_clients(self):
         self.pair.start_writers(self.pair.rig.address(self.old_servers[-1]), rate=40)
 
@@ -228,11 +231,9 @@ class MovingIn(Case):
 
     @given("following")
     def test_a_source_that_loses_the_end_of_its_log(self):
-        if len(self.old_servers) > 1:
-            self.skipTest("the other node of Galera would not let it return as it is")
         file, size, *_ = self.sql("n4", "SHOW BINARY LOGS")[-1]
         self.until_current(primary := self.primary())
-        self.pair.at("n4", self.pair.service, "stop")
+        self.stop_source()
         os.truncate(self.pair.rig.disk("n4", f"var/lib/mysql/{file}"), int(size))
         self.pair.at("n4", self.pair.service, "start")
         self.sql("n4", "SET GLOBAL time_zone = 'Shop/Town'")
@@ -339,6 +340,12 @@ class FromGalera(WithWordPress):
         for node in self.old_servers:
             self.pair.at(node, self.pair.service, "start", check=False)
             self.until(f"Galera on {node}", lambda: self.pair.sql(node, "SELECT COUNT(*) FROM demo.ledger"))
+        with open(self.pair.rig.disk("n4", "etc/mysql/mariadb.conf.d/99-old.cnf"), "a") as settings:  # for a restart
+            print(f"wsrep-cluster-address = gcomm://{self.pair.rig.address('n5')}", file=settings)
+
+    def stop_source(self):
+        super().stop_source()
+        Galera.note_position(self.pair, self.pair.rig.disk("n4", "var/lib/mysql"))
 
     def run_episodes(self, node):
         """Galera refuses many of them."""
