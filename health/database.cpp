@@ -82,10 +82,9 @@ std::string obstacles(const mysql::Overview& view) {
 DatabaseVerdict verdict_on_copies(const mysql::Overview& view) {
   const mysql::Record& record = view.record;
   const mysql::DatabaseFacts facts = facts_of(view);
-  Findings copies;
-  judge_following(view.resource, facts, 0, copies);
-  for (const Finding& each : copies.of(Health::out_of_service))
-    return {each.severity(), fmt::format("{}.\n  What to do: {}.", each.text, join(each.advice, "; "))};
+  for (const FollowView& copy : follow_views(view.resource, facts, 0))
+    if (const auto& it = copy.finding; it && it->severity() == Health::out_of_service)
+      return {it->severity(), fmt::format("{}.\n  What to do: {}.", it->text, join(it->advice, "; "))};
   if (record.in_sync.empty() || !mysql::who_knows_more(facts).empty())
     return {Health::no_redundancy,
             fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",

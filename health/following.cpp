@@ -44,18 +44,18 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
   if (copy.stage >= FollowStage::following && now_s - copy.as_of_s <= copy_lag_max_s && copy.defect.empty())
     return std::nullopt;
   if (copy.is_remote) return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}", copy.name));
-  return finding(Kind::copy_behind,
-                 copy.stage != FollowStage::following
-                     ? ""
-                     : "it continues by itself when the source answers. If the data or the log is the cause, 'systole "
-                       "mysql reseed "
-                       "--source' makes a new copy. If the source is lost, run 'systole mysql cutover --force'");
+  return finding(
+      Kind::copy_behind,
+      copy.stage != FollowStage::following
+          ? ""
+          : "it continues by itself when the source answers. If the data or the log is the cause, 'systole "
+            "mysql reseed --source' makes a new copy. If the source is lost, run 'systole mysql cutover --force'");
 }
 
 }  // namespace
 
-std::vector<FollowView> judge_following(const std::string& resource, const mysql::DatabaseFacts& facts,
-                                        std::int64_t now_s, Findings& findings) {
+std::vector<FollowView> follow_views(const std::string& resource, const mysql::DatabaseFacts& facts,
+                                     std::int64_t now_s) {
   std::vector<FollowView> all;
   const auto primary = facts.reports.find(facts.record.primary);
   if (primary == facts.reports.end()) return all;
@@ -72,7 +72,7 @@ std::vector<FollowView> judge_following(const std::string& resource, const mysql
     for (const std::string& more : {copy.defect, copy.is_remote && copy.stage >= FollowStage::open ? "" : copy.fault})
       if (!more.empty()) text += "; " + more;
     all.push_back({resource, copy, text});
-    if (const auto finding = finding_about(all.back(), now_s)) findings.add(*finding);
+    all.back().finding = finding_about(all.back(), now_s);
   }
   return all;
 }

@@ -2,6 +2,7 @@
 // How far a database's remote copies are, or the database itself if it follows a source (ADR 88).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,11 @@ struct FollowView {
   std::string resource;
   mysql::FollowReport report;
   std::string summary;
+  std::optional<Finding> finding = {};
 };
 
 /// Returns nothing while no primary reports.
-std::vector<FollowView> judge_following(const std::string& resource, const mysql::DatabaseFacts& facts,
-                                        std::int64_t now_s, Findings& findings);
+std::vector<FollowView> follow_views(const std::string& resource, const mysql::DatabaseFacts& facts,
+                                     std::int64_t now_s);
 
 }  // namespace systole::health

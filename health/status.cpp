@@ -266,8 +266,7 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
 }
 
 bool is_read_only_copy(const mysql::DatabaseFacts& facts) {
-  Findings ignored;
-  return std::ranges::any_of(judge_following("", facts, 0, ignored), [](const FollowView& each) {
+  return std::ranges::any_of(follow_views("", facts, 0), [](const FollowView& each) {
     return !each.report.is_remote && each.report.stage && each.report.stage < mysql::FollowStage::opening;
   });
 }
@@ -651,7 +650,8 @@ void judge_cluster(const Situation& situation, StatusView& view) {
   for (const auto& [resource, facts] : situation.databases) {
     if (const auto backups = judge_backups(resource, facts, situation.now_s, findings))
       view.backups.push_back(*backups);
-    std::ranges::move(judge_following(resource, facts, situation.now_s, findings), std::back_inserter(view.following));
+    for (const FollowView& copy : follow_views(resource, facts, situation.now_s))
+      if (view.following.emplace_back(copy).finding) findings.add(*copy.finding);
   }
   judge_certificates(situation, findings);
   judge_mode(situation, findings);

@@ -351,8 +351,7 @@ std::string mysql_status_text(const MysqlView& view) {
     text += fmt::format("  {:<12} {}\n", "backups",
                         backups->all.folder.empty() ? "none: the parameter backup_to is not set"
                                                     : join(backup_lines(*backups), fmt::format("\n{:15}", "")));
-  health::Findings repeated;
-  for (const health::FollowView& each : judge_following(view.resource, facts_of(view), std::time(nullptr), repeated))
+  for (const health::FollowView& each : health::follow_views(view.resource, facts_of(view), std::time(nullptr)))
     text += fmt::format("  {:<12} {}\n", "copy", each.summary);
   text += "\n" + health::verdict_on(view).text + "\n";
   for (const health::Finding& each : findings.all()) text += each.text + "\n";

@@ -76,6 +76,14 @@ std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVar
           fmt::format("run SET GLOBAL {} = {} there, add that to its configuration, and let its clients "
                       "reconnect",
                       name, value));
+  if (source.session.ask("SHOW GLOBAL STATUS LIKE 'Com_xa_prepare'").text(0, "Value") != "0")
+    faults.emplace_back("its clients use XA transactions: load a dump of it, or restart it if they no longer do");
+  const sql::Table versioned = source.session.ask(
+      "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.COLUMNS "
+      "WHERE GENERATION_EXPRESSION = 'ROW START' AND DATA_TYPE = 'bigint'",
+      1h);
+  if (!versioned.rows.empty())
+    faults.push_back(versioned.value() + " has a history by transaction id: drop its system versioning");
   if (const std::string& wanted = its["lower_case_table_names"];
       own.ask("SELECT @@lower_case_table_names").value() != wanted)
     faults.push_back(
@@ -244,8 +252,8 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
   if (error.is_set()) return error.result().error();
   if (!access->encrypts) say("Note: the source offers no usable TLS, so its data crosses the network unencrypted.\n");
   if (const auto flushes = variables.find("sync_binlog"); flushes != variables.end() && flushes->second != "1")
-    say("Note: without sync_binlog=1, a power loss of the source takes writes out of its log. The cutover would then "
-        "find a difference, and ask for a new copy.\n");
+    say("Note: without sync_binlog=1, a power loss of the source takes writes out of its log. The status would then "
+        "report a difference, and ask for a new copy.\n");
   if (locked > 0)
     say(
         fmt::format("Note: all tables become InnoDB tables here, whose full-text search has other rules. On the "

@@ -13,6 +13,9 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration batch_time = 200ms, report_every = 5s, short_round = 1s;
+constexpr int attempts_max = 5;
+constexpr const char* changed_accounts =
+    "an account, a view or an event was changed during the cutover: run that again";
 
 std::string differences(Checksums expected, Checksums found) {
   std::vector<std::string> names;
@@ -23,6 +26,13 @@ std::string differences(Checksums expected, Checksums found) {
 }
 
 }  // namespace
+
+FollowReport report_of(const FollowState& state) {
+  const FollowProgress& now = state.progress;
+  FollowReport report{{}, false, state.stage, now.as_of_s, state.delay_s, now.fault, now.defect};
+  if (now.is_stuck && now.defect.empty()) std::swap(report.fault, report.defect);
+  return report;
+}
 
 Result<void> Follower::poll() {
   const std::int64_t serial = state_.serial;
@@ -67,7 +77,8 @@ Result<void> Follower::advance() {
   if (stage == following) return follow();
   if (stage == comparing) return prepare_cutover();
   const auto followed = run_round(false);
-  return followed && stage == draining ? store_.change_stage(state_, opening) : followed;
+  return followed && stage == draining && state_.progress.defect.empty() ? store_.change_stage(state_, opening)
+                                                                         : followed;
 }
 
 /// A definition can change between the snapshot and its reading. The copy counts only after it has passed that moment.
@@ -91,23 +102,22 @@ Result<void> Follower::follow() {
   const auto copied = copy_accounts();
   if (!copied && copied.error().code != Errc::invalid) return copied;
   if (!copied) port_.reset();
-  constexpr std::string_view prefix = "an account cannot be copied: ";
-  if (std::string& defect = state_.progress.defect; defect.empty() || defect.starts_with(prefix))
-    defect = copied ? "" : std::string(prefix) + copied.error().what;
+  if (!copied) refused_account_ = "an account cannot be copied: " + copied.error().what;
   if (!copied) std::tie(failed_, pause_) = std::pair(port_.time(), report_every);
   const auto followed = run_round(false);
-  return followed && state_.source_is_cluster && state_.delay_s == 0 ? compare_if_due() : followed;
+  return followed && state_.delay_s == 0 ? compare_if_due() : followed;
 }
 
-/// A definition can have another result here, as with DEFAULT UUID(). An old server is compared at its cutover, but a
-/// remote copy must take over without that. The source works for this at most 1 % of the time.
+/// A definition can have another result here, as with DEFAULT UUID(). An old server is compared only for such a reason,
+/// because its writers may have to wait. The source works for this at most 1 % of the time.
 Result<void> Follower::compare_if_due() {
   const Duration begin = port_.time();
-  if (abs(begin - compared_) < std::max<Duration>(rest_, is_unproven_ ? 1min : 24h)) return {};
+  const std::int64_t proven_s = state_.progress.proven_s;
+  const bool is_due = proven_s == 0 || (state_.source_is_cluster && std::abs(begin / 1s - proven_s) >= 24h / 1s);
+  if (!is_due || abs(begin - compared_) < std::max<Duration>(rest_, 1min)) return {};
   const auto compared = run_round(true);
   compared_ = port_.time();
   rest_ = 99 * std::clamp<Duration>(compared_ - begin, 0s, 2h);
-  is_unproven_ = !compared;
   return compared;
 }
 
@@ -116,15 +126,21 @@ Result<void> Follower::prepare_cutover() {
   if (const auto compared = run_round(true); !compared) return compared;
   if (!state_.progress.defect.empty()) return store_.change_stage(state_, FollowStage::following);
   has_accounts_ = false;
-  for (Duration last = Duration::max();;) {
+  Duration last = Duration::max();
+  for (int changes = 0; changes < attempts_max;) {
     const Duration begin = port_.time();
     const auto copied = copy_accounts();
     if (copied && !has_accounts_) return Error{Errc::refused, "the source is closed for another cutover"};
     if (const auto followed = copied ? run_round(false) : copied; !followed) return followed;
     const Duration taken = port_.time() - begin;
-    if (taken < short_round || std::exchange(last, taken) <= taken)
+    if (!has_accounts_)
+      ++changes;
+    else if (taken < short_round || std::exchange(last, taken) <= taken)
       return store_.change_stage(state_, FollowStage::closing);
   }
+  state_.progress.defect = changed_accounts;
+  const auto stored = commit();
+  return stored ? store_.change_stage(state_, FollowStage::following) : stored;
 }
 
 Result<void> Follower::open() {
@@ -158,6 +174,7 @@ Result<void> Follower::fail(const Error& error) {
   const bool begins_again = is_stuck && state_.stage == FollowStage::copying;
   if (begins_again) state_.progress = {};
   state_.progress.fault = error.what;
+  state_.progress.is_stuck = is_stuck;
   failed_ = port_.time();
   pause_ = is_stuck ? report_every : short_round;
   if (state_.progress.position.empty())  // each attempt is a burden for the source
@@ -171,6 +188,7 @@ Result<void> Follower::copy_accounts() {
   has_accounts_ = false;
   const auto copied = port_.copy_accounts();
   if (copied) has_accounts_ = *copied;
+  if (copied) refused_account_.clear();
   return copied ? Result<void>() : copied.error();
 }
 
@@ -201,17 +219,21 @@ Result<void> Follower::run_round(bool compares) {
     const auto found = stored ? port_.checksums() : stored.error();
     if (!found) return found.error();
     progress.defect = differences(*expected, *found);
+    progress.proven_s = now_s;
   }
-  progress.fault.clear();
+  progress.fault = refused_account_;
+  progress.is_stuck = !progress.fault.empty();
   return progress == stored_ ? Result<void>() : commit();
 }
 
 Result<void> Follower::take(ReplayStep& step) {
-  if (step.kind == ReplayStep::Kind::accounts) {
-    has_accounts_ = false;
-    return {};
-  }
-  const bool is_end = step.kind == ReplayStep::Kind::end;
+  using enum ReplayStep::Kind;
+  // The accounts of a closed source cannot be read again.
+  if (step.kind == accounts && state_.stage >= FollowStage::closing) state_.progress.defect = changed_accounts;
+  if (step.kind == accounts || step.kind == closure) has_accounts_ = false;
+  if (step.kind == restart) state_.progress.proven_s = 0;
+  if (step.kind == accounts || step.kind == closure || step.kind == restart) return {};
+  const bool is_end = step.kind == end;
   if (is_end) state_.progress.position = std::exchange(step.text, "");
   const auto done = state_.delay_s == 0 ? apply(step) : port_.enqueue(step);
   return done && is_end && abs(port_.time() - committed_) >= batch_time ? commit() : done;
@@ -250,7 +272,7 @@ Result<void> Follower::apply(const ReplayStep& step) {
   }
   StatementEffects effects;
   add_effects(effects, step.text, {}, {});
-  is_unproven_ |= !effects.tables.empty();
+  if (!effects.tables.empty()) progress.proven_s = 0;
   const auto gtid = port_.unused_gtid();
   if (!gtid) return gtid.error();
   progress.done_steps = steps_ - 1;
@@ -291,7 +313,8 @@ Result<void> Cutover::attempt() {
     const auto state = store_.load();
     if (!state || state->stage >= open) return state ? Result<void>() : state.error();
     if (state->stage == copying) return Error{Errc::refused, "the copy is not complete"};
-    if (state->stage == following && has_begun)
+    const bool is_past_comparison = state->stage == closing || state->stage == draining;
+    if ((state->stage == following && has_begun) || (is_past_comparison && !state->progress.defect.empty()))
       return Error{Errc::refused, "the copy is unfit: " + state->progress.defect};
     const bool closes = state->stage == closing && !state->source_is_cluster;
     auto step = state->stage == following ? store_.change_stage(*state, comparing) : actions_.wait(*state);
@@ -304,14 +327,14 @@ Result<void> Cutover::attempt() {
 /// The stage leaves `draining` before the source is opened, and `closing` afterwards.
 Result<void> Cutover::cancel() {
   using enum FollowStage;
-  for (;;) {
+  for (int conflicts = 0;;) {
     const auto state = store_.load();
     if (!state || state->stage <= following) return state ? Result<void>() : state.error();
     if (state->stage >= opening) return Error{Errc::refused, "this database is being opened, or is open"};
     const bool needs_command = !state->source_is_cluster;
     auto step = needs_command && state->stage == closing ? actions_.reopen_source() : Result<void>();
     if (step) step = store_.change_stage(*state, needs_command && state->stage == draining ? closing : following);
-    if (!step && step.error().code != errc::conflict) return step;
+    if (!step && (step.error().code != errc::conflict || ++conflicts == attempts_max)) return step;
   }
 }
 

@@ -22,6 +22,8 @@ struct FollowProgress {
   std::uint64_t done_steps = 0;  // of the next one, if that commits in parts
   std::string pending = {};      // a GTID that exists if one more step is done
   std::string fault = {}, defect = {};
+  bool is_stuck = false;      // the fault will not pass by itself
+  std::int64_t proven_s = 0;  // when it was last compared; 0: a later event can have made it differ (ADR 76)
   bool operator==(const FollowProgress&) const = default;
 };
 
@@ -33,6 +35,8 @@ struct FollowState {
   bool source_is_cluster = false;  // and closes itself when it learns of a cutover
   FollowProgress progress = {};
 };
+/// It has no name. A fault that will not pass is reported as a defect.
+FollowReport report_of(const FollowState& state);
 
 /// What the follower shares with the commands.
 class FollowStore {
@@ -117,9 +121,9 @@ class Follower {
   std::int64_t applying_s_ = 0;  // the time of the last step from the queue
   std::string format_;           // the context of the last change
   bool has_accounts_ = false;    // as the source has them now
+  std::string refused_account_;  // why not, if that will not pass
   unsigned failures_ = 0;
   Duration committed_{}, reported_{}, failed_{}, pause_{}, asked_{};
-  bool is_unproven_ = false;  // see ADR 76
   Duration compared_ = port_.time(), rest_{};
 };
 

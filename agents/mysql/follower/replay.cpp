@@ -191,6 +191,11 @@ Opening opening_of(std::string_view text, std::string_view default_schema) {
   return found;
 }
 
+bool is_closure(std::string_view statement) {
+  return statement.starts_with("ALTER USER IF EXISTS ") &&
+         (statement.ends_with(" ACCOUNT LOCK") || statement.ends_with(" ACCOUNT UNLOCK"));
+}
+
 /// Returns no tokens if there are more.
 std::vector<std::string> few_tokens(std::string_view text, std::size_t most) {
   std::vector<std::string> all;
@@ -218,10 +223,6 @@ std::optional<SourcePosition> parse_source_position(std::string_view text) {
 bool is_before(const Coordinates& one, const Coordinates& other) {
   if (one.file.size() != other.file.size()) return one.file.size() < other.file.size();
   return std::tie(one.file, one.position) < std::tie(other.file, other.position);
-}
-
-bool is_system_schema(std::string_view name) {
-  return has({"mysql", "sys", "systole", "information_schema", "performance_schema"}, name);
 }
 
 bool Replayer::has_reached(const SourcePosition& end) const {
@@ -291,6 +292,7 @@ Result<void> Replayer::read_format(std::string_view bytes, const LogEvent& event
   position_.origin = origin;
   if (!is_new) return {};
   position_.place = place_;
+  if (Fields{bytes.substr(start_time_at)}.number(4) != 0) steps.push_back({StepKind::restart});
   steps.push_back({StepKind::end, to_string(position_)});
   return {};
 }
@@ -369,7 +371,7 @@ Result<void> Replayer::read_query(const LogEvent& event, ReplaySteps& steps) {
     const bool may_fail = error != 0 || (is("drop") && opening.object == "view");
     if (has({"user", "role", "event", "view"}, opening.object) ||
         (is("drop") && has({"database", "schema"}, opening.object)))
-      add({StepKind::accounts}, steps);
+      add({is_closure(text) ? StepKind::closure : StepKind::accounts}, steps);
     if (!has({"user", "role", "event", "instance"}, opening.object) && !opening.is_temporary &&
         is_replayed(opening.schema, opening.name) &&
         (status[alter_phase].number(1) & (alter_begins | alter_fails)) == 0)

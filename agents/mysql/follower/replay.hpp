@@ -33,6 +33,8 @@ struct ReplayStep {
     attempt = 2,     // the same, and the server may refuse it
     accounts = 3,    // an account or a scheduled event may have changed
     end = 4,         // of a transaction; `text` is the SourcePosition after it
+    closure = 5,     // accounts were locked or unlocked, in the way of plan_closure()
+    restart = 6,     // of a source that is not a cluster, whose log can then lack writes
   };
   Kind kind = Kind::definition;
   std::string text = {};
@@ -41,9 +43,6 @@ struct ReplayStep {
   std::uint64_t id = 0;                   // in the queue of a delayed copy
 };
 using ReplaySteps = std::vector<ReplayStep>;
-
-/// Returns whether each server has a schema of this name for itself.
-bool is_system_schema(std::string_view name);
 
 class Replayer {
  public:

@@ -33,18 +33,16 @@ class SourceSurvey {
       for (FollowReport& each : all)
         if (each.is_remote && each.name == found.name) each = found;
     if (FollowReport& own = all.front(); !own.is_remote) {
-      if (const auto state = SourceTables(*own_).load())  // with a rounded time, the report changes less often
-        own = {own.name,
-               false,
-               state->stage,
-               state->progress.as_of_s / 5 * 5,
-               state->delay_s,
-               state->progress.fault,
-               state->progress.defect};
-      else if (state.error().code == Errc::not_found && settings_.source_secret.empty())
+      if (const auto state = SourceTables(*own_).load()) {
+        const std::string name = own.name;
+        own = report_of(*state);
+        own.name = name;
+        own.as_of_s -= own.as_of_s % 5;  // so that the report changes less often
+      } else if (state.error().code == Errc::not_found && settings_.source_secret.empty()) {
         own.stage = FollowStage::done;
-      else
+      } else {
         own.fault = state.error().what;
+      }
     }
     return error_.result(std::move(all));
   }

@@ -29,6 +29,9 @@ inline constexpr unsigned suspicions = 3;
 
 inline constexpr std::string_view system_schemas =
     "('mysql', 'sys', 'systole', 'information_schema', 'performance_schema')";
+inline bool is_system_schema(std::string_view name) {
+  return name.find_first_of("',") == name.npos && system_schemas.find("'" + std::string(name) + "'") != name.npos;
+}
 std::string name_literal(std::string_view name);
 
 struct ComparedTable {

@@ -35,7 +35,7 @@ struct FollowReport {
   std::int64_t as_of_s = 0;  // it has what the source had committed then, in seconds since 1970; 0: nothing
   std::int64_t delay_s = 0;  // between receiving and applying
   std::string fault = {};    // why its last attempt has failed
-  std::string defect = {};   // how it differs from the source
+  std::string defect = {};   // how it differs from the source, or what else needs an administrator
   bool operator==(const FollowReport&) const = default;
 };
 /// The text is fit for a Report.

@@ -31,7 +31,7 @@ Error restored_before_cutover() {
 /// The serial keeps a statement from taking effect that has waited behind a dead link.
 bool report_to_cluster(Dialogue& source, const std::string& user, const FollowState& state) {
   const std::string name = user.substr(std::min(user.size(), follower_prefix.size()));
-  const FollowProgress& progress = state.progress;
+  const FollowReport progress = report_of(state);
   update_remote(
       source, name,
       fmt::format("serial = {}, stage = '{}', as_of_s = {} * (UNIX_TIMESTAMP() - {}), delay_s = {}, fault = {}, "

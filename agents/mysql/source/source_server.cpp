@@ -82,11 +82,10 @@ Result<sql::Connection> connect_to_source(const SourceAccess& access, const std:
 }
 
 bool is_replicating(Dialogue& server) {
-  return !server
-              .ask(
-                  "SELECT 1 FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND (COMMAND = 'Slave_SQL' "
-                  "OR STATE RLIKE 'relay log|send event')")
-              .rows.empty();
+  const sql::Table appliers = server.ask(
+      "SELECT 1 FROM /*M! information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'SLAVES_RUNNING' AND "
+      "VARIABLE_VALUE > 0 */ /*!50702 performance_schema.replication_applier_status WHERE SERVICE_STATE = 'ON' */");
+  return !appliers.rows.empty();
 }
 
 Result<SourceServer> SourceServer::connect(SourceAccess& access, Product product, FirstError& error) {

@@ -13,9 +13,11 @@ namespace {
 
 std::string assignments_of(const FollowProgress& progress) {
   return fmt::format(
-      "position = {}, as_of_s = {}, applied_s = {}, done_steps = {}, pending = {}, fault = {}, defect = {}",
+      "position = {}, as_of_s = {}, applied_s = {}, done_steps = {}, pending = {}, fault = {}, defect = {}, "
+      "is_stuck = {}, proven_s = {}",
       bytes_literal(progress.position), progress.as_of_s, progress.applied_s, progress.done_steps,
-      bytes_literal(progress.pending), bytes_literal(progress.fault), bytes_literal(progress.defect));
+      bytes_literal(progress.pending), bytes_literal(progress.fault), bytes_literal(progress.defect), progress.is_stuck,
+      progress.proven_s);
 }
 
 }  // namespace
@@ -33,14 +35,12 @@ Result<sql::Connection> connect_to_primary(const Settings& settings) {
 void SourceTables::create(const SourceAccess& access, std::int64_t delay_s) {
   for (const char* const table :
        {"source (id INT PRIMARY KEY, hosts BLOB, user BLOB, password BLOB, is_cluster BOOL, encrypts BOOL, "
-        "fingerprints "
-        "BLOB, ca BLOB, administrator BLOB)",
+        "fingerprints BLOB, ca BLOB, administrator BLOB)",
         "source_steps (id BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY, list TINYINT, kind TINYINT, text LONGBLOB, "
-        "context "
-        "BLOB, db BLOB, time_s BIGINT, KEY (list, id))",
+        "context BLOB, db BLOB, time_s BIGINT, KEY (list, id))",
         "source_state (id INT PRIMARY KEY, writes BIGINT, stage BLOB, serial BIGINT, delay_s BIGINT, until_s BIGINT, "
-        "position MEDIUMBLOB, as_of_s BIGINT, applied_s BIGINT, done_steps BIGINT, pending BLOB, fault BLOB, defect "
-        "BLOB)"})
+        "position MEDIUMBLOB, as_of_s BIGINT, applied_s BIGINT, done_steps BIGINT, pending BLOB, fault BLOB, "
+        "defect BLOB, is_stuck BOOL, proven_s BIGINT)"})
     own_.ask(fmt::format("CREATE TABLE IF NOT EXISTS systole.{} ENGINE = InnoDB", table));
   own_.ask(fmt::format(
       "REPLACE systole.source VALUES (1, {}, {}, {}, {}, {}, {}, {}, {})", bytes_literal(join(access.hosts, " ")),
@@ -78,13 +78,14 @@ Result<FollowState> SourceTables::load() {
     if (value < 0 || value > INT64_MAX / 2) stage.reset();
     return value;
   };
-  FollowState state{{},
-                    number("serial"),
-                    number("delay_s"),
-                    number("until_s"),
-                    text("is_cluster") == "1",
-                    {text("position"), number("as_of_s"), number("applied_s"),
-                     static_cast<std::uint64_t>(number("done_steps")), text("pending"), text("fault"), text("defect")}};
+  FollowState state{
+      {},
+      number("serial"),
+      number("delay_s"),
+      number("until_s"),
+      text("is_cluster") == "1",
+      {text("position"), number("as_of_s"), number("applied_s"), static_cast<std::uint64_t>(number("done_steps")),
+       text("pending"), text("fault"), text("defect"), number("is_stuck") != 0, number("proven_s")}};
   if (!stage) return Error{Errc::corrupt, "the row in systole.source_state is damaged"};
   state.stage = *stage;
   return state;

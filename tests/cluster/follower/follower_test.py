@@ -171,7 +171,8 @@ class MovingIn(Case):
         self.sql("n4", USER_SQL + SHOP_SQL + ADMIN + OLD_SHOP)
         init = (*INIT, "--from", "mover@" + self.pair.rig.address("n4"))
         self.assertIn("Access denied", self.systole("n1", *init, code=1, data="wrong\n"))
-        self.assertIn("add log_bin", self.systole("n1", *init, code=1))
+        self.sql("n4", "XA START 'x'; DELETE FROM `old-shop`.child; XA END 'x'; XA PREPARE 'x'; XA ROLLBACK 'x'")
+        self.assertRegex(self.systole("n1", *init, code=1), r"(?s)add log_bin.*XA\s+transactions")
         self.restart_source()
         self.sql("n1", "CREATE DATABASE mine; CREATE TABLE mine.t (id INT)")
         self.assertIn("'mine'", self.systole("n1", *init, code=1))
@@ -238,6 +239,26 @@ class MovingIn(Case):
         self.pair.at("n4", self.pair.service, "start")
         self.sql("n4", "SET GLOBAL time_zone = 'Shop/Town'")
         self.until_current(primary)
+
+    @given("following")
+    def test_a_write_that_a_restart_hides_is_noticed(self):
+        self.sql("n4", "SET sql_log_bin = 0; INSERT `old-shop`.child VALUES (1)")
+        self.stop_source()
+        self.pair.at("n4", self.pair.service, "start")
+        self.sql("n4", "SET GLOBAL time_zone = 'Shop/Town'")
+        self.until_said(primary := self.primary(), "differs from the source in `old-shop`.`child`")
+        self.systole(primary, "mysql", "reseed", "--source", "--yes")
+        self.until_current(primary)
+
+    @given("following")
+    def test_a_stuck_copy_is_a_problem_at_once(self):
+        self.sql(primary := self.primary(), "CREATE TABLE demo.twice (id INT PRIMARY KEY)")
+        self.sql("n4", "CREATE TABLE demo.twice (id INT PRIMARY KEY)")
+        self.until_said(primary, "cannot be applied")
+        self.assertIn("reseed --source", " ".join(self.systole(primary, "status", code=1).split()))
+        self.sql(primary, "DROP TABLE demo.twice")
+        self.until_current(primary)
+        self.assertNotIn("cannot be applied", self.copy(primary)["summary"])
 
     @given("following")
     def test_a_copy_that_differs_does_not_take_over(self):

@@ -12,7 +12,7 @@
 namespace systole::mysql {
 namespace {
 
-enum class Sabotage { none, forgets_gtids, source_stays_open, ignores_serial };
+enum class Sabotage { none, forgets_gtids, source_stays_open, ignores_serial, hides_accounts };
 struct Killed {};
 
 class World : FollowStore, FollowerPort {
@@ -62,6 +62,7 @@ class World : FollowStore, FollowerPort {
     const FollowProgress& progress = disk_.state.progress;
     expect(!is_open_ || is_closed_, "both sides accept writes");
     expect(!is_open_ || disk_.data == data_, "a write is lost");
+    expect(!is_open_ || copied_accounts_ == accounts_, "a change of an account is lost");
     if (progress.position.empty()) return;
     expect(data_.starts_with(disk_.data), "a step has run twice, or not at all");
     const std::size_t next = std::stoul(progress.position);
@@ -78,6 +79,10 @@ class World : FollowStore, FollowerPort {
       steps.push_back({dice_.chance(1, 3) ? Kind::definition : Kind::change, std::to_string(++ids_) + " ",
                        std::to_string(log_.size() / 5)});
       data_ += steps.back().text;
+    }
+    if (dice_.chance(1, 8)) {
+      ++accounts_;
+      if (sabotage_ != Sabotage::hides_accounts) steps.push_back({Kind::accounts});
     }
     steps.push_back({Kind::end, std::to_string(log_.size() + 1)});
     log_.push_back({steps, now_, data_.size()});
@@ -170,6 +175,7 @@ class World : FollowStore, FollowerPort {
   Result<bool> copy_accounts() override {
     return ask([&] {
       expect(!is_closed_ || disk_.state.source_is_cluster, "locked accounts are copied");
+      if (!is_closed_) copied_accounts_ = accounts_;
       return !is_closed_;
     });
   }
@@ -224,7 +230,7 @@ class World : FollowStore, FollowerPort {
   Dice dice_;
   const Sabotage sabotage_;
   Duration now_ = 1000h;
-  std::uint64_t ids_ = 0;
+  std::uint64_t ids_ = 0, accounts_ = 0, copied_accounts_ = 0;
   bool has_faults_ = true, is_following_ = false, is_commanding_ = false;
   std::string broken_;
   // The source.
@@ -256,7 +262,8 @@ TEST(SimulatedFollower, applies_each_step_once_and_cuts_over_without_loss) {
 }
 
 TEST(SimulatedFollower, is_caught_if_a_port_is_sabotaged) {
-  for (const Sabotage each : {Sabotage::forgets_gtids, Sabotage::source_stays_open, Sabotage::ignores_serial})
+  for (const Sabotage each :
+       {Sabotage::forgets_gtids, Sabotage::source_stays_open, Sabotage::ignores_serial, Sabotage::hides_accounts})
     EXPECT_NE(first_broken_promise(each), "") << static_cast<int>(each);
 }
 

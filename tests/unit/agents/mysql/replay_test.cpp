@@ -33,7 +33,7 @@ struct Replay : testing::Test {
     for (std::size_t i = 1; read && i < offsets.size(); ++i)
       read = replayer.read(bytes.substr(offsets[i - 1], offsets[i] - offsets[i - 1]), steps);
     std::string all;
-    for (const ReplayStep& step : steps) all += "cd?a."[static_cast<int>(step.kind)];
+    for (const ReplayStep& step : steps) all += "cd?a.lr"[static_cast<int>(step.kind)];
     return all + (read ? "" : read.error().code == errc::diverged ? "!" : read.error().what);
   }
 
