@@ -270,8 +270,9 @@ std::string status_text(const StatusView& view, bool colours, bool verbose) {
   std::string text =
       fmt::format("Cluster {}, seen from {}; leader {}; quorum {}, mode {}\n", paint.bold(cluster.cluster),
                   cluster.self, leader, cluster.quorate ? "yes" : paint.red("NO"), cluster.mode);
-  text += fmt::format("Mode {}: {}.\n\n", cluster.mode, cluster.guarantee);
-  text += "Nodes\n";
+  // In mode none, it is a warning.
+  if (verbose || cluster.mode == "none") text += fmt::format("Mode {}: {}.\n", cluster.mode, cluster.guarantee);
+  text += "\nNodes\n";
   for (const NodeView& node : view.nodes) text += node_text(view, node, colours);
   text += "\nResources\n";
   if (view.resources.empty()) text += "  none are configured\n";

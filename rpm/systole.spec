@@ -249,6 +249,7 @@ fi
 %exclude %{vendor_lib}/load-policies
 %exclude %{vendor_lib}/systole-agents
 %exclude %{vendor_lib}/systole-database-agents
+%exclude %{vendor_lib}/systole-migrate
 %exclude %{vendor_lib}/systole-resource.d
 %if %{with web}
 %exclude %{vendor_lib}/systole-web
@@ -298,6 +299,7 @@ fi
 %if %{with web}
 %{vendor_lib}/systole-web
 %endif
+%{vendor_lib}/systole-migrate
 %{sbin}/systole
 %{_datadir}/bash-completion/completions/systole
 %{_datadir}/zsh/site-functions/_systole

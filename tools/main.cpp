@@ -8,7 +8,6 @@
 
 #include <CLI/CLI.hpp>
 #include <array>
-#include <cstdio>
 #include <cstdlib>
 
 #include "common/base/exit_codes.hpp"
@@ -19,8 +18,6 @@
 #include "common/client/tool.hpp"
 #include "common/multicall/multicall.hpp"
 #include "common/os/local_time.hpp"
-#include "compat/heartbeat/commands.hpp"
-#include "compat/pacemaker/grow/grow.hpp"
 #include "compat/pacemaker/tools/arguments.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
@@ -35,6 +32,7 @@
 #include "tools/cluster/reboot.hpp"
 #include "tools/cluster/services.hpp"
 #include "tools/cluster/standing_invitation.hpp"
+#include "tools/help/command_line.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/report/report.hpp"
 #include "tools/resources/add.hpp"
@@ -49,11 +47,6 @@ constexpr Duration watch_interval = 1s;
 
 void pause(Duration duration) {
   ::poll(nullptr, 0, static_cast<int>(to_ms(duration)));
-}
-
-void print(std::FILE* where, const std::string& text) {
-  std::fwrite(text.data(), 1, text.size(), where);
-  std::fflush(where);
 }
 
 /// If SYSTOLE_RUNDIR selects another daemon, its cluster.conf is unknown.
@@ -99,8 +92,8 @@ int status(ToolContext& here, bool json, bool watch, bool verbose) {
     } else {
       text = fmt::format("systole: {}\n", view.error().what);
     }
-    if (watch && terminal) print(stdout, "\033[H\033[2J");
-    print(stdout, without_controls(text, "\n\033"));  // the escapes are our colours: XML cannot contain any
+    if (watch && terminal) own_console().out("\033[H\033[2J");
+    own_console().out(without_controls(text, "\n\033"));  // the escapes are our colours: XML cannot contain any
     if (!watch) return code;
     pause(watch_interval);
   }
@@ -129,8 +122,6 @@ struct Command {
   int deadtime_ms = 1000, expires_after_s = 900;
   control::WhatIfOptions what_if;
   std::string quorum;
-  GrowOptions grow;
-  ImportOptions import;
   EventsOptions events;
   ReportOptions report;
   AlertOptions alert;
@@ -175,16 +166,16 @@ void describe_simulate(CLI::App& app, Command& command) {
 }
 
 void describe_alert(CLI::App& app, AlertOptions& options) {
-  auto* const alert = app.add_subcommand("alert", "who is told when something happens");
+  auto* const alert = app.add_subcommand("alert", "send mails or webhooks when something happens");
   alert->require_subcommand(1);
   auto* const add = alert->add_subcommand("add", "add a recipient, who gets one message for each incident");
   add->add_option("recipient", options.recipient, "a mail address, or the URL of a webhook")->required();
   add->add_option("--smtp", options.smtp, "the mail server, as in smtp://mail.example.org:587 (default: sendmail)");
   add->add_option("--from", options.from, "the sender's address");
-  alert->add_subcommand("remove", "no longer tell them")
+  alert->add_subcommand("remove", "remove a recipient")
       ->add_option("recipient", options.recipient, "the address or URL")
       ->required();
-  alert->add_subcommand("list", "print who is told");
+  alert->add_subcommand("list", "print the recipients");
   alert->add_subcommand("test", "send a test message to all of them");
 }
 
@@ -196,7 +187,7 @@ int alert(const CLI::App& verb, const AlertOptions& options, ToolContext& here) 
 }
 
 void describe_fence(CLI::App& app, FenceOptions& options) {
-  auto* const fence = app.add_subcommand("fence", "devices with which the cluster switches a failed node off");
+  auto* const fence = app.add_subcommand("fence", "set up devices that switch a failed node off");
   fence->require_subcommand(1);
   fence->callback([fence, &options] { options.verb = fence->get_subcommands().front()->get_name(); });
   auto* const add = fence->add_subcommand("add", "add or replace the device of a node, and test it");
@@ -213,7 +204,7 @@ void describe_fence(CLI::App& app, FenceOptions& options) {
 }
 
 void describe_web(CLI::App& app, std::string& listens) {
-  auto* const web = app.add_subcommand("web", "the web page, which shows the cluster in a browser");
+  auto* const web = app.add_subcommand("web", "turn the web page on or off");
   web->require_subcommand(1);
   web->add_subcommand("enable", "turn it on, on all nodes")
       ->add_option("--listen", listens, "only on this address, as in 192.0.2.1:7630 (default: all, port 7630)");
@@ -227,21 +218,6 @@ void describe_paths(CLI::App& verb, FoundingPaths& paths) {
   verb.add_option("--state-dir", paths.state_directory,
                   "the directory in which crmd stores the CIB; it must not contain data of another cluster")
       ->capture_default_str();
-}
-
-void describe_import(CLI::App& app, ImportOptions& options) {
-  auto* const import = app.add_subcommand("import", "convert a Heartbeat configuration to Systole");
-  import->add_option("folder", options.folder, "where ha.cf and haresources are")->capture_default_str();
-  import
-      ->add_option("--address", options.addresses,
-                   "NODE=ADDRESS: the address of a node, if it is not in the files (several links: separate by commas)")
-      ->allow_extra_args(false);
-  import->add_option("--deadtime", options.deadtime_ms,
-                     "milliseconds after which a silent node is lost (default: as in ha.cf)");
-  import->add_flag("--without-fencing", options.without_fencing,
-                   "fail over without fencing, although the files have stonith or shared storage");
-  import->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
-  import->add_option("--config", options.paths.config, "the cluster's configuration")->capture_default_str();
 }
 
 void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& command) {
@@ -350,19 +326,6 @@ void describe_founding(CLI::App& app, Command& command) {
   join->add_flag("--files-only", command.join.files_only, "for 'systole invite': fetch the files, but start nothing")
       ->excludes("--json", "--discard-data", "--timeout");
   join->get_option("--config")->needs("--files-only");
-  describe_import(app, command.import);
-}
-
-void describe_grow(CLI::App& app, GrowOptions& options) {
-  auto* const grow = app.add_subcommand(
-      "grow", "move the running cluster to Pacemaker, or back to Systole, without stopping a resource");
-  grow->add_option("--to", options.to, "the cluster manager that takes over")
-      ->required()
-      ->check(CLI::IsMember({"pacemaker", "systole"}));
-  grow->add_option("--package", options.package,
-                   "for --to systole: the file of the package systole (default: apt-get finds the package)")
-      ->check(CLI::ExistingFile);
-  grow->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
 }
 
 /// Returns the command `remove`.
@@ -400,12 +363,11 @@ CLI::App* describe_add(CLI::App& app, Command& command) {
 
 /// The commands that change nothing.
 void describe_queries(CLI::App& app, Command& command) {
-  auto* const status = app.add_subcommand(
-      "status", "show what runs where and what is missing (exit 1: no redundancy, 2: outage, 3: unknown)");
+  auto* const status = app.add_subcommand("status", "show what runs where, and what is wrong");
   status->add_flag("--json", command.json, "print JSON");
-  status->add_flag("--verbose", command.verbose, "show clones, roles and fail counts, in Pacemaker's words");
+  status->add_flag("--verbose", command.verbose, "also show the guarantee, and clones, roles and fail counts");
   status->add_flag("--watch", command.watch, "update the output every second until Ctrl-C");
-  auto* const events = app.add_subcommand("events", "tell what happened in the cluster, and why");
+  auto* const events = app.add_subcommand("events", "show what happened in the cluster, and why");
   events->add_option("--since", command.events.since, "today, yesterday, 03:00, '2026-12-19 03:00', or 2h")
       ->capture_default_str();
   events->add_flag("--verbose", command.events.verbose, "also show each step that the cluster took");
@@ -414,7 +376,7 @@ void describe_queries(CLI::App& app, Command& command) {
   auto* const report = app.add_subcommand("report", "pack logs, decisions and configuration, without secrets");
   report->add_option("file", command.report.file, "the archive to create (default: systole-report-NODE-TIME.tar.gz)");
   report->add_option("--since", command.report.since, "as for 'systole events'")->capture_default_str();
-  auto* const link = app.add_subcommand("link", "the links to the other nodes");
+  auto* const link = app.add_subcommand("link", "show the links to the other nodes");
   link->require_subcommand(1);
   auto* const link_status = link->add_subcommand(
       "status", "show each link's state, packet loss, round-trip time and failures (exit 1: a link has problems)");
@@ -446,7 +408,8 @@ void describe(CLI::App& app, Command& command) {
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("systole ") + SYSTOLE_VERSION);
   describe_founding(app, command);
-  describe_grow(app, command.grow);
+  app.add_subcommand("import", "convert a Heartbeat configuration to Systole");
+  app.add_subcommand("grow", "move the running cluster to Pacemaker, or back");
   describe_agent(app, command.agent);
   describe_mysql(app, command.mysql);
   describe_queries(app, command);
@@ -458,7 +421,7 @@ void describe(CLI::App& app, Command& command) {
   verify->add_option("--config", command.verify.config, "the cluster's configuration")->capture_default_str();
   verify->add_option("--node", command.verify.node, "name of this node");
   verify->add_option("--cib", command.verify.cib_file, "check this CIB file instead of the running cluster's CIB");
-  auto* const move = app.add_subcommand("move", "move a resource to or off a node; for a database, move the primary");
+  auto* const move = app.add_subcommand("move", "move a resource to or off a node");
   move->add_option("resource", command.move.resource, "the resource");
   move->add_option("node,--to", command.move.node, "the node to move to (default: away from the current node)");
   move->add_flag("--clear", command.move.clear, "remove the constraints of earlier moves");
@@ -493,11 +456,6 @@ void describe(CLI::App& app, Command& command) {
       ->add_flag("--off", command.off, "end the maintenance");
   for (auto* const verb : {move, standby, remove, wait})
     verb->add_option("--timeout", command.timeout_s, "seconds to wait")->capture_default_str();
-}
-
-Console own_console() {
-  return {[](std::string_view text) { print(stdout, std::string(text)); },
-          [](std::string_view text) { print(stderr, std::string(text)); }};
 }
 
 int found(const std::string& verb, Command& command) {
@@ -544,17 +502,12 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   command.move.timeout = command.standby.timeout = command.add.timeout = timeout;
   const bool founds = verb == "init" || verb == "invite" || verb == "join";
   const bool changes_members = verb == "node" || verb == "config" || command.rotate_key;
-  if (const auto live = founds || changes_members || verb == "mysql" || verb == "grow" || verb == "import"
-                            ? check_no_sandbox()
-                            : Result<void>{};
-      !live)
+  if (const auto live = founds || changes_members || verb == "mysql" ? check_no_sandbox() : Result<void>{}; !live)
     return fail(here, "systole", live.error());
   if (founds) return found(verb, command);
   if (changes_members || verb == "mysql") put_own_tools_into_path();
   if (changes_members) return change_members(*app.get_subcommands().front(), command);
   if (verb == "reboot") return reboot_command(own_console(), command.reboot);
-  if (verb == "grow") return grow(own_console(), command.grow);
-  if (verb == "import") return import_heartbeat(here, command.import);
   if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
   if (verb == "mysql") return mysql_command(here, *app.get_subcommands().front(), command.mysql);
   if (verb == "status") return status(here, command.json, command.watch, command.verbose);
@@ -588,49 +541,35 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   if (verb == "cleanup") return control::cleanup(here, command.resource, command.node);
   if (verb == "probe") return control::probe_again(here, command.resource, command.node);
   if (verb == "keygen") return keygen(here, command.key_file, key_step(command));
-  return control::wait_until_ready(here, timeout, pause, [](const std::string& line) { print(stderr, line); });
+  return control::wait_until_ready(here, timeout, pause, [](const std::string& line) { own_console().err(line); });
 }
 
 int run_systole(int argc, char** argv) {
   ::umask(022);  // a database reads some of the files that we write as its own user
-  CLI::App app("systole: monitor and control the cluster", "systole");
+  CLI::App app("Systole keeps MySQL and MariaDB available.", "systole");
   Command command;
   describe(app, command);
-  if (argc == 1) {
-    print(stdout, app.help());
-    return exit_code::ok;
-  }
-  const std::string_view verb = argv[1];
-  const auto is_meant = [&](const CLI::App* each) { return each->get_name() == verb; };
-  if (!verb.starts_with('-') && app.get_subcommands(is_meant).empty()) {
-    print(stderr, fmt::format("systole: there is no command '{}'; 'systole --help' lists them\n", verb));
-    return exit_code::usage;
-  }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& problem) {
-    return app.exit(problem) == 0 ? 0 : exit_code::usage;
-  }
+  const std::vector<std::string> arguments = expanded_arguments(argc, argv);
+  const std::string& verb = arguments.front();
+  const bool migrates = verb == "import" || verb == "grow";
+  if (const auto code = migrates ? std::nullopt : parse_command_line(app, arguments)) return *code;
   SocketLink daemon;
   if (verb == "fence") daemon.set_timeout(11min);  // crmd gives up after ten
   ToolContext here;
   here.daemon = &daemon;
-  const int code = perform(app, command, here);
-  print(stdout, here.out);
-  print(stderr, here.err);
-  return code;
+  const int code =
+      migrates ? become_program(here, "systole", "systole-migrate", arguments) : perform(app, command, here);
+  own_console().out(here.out);
+  own_console().err(here.err);
+  return verb == "agent" && arguments.at(1) == "run" ? code : documented_exit_code(code);
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  constexpr std::array<Applet, 8> applets{{{"systole", run_systole},
+  constexpr std::array<Applet, 4> applets{{{"systole", run_systole},
                                            {"cibadmin", run_as<cibadmin>},
                                            {"crm_attribute", run_as<on_cib_file<crm_attribute>>},
-                                           {"crm_master", run_as<on_cib_file<crm_master>>},
-                                           {"cl_status", run_as<cl_status>},
-                                           {"hb_standby", run_as<hb_standby>},
-                                           {"hb_takeover", run_as<hb_takeover>},
-                                           {"ha_log", run_as<ha_log>}}};
+                                           {"crm_master", run_as<on_cib_file<crm_master>>}}};
   return run_applet(applets, argc, argv);
 }

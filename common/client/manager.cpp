@@ -130,9 +130,10 @@ bool crmd_answers() {
 std::string own_tools_folder() {
   namespace fs = std::filesystem;
   std::error_code ignored;
-  const fs::path beside = fs::read_symlink("/proc/self/exe", ignored).parent_path() / "../lib/systole/bin";
-  const fs::path real = fs::canonical(beside, ignored);
-  return fs::exists(real / "crm_attribute", ignored) ? real.string() : "";
+  const fs::path own = fs::read_symlink("/proc/self/exe", ignored).parent_path();
+  for (const char* const way : {"../lib/systole/bin", "bin"})  // from sbin, or from lib/systole
+    if (fs::exists(own / way / "crm_attribute", ignored)) return fs::canonical(own / way, ignored);
+  return "";
 }
 
 }  // namespace systole

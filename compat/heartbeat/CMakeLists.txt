@@ -2,6 +2,3 @@
 systole_library(heartbeat KIND outer
   SOURCES commands.cpp ha_cf.cpp ha_log.cpp haresources.cpp merge.cpp translate_nodes.cpp translate_resources.cpp
   USES control lsb net)
-# For the package systole-heartbeat.
-systole_installed_links(sbin/systole bin cl_status)
-systole_installed_links(sbin/systole share/heartbeat hb_standby hb_takeover ha_log)

@@ -142,10 +142,9 @@ make them in _cluster.conf_ on each node. *service heartbeat reload* does not re
 # EXIT STATUS
 
 *0*: The cluster was created or changed, or there was nothing to change.++
-*64*: Invalid arguments.++
-*78*: The files have errors, or cannot be used on this machine.++
+*1*: It has failed, or there is no _ha.cf_ in the directory.++
+*64*: The arguments or the files have errors, or cannot be used on this machine.++
 *102*: This machine has a cluster already, but *crmd*(8) is not running.++
-*105*: There is no _ha.cf_ in the directory.++
 *107*: Something would change, but *--yes* is missing.
 
 # HEARTBEAT'S COMMANDS

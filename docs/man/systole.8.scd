@@ -16,10 +16,16 @@ Most commands talk to the daemon *crmd*(8) on this node, which must be running. 
 *agent* work without it, and so do *simulate* and *verify* with the option *--cib*. Root, the user _hacluster_ and members of the
 group _haclient_ can use *systole*; see *PERMISSIONS* below.
 
+*systole switchover*, *backup* and *restore* are short for *systole mysql switch*, *mysql backup* and *mysql restore*.
+*systole mariadb* is the same as *systole mysql*.
+
 # OPTIONS
 
 *-h*, *--help*
 	Print help and exit. Every command has this option.
+
+*--help-all*
+	Also list the commands and options that are rarely needed.
 
 *--version*
 	Print the version and exit.
@@ -30,14 +36,14 @@ These commands change nothing.
 
 ## systole status
 
-Shows the nodes, what runs where, what is wrong, and what the mode guarantees. The last lines say whether the cluster can lose the
+Shows the nodes, what runs where, and what is wrong. The last lines say whether the cluster can lose the
 primary's node now. If it cannot, they say why, and what to do.
 
 *--json*
 	Print JSON.
 
 *--verbose*
-	Show clones, roles and fail counts, in Pacemaker's words.
+	Also show what the mode guarantees, and clones, roles and fail counts, in Pacemaker's words.
 
 *--watch*
 	Update the output every second until you press Ctrl-C.
@@ -153,7 +159,7 @@ pass the archive on.
 ## systole verify
 
 Checks _cluster.conf_, the key and the CIB, and prints what the mode guarantees. It warns about resources that need fencing to fail over
-safely. The exit status is 78 if there are errors.
+safely. The exit status is 64 if there are errors.
 
 *--config* _FILE_
 	The cluster configuration file. Default: _/etc/systole/cluster.conf_.
@@ -417,7 +423,7 @@ Names what will slow down a failover or cost data, and prints the statements tha
 outside InnoDB, a replica that is much weaker than the primary, binary logs that expire too soon or lack complete rows, and unsafe accounts.
 It checks the server on this node, also before *create*, and changes nothing without *--fix*. *systole status* shows the serious findings by itself.
 
-Exit status: 0 if no finding is serious. 1 if one is. 2 if something could not be checked.
+Exit status: 0 if no finding is serious. 1 if one is. 3 if something could not be checked.
 
 *--fix*
 	On the primary: say what each cure for keys, engines, privileges and the expiry of logs costs, and ask whether to apply it. Without a
@@ -768,7 +774,7 @@ _RESOURCE_.meta._ATTRIBUTE_. Passwords are hidden.
 
 ## systole config get NAME
 
-Prints one value, or exits with status 105 if it is not set.
+Prints one value, or exits with status 1 if it is not set.
 
 ## systole config set NAME=VALUE...
 
@@ -1000,21 +1006,17 @@ attributes, and node attributes and cluster properties with a reserved name. The
 
 # EXIT STATUS
 
-These values apply unless the description of a command says otherwise:
-
 *0*: Success.++
-*1*: The command was refused or failed.++
-*4*: The cluster's ACLs do not allow the command.++
-*64*: Unknown option or command.++
-*65*: A file or a value is invalid.++
+*1*: The command was refused or has failed, or has found a problem.++
+*2*: It has found an outage.++
+*3*: What it should check is unknown.++
+*64*: The command line, a value or a file is invalid.++
 *77*: Permission denied.++
-*78*: The configuration is invalid.++
-*102*: *crmd* is not running on this node.++
-*105*: The resource or node does not exist.++
-*106*: There is no leader, usually because the cluster has no quorum.++
+*102*: *crmd* is not running on this node, or the cluster has no leader.++
 *107*: Nothing was changed. Check the output, then add *--yes* or *--force* to continue.++
-*108*: The file or resource already exists.++
 *124*: The command timed out.
+
+Only *agent run*, *top* and *mysql endpoint* pass on the status of another program.
 
 # FILES
 
@@ -1037,7 +1039,7 @@ _/run/systole/crmd.sock_
 
 *CIB_file*, *CIB_shadow*
 	These variables make other tools work on a copy of the CIB. *systole* works only on the running cluster. If one of them is set, it does
-	nothing and exits with status 102 or 105. To work on a file, use the option *--cib* of *simulate* and *verify*.
+	nothing and exits with status 102 or 1. To work on a file, use the option *--cib* of *simulate* and *verify*.
 
 # EXAMPLES
 

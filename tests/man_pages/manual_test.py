@@ -6,6 +6,7 @@ lists.
 usage: manual_test.py SOURCE_ROOT PROGRAM… [unittest arguments]
 
 The class FaultsAreFound shows that these checks find a fault in a page."""
+import functools
 import os
 import pathlib
 import re
@@ -17,12 +18,14 @@ import unittest
 
 ROOT, PROGRAMS = pathlib.Path("."), []
 PAGES_FOLDER = "docs/man"
-HELP = {"-h", "--help"}  # every command of systole has it, so the page has it only once
+HELP = {"-h", "--help", "--help-all"}  # every command of systole has them, so the page has them only once
 ORDER = ["NAME", "SYNOPSIS", "DESCRIPTION", "OPTIONS", "EXIT STATUS", "FILES", "ENVIRONMENT", "EXAMPLES", "SEE ALSO"]
 
 
+@functools.cache
 def help_of(program, *verbs):
-    ran = subprocess.run([program, *verbs, "--help"], capture_output=True, text=True, timeout=60, check=True)
+    option = "--help-all" if os.path.basename(program) == "systole" else "--help"
+    ran = subprocess.run([program, *verbs, option], capture_output=True, text=True, timeout=60, check=True)
     return ran.stdout
 
 
@@ -31,13 +34,13 @@ def options_in(text):
     found = set()
     for line in text.splitlines():
         term = re.split(r"\s{2,}", line.strip())[0]
-        if term.startswith("-"):
+        if term.startswith("-") and not line.startswith(" " * 16):
             found |= set(re.findall(r"(?:^|[ ,])(--?[\w$?][\w-]*)", term))
     return found
 
 
 def commands_in(text):
-    part = text.partition("\nSubcommands:\n")[2]
+    part = text.partition("ommands:\n")[2]
     return re.findall(r"^  ([a-z][a-z-]*) ", part, re.MULTILINE)
 
 
@@ -84,7 +87,8 @@ def faults_of_systole(program, page):
     for heading, body in sections(page, "## ").items():
         words = re.match(r"systole((?: [a-z][a-z-]*)+)", heading)
         written[tuple(words[1].split())] = page_options(body)
-    said = {verbs: options_in(text) - HELP for verbs, text in commands_of(program)}
+    said = {verbs: options_in(text) - HELP for verbs, text in commands_of(program)
+            if f"Usage: systole {verbs[0]} " in text}  # not the short forms
     faults = differences("systole", {" ".join(verbs) for verbs in said}, {" ".join(verbs) for verbs in written})
     for verbs in said.keys() & written.keys():
         faults += differences("systole " + " ".join(verbs), said[verbs], written[verbs])
@@ -184,6 +188,47 @@ class Pages(unittest.TestCase):
         for source in sorted((ROOT / PAGES_FOLDER).glob("*.scd")):
             named = {f"{name}.{number}" for name, number in re.findall(r"\*([\w.-]+)\*\((\d)\)", source.read_text())}
             self.assertEqual(set(), named - there - {"corosync.conf.5"}, source.name)
+
+
+class CommandLine(unittest.TestCase):
+    def systole(self, line, code):
+        ran = subprocess.run([program_named("systole"), *line.split()], capture_output=True, text=True, timeout=60,
+                             env={**os.environ, "SYSTOLE_RUNDIR": "/nonexistent"})
+        self.assertEqual(ran.returncode, code, f"{line}: {ran.stdout}{ran.stderr}")
+        return ran.stderr if code else ran.stdout
+
+    def test_every_command_has_an_example_with_its_options(self):
+        helps = dict(commands_of(program_named("systole")))
+        self.assertGreater(len(helps), 50)
+        for verbs, text in helps.items():
+            self.assertIn("\n  $ systole ", text, verbs)
+            self.assertEqual([], list(faults_of_commands(text.replace("\n  $", "\n    $"), helps)))
+
+    def test_daily_commands_come_first_and_rare_ones_on_request(self):
+        self.assertEqual(commands_in(self.systole("", 0))[0], "status")
+        for command, rare in (("", "grow"), ("mysql", "endpoint"), ("init", "--state-dir")):
+            self.assertNotIn(rare, self.systole(f"help {command}", 0))
+            self.assertIn(rare, everything := self.systole(f"{command} --help-all", 0))
+            self.assertNotIn("\nCommands:", everything, "a command is in no group")
+
+    def test_short_forms_are_the_same_commands(self):
+        for short, meant in (("switchover", "switch"), ("mariadb switchover", "switch"), ("backup", "backup"),
+                             ("restore", "restore")):
+            self.assertIn(f"Usage: systole mysql {meant} ", self.systole(f"{short} -h", 0))
+
+    def test_a_guess_runs_nothing_and_points_the_way(self):
+        for guess, meant in (("stauts", "systole status"), ("failover", "systole switchover"),
+                             ("swichover", "systole switchover"), ("restart", "systole mysql restart"),
+                             ("mysql chekc", "systole mysql check"), ("set a=b", "systole config set"),
+                             ("logs", "systole events"), ("status --jsno", "--json"), ("import --yess", "--yes")):
+            self.assertIn(f"did you mean '{meant}'?", self.systole(guess, 64))
+        self.assertNotIn("did you mean", self.systole("xyzzy", 64))
+        self.assertIn("undo", self.systole("config", 64))
+
+    def test_errors_have_the_documented_exit_codes(self):
+        for line, code in (("status", 102), ("events --since never", 64), ("verify --config /dev/null", 64),
+                           ("agent info nothing", 1), ("import /nonexistent", 1), ("remove", 64)):
+            self.systole(line, code)
 
 
 class Completion(unittest.TestCase):

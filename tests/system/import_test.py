@@ -32,7 +32,7 @@ class FromHeartbeat(HeartbeatPair, Scenarios):
     def test_the_pair_moves_while_customers_order(self):
         begun = time.time()
         self.at("db2", f"service heartbeat stop; {INSTALL} /packages/*.deb")
-        self.assertIn(f"the one that has {ADDRESS} now", self.at("db2", "systole import --yes 2>&1", code=78))
+        self.assertIn(f"the one that has {ADDRESS} now", self.at("db2", "systole import --yes 2>&1", code=64))
         self.at("db1", "systemctl kill -s KILL --kill-whom=main heartbeat")  # the address stays active
         self.at("db1", f"{INSTALL} /packages/*.deb")
         self.at("db1", "systole import", code=107)

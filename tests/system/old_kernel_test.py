@@ -56,7 +56,7 @@ class OldKernel(unittest.TestCase):
         config = ("--config", self.folder / "cluster.conf")
         self.refuses(78, "crmd/main/crmd", *config)
         self.refuses(78, "crmd/main/crmd", "--check", *config)
-        self.refuses(78, "sbin/systole", "verify", *config)
+        self.refuses(64, "sbin/systole", "verify", *config)
         self.refuses(1, "sbin/systole", "init", "--name", "old", "--address", "192.0.2.1", *config)
         self.refuses(1, "sbin/systole", "join", "--files-only", "192.0.2.1/", *config)
 

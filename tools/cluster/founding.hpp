@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole init`, `import` and `keygen`, and what they share with invitations. They work on files, and need no daemon.
+// `systole init` and `keygen`, and what they share with invitations. They work on files, and need no daemon.
 #pragma once
 
 #include <sys/types.h>
@@ -49,17 +49,6 @@ struct JoinOptions {
   std::string name;                    // "" is the host name
   std::vector<std::string> addresses;  // if empty, the local address of the connection to the host
 };
-
-/// `systole import` turns Heartbeat's ha.cf and haresources into a cluster. If the cluster exists already, it applies
-/// what has changed in haresources.
-struct ImportOptions {
-  std::string folder = "/etc/ha.d";
-  std::vector<std::string> addresses;  // "NODE=ADDRESS[,ADDRESS…]"
-  unsigned deadtime_ms = 0;            // 0: that of ha.cf
-  bool without_fencing = false, yes = false;
-  FoundingPaths paths;
-};
-int import_heartbeat(ToolContext& here, const ImportOptions& options);
 
 // ---- shared by these commands
 

@@ -103,7 +103,7 @@ std::string findings_json(const std::vector<mysql::Finding>& findings) {
 }
 
 int findings_code(const std::vector<mysql::Finding>& findings) {
-  return has_severity(findings, Severity::unknown) ? 2 : has_severity(findings, Severity::serious) ? 1 : 0;
+  return has_severity(findings, Severity::unknown) ? 3 : has_severity(findings, Severity::serious) ? 1 : 0;
 }
 
 int mysql_check(ToolContext& here, const Result<std::string>& resource, const MysqlOptions& options) {
@@ -113,7 +113,7 @@ int mysql_check(ToolContext& here, const Result<std::string>& resource, const My
       resource ? server_of(*resource) : check_server(SetupNames{SetupOptions{}.resource}.credentials_file());
   if (!server.layout_known) {
     here.err += fmt::format("{}: the server could not be checked: {}\n", tool, join(server.faults, "; "));
-    return 2;
+    return 3;
   }
   const CureCounts cures =
       options.fix ? offer_cures(server, resource ? *resource : "", options.yes ? Consent::all : Consent::ask)

@@ -20,7 +20,7 @@ std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Che
 std::string finding_text(const mysql::Finding& finding);
 std::string findings_text(const std::vector<mysql::Finding>& findings);
 std::string findings_json(const std::vector<mysql::Finding>& findings);
-/// Returns 2 if a check could not be made, else 1 if a finding is serious, else 0.
+/// Returns 3 if a check could not be made, else 1 if a finding is serious, else 0.
 int findings_code(const std::vector<mysql::Finding>& findings);
 
 /// Without a database in the cluster, this checks the server that `create` would take.

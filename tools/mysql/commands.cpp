@@ -370,14 +370,14 @@ int mysql_status_code(const MysqlView& view) {
 }
 
 void describe_mysql(CLI::App& app, MysqlOptions& options) {
-  auto* const verb = app.add_subcommand("mysql", "manage databases that run under ocf:systole:mysql");
+  auto* const verb = app.add_subcommand("mysql", "check, restart, upgrade and repair the database");
   verb->require_subcommand(1);
   auto* const status = verb->add_subcommand("status",
                                             "show which databases have every acknowledged write, and what is safe now "
                                             "(exit 1: one copy, 2: no writes possible)");
   auto* const check = verb->add_subcommand("check",
                                            "name what will slow down a failover or cost data, and print the cure "
-                                           "(exit 1: serious findings, 2: not everything was checked)");
+                                           "(exit 1: serious findings, 3: not everything was checked)");
   check->add_flag("--json", options.json, "print JSON");
   check->add_flag("--fix", options.fix, "say what each cure costs, and offer to apply it")->excludes("--json");
   check->add_flag("--yes", options.yes, "apply the cures without asking")->needs("--fix");
@@ -388,8 +388,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   force->add_flag(
       "--restored", options.restored,
       "confirm that the database on that node was restored from a backup, and that no other node has a better copy");
-  auto* const change =
-      verb->add_subcommand("switch", "planned switchover: the replica that is in sync becomes the primary");
+  auto* const change = verb->add_subcommand("switch", "make the replica the primary, without losing a write");
   change->add_option("--to", options.to,
                      "the node that should become the primary (default: that of the replica in sync)");
   change->add_flag("--yes", options.yes, "skip the checks for long transactions, the replica's delay and versions");

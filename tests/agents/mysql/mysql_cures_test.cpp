@@ -201,7 +201,7 @@ TEST_P(Cures, what_cannot_be_read_is_unknown) {
   ASSERT_TRUE(locker && locker->query("LOCK TABLES d.log WRITE", Deadline::in(1min)));
   const std::vector<Finding> findings = check();
   EXPECT_TRUE(has_facts(tools::findings_text(findings), {"keys of tables could not be checked", "1205", "d.nullable"}));
-  EXPECT_EQ(tools::findings_code(findings), 2);
+  EXPECT_EQ(tools::findings_code(findings), 3);
 }
 
 INSTANTIATE_TEST_SUITE_P(On, Cures, testing::Values(Product::mariadb, Product::mysql),

@@ -18,7 +18,7 @@ BUILD = build_folder()
 PATIENCE = 240  # s
 NODES = ("n1", "n2")
 DIR, OTHER = "/var/lib/backups", "/var/lib/other"
-INVALID, DRY_RUN = 65, 107
+INVALID, DRY_RUN = 64, 107
 PAIR = "a pair with backups"
 
 
@@ -113,7 +113,7 @@ class Setting(Scenarios):
         for setting, why in {"to=b": "absolute", "to=/var/lib/link/b": "datadir", "to=/var/lib/its/b": "to write",
                              "to=/var/lib/shared": "to write", "to=/var/lib/shut/b": "o+x", "to=/etc/passwd": "folder",
                              "at=24:00": "03:00", "keep=0": "days", "keep=7d": "days", "dir=/b": "backup.to"}.items():
-            self.assertIn(why, self.systole("config", "set", "backup." + setting, "--yes", codes=(INVALID, 105)))
+            self.assertIn(why, self.systole("config", "set", "backup." + setting, "--yes", codes=(INVALID, 1)))
         self.systole("config", "set", "db.backup_to=b", "--yes", codes=(INVALID,))
         self.assertIn(f"{DIR} stay", self.systole("config", "set", f"backup.to={OTHER}", codes=(DRY_RUN,)))
         self.assertEqual(self.systole("config", "show"), before)

@@ -40,6 +40,7 @@ BUILD = build_folder()
 
 class FromHeartbeat(MachineTest):
     build, prefix = BUILD, "fh"
+    tools = (*MachineTest.tools, "systole-migrate")
 
     def setUp(self):
         super().setUp()
@@ -101,7 +102,7 @@ class FromHeartbeat(MachineTest):
         groups = "n1 IPaddr::10.77.0.100/24/eth0"
         self.write_files()
         code, said = self.import_files("n2", groups, "--yes")
-        self.assertEqual(code, 78, said)  # it would have another key
+        self.assertEqual(code, 64, said)  # it would have another key
         code, said = self.import_files("n1", groups)
         self.assertEqual(code, 107, said)
         self.assertIn("Mode none", said)

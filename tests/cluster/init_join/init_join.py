@@ -121,11 +121,11 @@ class WithoutRestart(Founding):
         sound = conf.read_text()
         conf.write_text(sound.replace("cluster_name: shop", "cluster_name: other"))
         code, said = self.run_at("n1", "systole", "reload")
-        self.assertEqual(code, 78, said)
+        self.assertEqual(code, 64, said)
         self.assertIn("it changes cluster_name. Restart crmd on one node after the other; nothing was changed", said)
         conf.write_text(sound + "nonsense {\n")
         code, said = self.run_at("n1", "systole", "reload")
-        self.assertEqual(code, 78, said)
+        self.assertEqual(code, 64, said)
         self.assertIn("nothing was changed", said)
         conf.write_text(sound)
         code, said = self.run_at("n1", "systole", "reload")
@@ -147,7 +147,7 @@ class GoesWrong(Founding):
     def test_a_second_init_touches_nothing(self):
         before = self.file("n1", CONF)
         code, said = self.init()
-        self.assertEqual(code, 108, said)
+        self.assertEqual(code, 1, said)
         self.assertIn("this machine belongs to a cluster already. It has /etc/systole/cluster.conf, ", said)
         self.assertEqual(self.file("n1", CONF), before)
 
@@ -158,7 +158,7 @@ class GoesWrong(Founding):
         said = f"/{CONF} is empty"
         self.assertIn(said, self.run_at("n1", "systole", "status")[1])
         self.stop_crmd("n1")
-        for command, code in ((("crmd",), 78), (("systole", "verify"), 78), (("systole", "status"), 102)):
+        for command, code in ((("crmd",), 78), (("systole", "verify"), 64), (("systole", "status"), 102)):
             with self.subTest(command=command):
                 done = self.run_at("n1", *command)
                 self.assertIn(said, done[1])
@@ -166,7 +166,7 @@ class GoesWrong(Founding):
 
     def test_an_address_that_this_machine_does_not_have(self):
         code, said = self.run_at("n2", "systole", "init", "--name", "shop", "--address", "10.77.0.1")
-        self.assertEqual(code, 65, said)
+        self.assertEqual(code, 64, said)
         self.assertIn("available: ", said)
         self.assertIn("10.77.0.2", said)
         self.assert_untouched("n2")
@@ -176,7 +176,7 @@ class GoesWrong(Founding):
         *command, token = invitation.line
         flipped = token[:-1] + ("0" if token[-1] != "0" else "2")
         code, said = self.join("n2", [*command, flipped])
-        self.assertEqual(code, 65, said)
+        self.assertEqual(code, 64, said)
         for _ in range(4):
             code, said = self.join("n2", [*command, "10.77.0.1/0000-0000-0000-0000-0000-0000-0" + CHECK_OF_ZERO])
             self.assertEqual(code, 1, said)
@@ -195,7 +195,7 @@ class GoesWrong(Founding):
     def test_a_port_in_use_is_said(self):
         first = Invitation(self, "n1")
         code, said = Invitation(self, "n1").end()
-        self.assertEqual(code, 69, said)
+        self.assertEqual(code, 1, said)
         self.assertIn("another 'systole invite'", said)
         self.assertEqual(self.join("n2", first.line)[0], 0)
 
@@ -221,12 +221,12 @@ class GoesWrong(Founding):
         for path in (CONF, "var/lib/systole/cib.xml"):
             self.rig.disk("n2", path).write_text("mine")
             code, said = self.join("n2", invitation.line)
-            self.assertEqual(code, 108, said)
+            self.assertEqual(code, 1, said)
             self.assertEqual(self.file("n2", path), "mine")
             self.rig.disk("n2", path).unlink()
         self.rig.disk("n2", KEY).write_text("mine")
         code, said = self.join("n2", invitation.line)
-        self.assertEqual(code, 108, said)
+        self.assertEqual(code, 1, said)
         self.assertEqual(os.listdir(self.rig.disk("n2", "etc/systole")), ["authkey"])
         self.assertNotIn("n2", self.file("n1", CONF), "the inviting node must not add n2")
         self.rig.disk("n2", KEY).unlink()
@@ -239,7 +239,7 @@ class GoesWrong(Founding):
         self.rig.disk("n2", "var/lib/systole/cib-1.xml").touch()  # an earlier configuration, which crmd would take
         invitation = Invitation(self, "n1")
         code, said = self.join("n2", invitation.line)
-        self.assertEqual(code, 108, said)
+        self.assertEqual(code, 1, said)
         for left in (CONF, KEY, FIRST, "var/lib/systole/term", "var/lib/systole/cib*"):
             self.assertIn(f"/{left}", said)
         self.assertIn("a running crmd", said)
@@ -263,7 +263,7 @@ class GoesWrong(Founding):
         for folder in ("etc/systole", "var/lib/systole"):
             self.run_at("n1", "sh", "-c", f"rm -r /{folder}/*")
         code, said = self.init()
-        self.assertEqual(code, 108, said)
+        self.assertEqual(code, 1, said)
         self.assertIn("a running crmd", said)
 
     def test_a_machine_that_lost_its_disk_rejoins_under_its_name(self):
@@ -274,7 +274,7 @@ class GoesWrong(Founding):
         for path in (CONF, KEY, FIRST):
             self.rig.disk("n2", path).unlink()
         code, said = Invitation(self, "n1", "--again", "n3").end()
-        self.assertEqual(code, 105, said)
+        self.assertEqual(code, 1, said)
         again = Invitation(self, "n1", "--again", "n2").line
         code, said = self.join("n2", again, "--name", "other")
         self.assertIn("only for node 'n2'", said)

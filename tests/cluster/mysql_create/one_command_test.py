@@ -126,7 +126,7 @@ class Case(Scenarios):
 class Story(Case):
     @given(NEW, leaves="one node")
     def test_init_adopts_the_server_and_can_be_repeated(self):
-        self.systole("n1", "init", "--database", "nonsense", code=65)
+        self.systole("n1", "init", "--database", "nonsense", code=64)
         self.assertIsNone(self.pair.file("n1", CONF))
         said = self.systole("n1", *INIT)
         self.assertRegex(said, rf"(?s)systole join.*APPLICATIONS.*{VIP}.*accounts:\n  app [^\n]*%\n  checker[^\n]*\n\S")
@@ -134,7 +134,7 @@ class Story(Case):
         type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.record()["e"]
         self.assertEqual(self.tokens("n1", *INIT), (self.node, self.witness))
         self.assertEqual(self.result("n1", *INIT), "unchanged")
-        self.assertIn("another address", self.systole("n1", "init", "--database", "10.77.0.101/24", code=108))
+        self.assertIn("another address", self.systole("n1", "init", "--database", "10.77.0.101/24", code=1))
         self.assertIn("db has no second server", self.systole("n1", "status"))
         self.pair.start_writers(rate=40, writers=2)
 
@@ -142,9 +142,9 @@ class Story(Case):
     def test_wrong_tokens_admit_no_node(self):
         other = "10.77.0.1/" + self.systole("n2", "node", "secret").strip()
         self.assertIn("does not know this token", self.systole("n2", "join", other, code=1))
-        self.assertIn("--witness", self.systole("n2", "join", self.witness, code=65))
+        self.assertIn("--witness", self.systole("n2", "join", self.witness, code=64))
         self.systole("n2", "join", self.witness.replace("witness-", ""), code=1)
-        self.assertIn("has made the token", self.systole("n1", "join", self.node, code=65))
+        self.assertIn("has made the token", self.systole("n1", "join", self.node, code=64))
         self.assertIsNone(self.pair.file("n2", KEY))
 
     @given("one node")
@@ -227,7 +227,7 @@ class Story(Case):
         self.pair.at("n2", "env", "EDITOR=sed -i $adb-vip.meta.priority=3", "systole", "config", "edit", "--yes")
         self.assertEqual(self.systole("n1", "config", "get", "db-vip.meta.priority"), "3\n")
         self.systole("n2", "config", "undo", "--yes")
-        self.systole("n1", "config", "get", "db-vip.meta.priority", code=105)
+        self.systole("n1", "config", "get", "db-vip.meta.priority", code=1)
 
     @given("a pair and a witness")
     def test_parameters_that_the_agent_fails_on_are_refused(self):
@@ -238,7 +238,7 @@ class Story(Case):
                      '<primitive id="moody" class="ocf" provider="heartbeat" type="Moody"><meta_attributes id="m">'
                      '<nvpair id="off" name="target-role" value="Stopped"/></meta_attributes></primitive>')
         for check in ("exit 1", "exit 5", "kill -9 $$"):
-            said = self.systole("n1", "config", "set", f"moody.check={check}", "--yes", code=65)
+            said = self.systole("n1", "config", "set", f"moody.check={check}", "--yes", code=64)
             self.assertIn("does not accept", said)
         self.assertNotIn("Warning", self.systole("n1", "config", "set", "moody.check=exit 0", code=107))
         self.pair.at("n1", "cibadmin", "--modify", "--xml-text", '<primitive id="moody"><instance_attributes id="i">'
@@ -330,7 +330,7 @@ class Modes(Case):
     @given("a pair", leaves="an unreachable ping target")
     def test_what_a_mode_lacks_is_named(self):
         for mode, missing in (("ping", "ping_target"), ("witness", "witness")):
-            self.assertIn(missing, self.systole("n2", "config", "set", f"mode={mode}", "--yes", code=65))
+            self.assertIn(missing, self.systole("n2", "config", "set", f"mode={mode}", "--yes", code=64))
         self.change_mode("ping", "ping_target=10.77.0.99", verdict="cannot reach any ping_target")
         self.change_mode("fencing", verdict="fencing is not enabled")
 
@@ -420,7 +420,7 @@ class Interrupted(Unattended):
         def set_request(text):
             self.pair.at("n1", "attrd_updater", "--private", "--name", "db-request", "--update", text)
         set_request(f"leave leaving root@n2:1 {self.epoch} {int(time.time())} checked n2 - -")
-        self.assertIn("leave by root@n2", self.systole("n1", "keygen", "--rotate", code=108))
+        self.assertIn("leave by root@n2", self.systole("n1", "keygen", "--rotate", code=1))
         self.assertIn("leave by root@n2", self.systole("n1", "mysql", "switch", "--yes", code=1))
         set_request("")
         self.assert_nothing_moved()

@@ -216,7 +216,7 @@ class WhoMayChange(Case):
         for words in (("cibadmin", "--create", "--scope", "resources", "--xml-text", evil), ("systole", "cleanup"),
                       ("systole", "reload"), ("systole", "daemon", "reexec")):
             done = self.ask_as(ANN, HACLIENT, [], *words)
-            self.assertEqual(done.returncode, 4, f"{words}: {done.stdout}{done.stderr}")
+            self.assertEqual(done.returncode, 77 if words[0] == "systole" else 4, f"{words}: {done.stdout}{done.stderr}")
             self.assertIn("Permission denied", done.stderr)
         # crmd must refuse this before the leader evaluates the expensive expression.
         slow = "//*[" * 6 + "1=2" + "]" * 6
@@ -231,7 +231,7 @@ class WhoMayChange(Case):
         for name, *private in (("of-agents",), ("of-agents", "-p"), ("new", "-p"), ("systole-fenced",), ("terminate",)):
             done = self.ask_as(ANN, HACLIENT, [], "attrd_updater", "-n", name, "-U", "2", *private)
             self.assertEqual(done.returncode, 4, (name, private))
-        self.assertEqual(self.ask_as(ANN, HACLIENT, [], "systole", "confirm-lost", "n1").returncode, 4)
+        self.assertEqual(self.ask_as(ANN, HACLIENT, [], "systole", "confirm-lost", "n1").returncode, 77)
         self.hides_a_resource()
         for words in (("cibadmin", "-Q"), ("attrd_updater", "-n", "seen", "-Q")):
             without = self.ask_as(4799, HACLIENT, [], *words)

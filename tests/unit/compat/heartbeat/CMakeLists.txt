@@ -1,2 +1,2 @@
 systole_test(heartbeat_test SOURCES files_test.cpp merge_test.cpp samples_test.cpp
-  USES cluster_commands)
+  USES import_command)

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/migrate/import.hpp"
+
 #include <fmt/format.h>
 #include <unistd.h>
 #include <algorithm>
@@ -14,7 +16,6 @@
 #include "compat/heartbeat/merge.hpp"
 #include "compat/heartbeat/translation.hpp"
 #include "crmd/fencer/devices.hpp"
-#include "tools/cluster/founding.hpp"
 #include "tools/mysql/client.hpp"
 #include "tools/mysql/setup.hpp"
 

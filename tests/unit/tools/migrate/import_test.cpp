@@ -8,7 +8,7 @@
 
 #include "common/os/process.hpp"
 #include "tests/unit/common/client/fake_daemon.hpp"
-#include "tools/cluster/founding.hpp"
+#include "tools/migrate/import.hpp"
 
 namespace systole::tools::test {
 namespace {

@@ -1,0 +1,1 @@
+systole_library(command_line KIND outer SOURCES command_line.cpp USES client)
