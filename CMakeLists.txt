@@ -1,5 +1,5 @@
 # Systole: OCF resource agents and a compact cluster resource manager.
-# This file has the options and adds the folders; each folder is one target and lists what it uses. docs/building.md is the guide.
+# This file has the options and adds the folders; each folder is one target and lists what it uses. docs/guides/building.md is the guide.
 cmake_minimum_required(VERSION 3.25)
 project(systole VERSION 1.0.0 LANGUAGES CXX)
 

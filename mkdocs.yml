@@ -11,60 +11,60 @@ markdown_extensions:
 nav:
   - Overview: index.md
   - Tutorial:
-      - Quick start: quick-start.md
+      - Quick start: tutorials/quick-start.md
   - How-to guides:
-      - Applications: applications.md
-      - Everyday commands: everyday-commands.md
-      - Recovery: recovery.md
-      - Backups: backups.md
-      - Changing a running cluster: changing-a-cluster.md
-      - Unattended setup: unattended.md
-      - Clouds and rented servers: clouds.md
-      - Automatic updates and reboots: automatic-updates.md
-      - Upgrading: upgrading.md
-      - Move an old server in: moving-in.md
-      - Keep a copy at another site: remote-copy.md
-      - Other readers of the binary log: binary-log-readers.md
-      - Fencing: fencing.md
-      - Alerts: alerts.md
-      - The web page and metrics: web.md
-      - Read-only clients: readers.md
-      - Firewalls, SELinux and AppArmor: firewalls-and-selinux.md
-      - Agents without a cluster: standalone.md
-      - From Heartbeat: from-heartbeat.md
-      - From Pacemaker's shell agents: from-shell-agents.md
-      - From MySQL 8.0 under Pacemaker: from-mysql-8.0.md
-      - Growing into Pacemaker: growing-into-pacemaker.md
+      - Applications: guides/applications.md
+      - Everyday commands: guides/everyday-commands.md
+      - Recovery: guides/recovery.md
+      - Backups: guides/backups.md
+      - Changing a running cluster: guides/changing-a-cluster.md
+      - Unattended setup: guides/unattended.md
+      - Clouds and rented servers: guides/clouds.md
+      - Automatic updates and reboots: guides/automatic-updates.md
+      - Upgrading: guides/upgrading.md
+      - Move an old server in: guides/moving-in.md
+      - Keep a copy at another site: guides/remote-copy.md
+      - Other readers of the binary log: guides/binary-log-readers.md
+      - Fencing: guides/fencing.md
+      - Alerts: guides/alerts.md
+      - The web page and metrics: guides/web.md
+      - Read-only clients: guides/readers.md
+      - Firewalls, SELinux and AppArmor: guides/firewalls-and-selinux.md
+      - Agents without a cluster: guides/standalone.md
+      - From Heartbeat: guides/from-heartbeat.md
+      - From Pacemaker's shell agents: guides/from-shell-agents.md
+      - From MySQL 8.0 under Pacemaker: guides/from-mysql-8.0.md
+      - Growing into Pacemaker: guides/growing-into-pacemaker.md
   - Recipes:
-      - Recipes for other services: recipes.md
-      - A web server on a shared disk: recipe-web-server.md
-      - PostgreSQL: recipe-postgresql.md
-      - Redis: recipe-redis.md
-      - HAProxy in front of two backends: recipe-haproxy.md
-      - A virtual machine: recipe-virtual-machine.md
+      - Recipes for other services: tutorials/recipes.md
+      - A web server on a shared disk: tutorials/recipe-web-server.md
+      - PostgreSQL: tutorials/recipe-postgresql.md
+      - Redis: tutorials/recipe-redis.md
+      - HAProxy in front of two backends: tutorials/recipe-haproxy.md
+      - A virtual machine: tutorials/recipe-virtual-machine.md
   - Reference:
-      - Platforms: platforms.md
-      - Resource agents: agents.md
-      - IP addresses: ipaddr.md
-      - Databases: mysql.md
-      - Systole with MySQL: on-mysql.md
-      - Configuring a database: mysql-configuration.md
-      - The servers' settings: server-settings.md
-      - Watching replication: mysql-replication.md
-      - crmsh, pcs and Pacemaker's tools: front-ends.md
-      - Other resources than databases: other-resources.md
-      - Options of the CIB: cib-options.md
-      - Glossary: glossary.md
+      - Platforms: reference/platforms.md
+      - Resource agents: reference/agents.md
+      - IP addresses: reference/ipaddr.md
+      - Databases: reference/mysql.md
+      - Systole with MySQL: reference/on-mysql.md
+      - Configuring a database: reference/mysql-configuration.md
+      - The servers' settings: reference/server-settings.md
+      - Watching replication: reference/mysql-replication.md
+      - crmsh, pcs and Pacemaker's tools: reference/front-ends.md
+      - Other resources than databases: reference/other-resources.md
+      - Options of the CIB: reference/cib-options.md
+      - Glossary: reference/glossary.md
   - Explanation:
-      - What Systole guarantees: safety.md
-      - Security: security.md
-      - Two owners under test: guarantees.md
-      - Lost writes under test: lossless-results.md
-      - Pacemaker's scheduler cases: conformance.md
-      - Benchmarks: benchmarks.md
+      - What Systole guarantees: design/guarantees.md
+      - Security: design/security.md
+      - Two owners under test: design/two-owners-results.md
+      - Lost writes under test: design/lossless-results.md
+      - Pacemaker's scheduler cases: design/conformance.md
+      - Benchmarks: design/benchmarks.md
   - For developers:
       - Architecture: ARCHITECTURE.md
-      - The database controller: database-controller.md
-      - Building and packaging: building.md
-      - Results of all tests: full-tests.md
-      - Releasing: releasing.md
+      - The database controller: design/database-controller.md
+      - Building and packaging: guides/building.md
+      - Results of all tests: design/full-tests.md
+      - Releasing: guides/releasing.md

@@ -313,7 +313,7 @@ fi
 %{units}/systole-ha-log.service
 
 %files doc
-%doc docs/*.md docs/adr
+%doc docs/*.md docs/adr docs/design docs/guides docs/reference docs/tutorials
 %{_docdir}/systole/examples
 
 %changelog

@@ -1,4 +1,4 @@
-# Fails when a library in the released packages has an update. See docs/releasing.md.
+# Fails when a library in the released packages has an update. See docs/guides/releasing.md.
 name: bundled-libraries
 
 on:

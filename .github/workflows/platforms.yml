@@ -1,4 +1,4 @@
-# The cells of docs/platforms.md, in containers. The tests make namespaces, so their containers are privileged.
+# The cells of docs/reference/platforms.md, in containers. The tests make namespaces, so their containers are privileged.
 name: platforms
 
 on:

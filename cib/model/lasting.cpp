@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// docs/fencing.md has the same lists.
+// docs/guides/fencing.md has the same lists.
 #include "cib/model/lasting.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Every option of Pacemaker 2.1's CIB, and whether Systole supports it. `systole verify`, the status, the meta-data for
-// front ends and docs/cib-options.md are made from this one table.
+// front ends and docs/reference/cib-options.md are made from this one table.
 #pragma once
 
 #include <span>

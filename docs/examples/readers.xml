@@ -1,6 +1,6 @@
 <!-- The same as database-and-address.xml, with two more addresses for clients that only read. These addresses run where the node
      attribute `readable`, which the database's agent sets, is 1. They run on different nodes if possible, otherwise both on one.
-     See docs/readers.md. -->
+     See docs/guides/readers.md. -->
 <configuration>
   <crm_config>
     <cluster_property_set id="cib-bootstrap-options">

@@ -1,6 +1,6 @@
 <!-- Two database servers that the cluster neither starts, stops nor promotes: init or systemd starts them, and you make one of them
      writable. One replicates from the other, and both have read_only in their option files. ocf:systole:mysql-replication watches the
-     replication and sets node attributes, which the addresses follow. See docs/readers.md. -->
+     replication and sets node attributes, which the addresses follow. See docs/guides/readers.md. -->
 <configuration>
   <crm_config>
     <cluster_property_set id="cib-bootstrap-options">

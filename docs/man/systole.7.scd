@@ -52,7 +52,7 @@ _/var/lib/systole_.
 	*systole why --not* _NODE_ _RESOURCE_ shows the reason. If the resource was moved earlier, *systole move* _RESOURCE_ *--clear*
 	cancels that move.
 
-The package _systole-doc_ contains a guide with more cases: *zless /usr/share/doc/systole/recovery.md\**
+The package _systole-doc_ contains a guide with more cases: *zless /usr/share/doc/systole/guides/recovery.md\**
 
 # CONCEPTS
 

@@ -245,7 +245,7 @@ Has the cluster reboot the named machines one at a time, each when all is well a
 The command shows the steps, and returns when its own machine's turn has come. The cluster continues without it.
 
 With the setting *maintenance-window*, the cluster does by itself what installed updates call for. See
-_/usr/share/doc/systole/automatic-updates.md_ in the package _systole-doc_.
+_/usr/share/doc/systole/guides/automatic-updates.md_ in the package _systole-doc_.
 
 *--all*
 	Reboot all nodes and the witness, except those that have the file _/etc/systole/no-reboot_.
@@ -626,7 +626,7 @@ For a new release series or a new system, the command also puts its own machine 
 brings it back afterwards.
 
 The command derives its steps from the state of the cluster, so you can interrupt it, repeat it, and run it on any node. The guide
-_/usr/share/doc/systole/upgrading.md_ in the package _systole-doc_ shows all steps.
+_/usr/share/doc/systole/guides/upgrading.md_ in the package _systole-doc_ shows all steps.
 
 *--begin*
 	Take this node out of service, so that you can replace its packages. Only the first node of a major upgrade needs this option.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Decides when a recipient gets the next message, by the rules in docs/alerts.md. What a recipient knows is part of the
+// Decides when a recipient gets the next message, by the rules in alerts.md. What a recipient knows is part of the
 // chronicle, so that another node continues where a lost one stopped. Pure.
 #pragma once
 

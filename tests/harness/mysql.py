@@ -35,7 +35,7 @@ def prefix():
     """Returns the folder with bin/mysqld: the one in SYSTOLE_TEST_MYSQL, or the one that `./run` fetches."""
     folder = pathlib.Path(os.environ.get("SYSTOLE_TEST_MYSQL", FETCHED / "8.4.2"))
     if not (folder / "bin/mysqld").exists():
-        raise Failure("MySQL is not installed: see docs/building.md")
+        raise Failure("MySQL is not installed: see docs/guides/building.md")
     return folder
 
 

@@ -27,7 +27,7 @@ class Watched(WithReaders):
         wait_until(lambda: self.sql(node, "SELECT 1"), 60, f"the server of {node}")
 
     def follow(self, node, primary):
-        """Sets replication up, as docs/readers.md tells the administrator to."""
+        """Sets replication up, as docs/guides/readers.md tells the administrator to."""
         change = (f"CHANGE MASTER TO MASTER_HOST='{self.rig.address(primary)}', MASTER_USER='repl', "
                   "MASTER_PASSWORD='repl', MASTER_USE_GTID=slave_pos, MASTER_DEMOTE_TO_SLAVE=1")
         return self.sql(node, f"{change}; START REPLICA", 60)

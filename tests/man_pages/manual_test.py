@@ -161,7 +161,8 @@ class Pages(unittest.TestCase):
         helps = dict(commands_of(program_named("systole")))
         wrong = "    n1# systole agent test x\n\n`systole status --every`, `systole mysql`, `systole status --json`"
         self.assertEqual(len(list(faults_of_commands(wrong, helps))), 2)
-        for guide in [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").glob("*.md"))]:
+        guides = sorted(page for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "adr")
+        for guide in [ROOT / "README.md", ROOT / "CHANGELOG.md", *guides]:
             with self.subTest(guide.name):
                 self.assertEqual([], list(faults_of_commands(guide.read_text(), helps)))
 

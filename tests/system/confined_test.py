@@ -24,7 +24,7 @@ from harness.waiting import wait_until
 
 FOLDER = build_folder("build/release")
 NODES = ("db1", "db2")
-# For whom each service is opened, as in docs/firewalls-and-selinux.md.
+# For whom each service is opened, as in docs/guides/firewalls-and-selinux.md.
 SERVICES = {"systole": NODES, "systole-mysql-replication": NODES, "systole-mysql": ("web",), "systole-web": ("web",),
             "systole-mysql-endpoint": ("web",)}
 # If UDP had a state, too, each node's heartbeats would open the port for those of the other one.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """crmsh and pcs work with Systole as with Pacemaker: about 300 of their commands succeed or fail alike, change the same
 elements of the configuration, and leave the resources on the same nodes. The differences are those that
-docs/front-ends.md lists with their reasons.
+docs/reference/front-ends.md lists with their reasons.
 
 usage: front_ends_test.py BUILD_FOLDER
        front_ends_test.py --record    carries out the commands with Debian's Pacemaker, and stores the results
@@ -23,7 +23,7 @@ from harness.waiting import wait_until
 
 HERE = SOURCES / "tests/system/front_ends"
 RECORD = HERE / f"{chosen_release()}.jsonl"
-DOCUMENT = SOURCES / "docs/front-ends.md"
+DOCUMENT = SOURCES / "docs/reference/front-ends.md"
 HOURS = 2 * 3600
 COROSYNC = """totem {
     version: 2
@@ -112,7 +112,7 @@ class FrontEnds(unittest.TestCase):
                 different[ours["command"]] = {"Systole": ours, "Pacemaker": theirs}
         print(f"{len(seen) - len(different)} of {len(seen)} commands have the same effect", file=sys.stderr)
         unknown = {command: each for command, each in different.items() if command not in explained()}
-        self.assertFalse(unknown, "not explained in docs/front-ends.md:\n" + json.dumps(unknown, indent=1))
+        self.assertFalse(unknown, "not explained in docs/reference/front-ends.md:\n" + json.dumps(unknown, indent=1))
 
 
 if __name__ == "__main__":

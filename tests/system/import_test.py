@@ -95,7 +95,7 @@ class FromHeartbeat(HeartbeatPair, Scenarios):
 
     @given("a managed database", leaves=SPENT)
     def test_the_way_back(self):
-        """See docs/from-heartbeat.md: the replica leaves first, and Heartbeat starts on the primary first."""
+        """See docs/guides/from-heartbeat.md: the replica leaves first, and Heartbeat starts on the primary first."""
         self.until_well("db1")
         self.at("db2", "systole mysql leave --yes")
         self.at("db1", f"systole mysql leave --yes; ip address add {ADDRESS}/24 dev eth0 label eth0:0")

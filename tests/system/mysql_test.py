@@ -99,6 +99,6 @@ class OnMysql(ShopCase, Scenarios):
 
 if __name__ == "__main__":
     if not all((each / "bin/mysqld").exists() for each in (EARLIER, LATER)):
-        print("MySQL is not installed: see docs/building.md")
+        print("MySQL is not installed: see docs/guides/building.md")
         sys.exit(77)
     unittest.main(verbosity=2, failfast=True)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The commands of docs/recipe-*.md work on bare machines, and have the same outcome with Systole and with Pacemaker.
+"""The commands of recipe-*.md work on bare machines, and have the same outcome with Systole and with Pacemaker.
 
 While a client writes, the service is switched over to n2, n2 loses its power and returns, the service is switched over
 to it again, and n2 is shut down. The test prints the longest time without an acknowledged write in each step.
@@ -31,7 +31,7 @@ WRITES = 20  # so many must be acknowledged after each step
 
 def commands(page, section):
     """Returns (nodes, script) for each block of commands in the section. The text before a block names its nodes."""
-    text = (SOURCES / f"docs/recipe-{page}.md").read_text()
+    text = (SOURCES / f"docs/tutorials/recipe-{page}.md").read_text()
     text = re.sub(r"192\.0\.2\.([12])\b", r"192.0.2.1\1", text).replace("192.0.2.", "10.20.0.")
     found = re.search(rf"^## {section}\n(.*?)(?=^## |\Z)", text, re.M | re.S)
     blocks = []

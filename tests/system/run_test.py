@@ -53,7 +53,7 @@ class Run(unittest.TestCase):
     def test_an_unknown_system_builds_with_what_it_has(self):
         done = self.run_on("arch", None, "build")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("docs/building.md", done.stderr)
+        self.assertIn("docs/guides/building.md", done.stderr)
 
     def test_each_option_runs_its_suite_and_returns_its_code(self):
         for words, call in (("", "short build/quick --sources 5e"), ("--full", "full build/sanitized --sources 5e"),

@@ -91,7 +91,7 @@ class Released(Case):
         for package in (self.release / "dnf").glob("*.rpm"):
             self.assertIn("signatures OK", subprocess.check_output([*rpmkeys, "--checksig", package], text=True))
         subprocess.run(["sha256sum", "--quiet", "--check", "SHA256SUMS"], cwd=self.release, check=True)
-        self.assertTrue((self.release / "docs/quick-start.html").exists())
+        self.assertTrue((self.release / "docs/tutorials/quick-start.html").exists())
 
     def play(self):
         """Returns how many tasks have changed each machine."""
@@ -134,7 +134,7 @@ class Cloud(Case, Scenarios):
         api.stdout.readline()
 
     def type_section(self, heading):
-        for name, line in commands_in("docs/clouds.md", heading):
+        for name, line in commands_in("docs/guides/clouds.md", heading):
             for each in ("db1", "db2") if name == "both" else [name]:
                 self.at(each, line)
 
@@ -155,7 +155,8 @@ class Cloud(Case, Scenarios):
 
     @given("orders", leaves="a command moves the address")
     def test_a_command_moves_the_address(self):
-        unit = re.search(r"^    \[Unit\]\n(    .*\n|\n)+", (SOURCES / "docs/clouds.md").read_text(), flags=re.M)[0]
+        unit = re.search(r"^    \[Unit\]\n(    .*\n|\n)+", (SOURCES / "docs/guides/clouds.md").read_text(),
+                         flags=re.M)[0]
         for name in ("db1", "db2"):
             self.shop.machine(name).write("/etc/systemd/system/take-address.service", unit)
             self.shop.machine(name).write("/usr/local/sbin/take-address", "#!/bin/sh\nexec aws assign-private-ip\n")

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""docs/automatic-updates.md and docs/binary-log-readers.md on booted machines, while PHP stores orders.
+"""docs/guides/automatic-updates.md and docs/guides/binary-log-readers.md on booted machines, while PHP stores orders.
 
 usage: updates_test.py FOLDER [unittest's arguments]
 
@@ -205,7 +205,7 @@ class Updates(ShopCase, Scenarios):
         self.begin()
         self.at("mon", f"{INSTALL} {SERVER}")
         self.assertNotIn("binary-log-readers.md", self.at(self.primary, "systole mysql check"))
-        for name, line in commands_in("docs/binary-log-readers.md", f"Attach a {PRODUCT} replica"):
+        for name, line in commands_in("docs/guides/binary-log-readers.md", f"Attach a {PRODUCT} replica"):
             self.at(self.primary if name == "n1" else "mon", f"set -o pipefail; {line}")
         wait_until(lambda: "reports@" in self.quietly(self.primary, "systole mysql check"), PATIENCE, "the note")
         self.at("db1", "systole mysql password --yes")

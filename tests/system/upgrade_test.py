@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A pair goes from Debian 12 to 13, and so from MariaDB 10.11 to 11.8, by the commands of docs/upgrading.md, while a
+"""A pair goes from Debian 12 to 13, and so from MariaDB 10.11 to 11.8, by the commands of upgrading.md, while a
 customer orders. No acknowledged order is lost, and the customer never waits much longer than in a plain switchover.
 
 The cluster begins with earlier packages of Systole. db1 keeps them until its turn, and the witness until the end.
@@ -74,7 +74,7 @@ def earlier_packages():
 
 def guide(heading):
     """Returns the commands below a heading of the guide: a list of (machine, command) for each numbered step."""
-    text = (SOURCES / "docs/upgrading.md").read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
+    text = (SOURCES / "docs/guides/upgrading.md").read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
     return [[(NODES[node], line) for node, line in re.findall(r"^    (n\d)# (.*)", step, re.M)]
             for step in re.split(r"^\*\*\d\. ", text, flags=re.M)]
 

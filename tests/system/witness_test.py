@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests the witness's own unit, which has very few privileges, and the init script of a node. A node and its witness
-have the packages installed, as in docs/quick-start.md.
+have the packages installed, as in docs/tutorials/quick-start.md.
 
 usage: witness_test.py BUILD_FOLDER; exits with 77 if there is no mirror."""
 import json

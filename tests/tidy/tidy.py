@@ -82,7 +82,7 @@ PHRASES = [
     (r"(?<!there )(?<!there ')(?:is|are) no (?!longer|more|other)\w+", "write is not a"),
     (r"no more(?! than| rights than)", "write no longer"),
     (r"may not (?:use|be used|write|read|send|open|contain|do|run)", "write must not or cannot"),
-    (r"ladder|climb(?:s|ed)?|pet(?:s|ted)?|bites?|giver(?!\.pid)|surroundings", "use the term of docs/glossary.md"),
+    (r"ladder|climb(?:s|ed)?|pet(?:s|ted)?|bites?|giver(?!\.pid)|surroundings", "use the term of glossary.md"),
 ]
 # The same for identifiers.
 DIALECT = [(r"\w*patience\w*", "timeout or deadline"),
@@ -452,11 +452,11 @@ def check_tree(root):
 
 def main():
     root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).resolve().parents[2])
-    claims = check_claims("docs/security.md", text_of(root / "docs/security.md"), test_names(root))
+    claims = check_claims("docs/design/security.md", text_of(root / "docs/design/security.md"), test_names(root))
     # Of this page, only the ways to lose writes need tests. Blank lines keep the numbers of the others.
-    ways = re.sub(r"(?m)^\|(?! \*\*).*", "", text_of(root / "docs/safety.md"))
+    ways = re.sub(r"(?m)^\|(?! \*\*).*", "", text_of(root / "docs/design/guarantees.md"))
     findings = [*check_specification(root), *check_tree(root), *claims,
-                *check_claims("docs/safety.md", ways, test_names(root))]
+                *check_claims("docs/design/guarantees.md", ways, test_names(root))]
     print("\n".join(findings) or "tidy: no findings")
     sys.exit(1 if findings else 0)
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What a node publishes about its database is one private node attribute, which disappears with the node. It is one
-// of the four stores (docs/database-controller.md).
+// of the four stores (docs/design/database-controller.md).
 #pragma once
 
 #include <cstdint>

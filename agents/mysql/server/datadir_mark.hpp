@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The manifest: what is known about a database. It is the file systole_manifest in its datadir, so that it stays with
-// the data, and it is one of the four stores (docs/database-controller.md). Each of its entries is a mark with a text.
+// the data, and it is one of the four stores (database-controller.md). Each of its entries is a mark with a text.
 #pragma once
 
 #include <optional>

@@ -21,7 +21,7 @@ struct Profile {
 /// Needs SELECT on the schema mysql.
 Result<Profile> read_profile(const CheckedServer& server);
 
-/// What a difference in a variable means. docs/server-settings.md has the patterns.
+/// What a difference in a variable means. docs/reference/server-settings.md has the patterns.
 enum class VariableKind {
   local,      // nothing: the variable belongs to a machine, to a role or to the agent
   tuning,     // another speed, or other logs

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// docs/mysql-configuration.md documents this table.
+// docs/reference/mysql-configuration.md documents this table.
 #include "agents/mysql/server/same_data.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The state file: what the processes of one database on this node tell each other, and what must outlast them. It is
-// one of the four stores (docs/database-controller.md). It is on /run, and the loss of any part of it is safe.
+// one of the four stores (docs/design/database-controller.md). It is on /run, and the loss of any part of it is safe.
 #pragma once
 
 #include <functional>

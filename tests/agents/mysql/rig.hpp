@@ -33,7 +33,7 @@ struct Answer {
 /// Returns the folder with MySQL's bin/mysqld: the one in SYSTOLE_TEST_MYSQL, or the one that `./run test` fetches. "":
 /// it is not installed.
 std::string mysql_prefix();
-inline constexpr const char* no_mysql = "MySQL is not installed: see docs/building.md";
+inline constexpr const char* no_mysql = "MySQL is not installed: see docs/guides/building.md";
 
 class Rig {
  public:

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Types the commands of docs/from-mysql-8.0.md while clients write: a pair of MySQL 8.0 under the shell agent gets our
+"""Types the commands of from-mysql-8.0.md while clients write: a pair of MySQL 8.0 under the shell agent gets our
 agents, then 8.4, then 9. The administrator overlooks an account and an option. At the end, the primary loses power.
 
 usage: takeover_mysql_test.py BUILD_FOLDER [--prefix P] [--logs FOLDER]
@@ -130,7 +130,7 @@ class Guide(Takeover):
         cluster = self.cluster
         for release in RELEASES.values():
             self.expect((mysql.FETCHED / release).exists(), f"MySQL is not installed in release {release}")
-        takeover, *later = re.split(r"\n## (?=\d)", (SOURCES / "docs/from-mysql-8.0.md").read_text())[1:]
+        takeover, *later = re.split(r"\n## (?=\d)", (SOURCES / "docs/guides/from-mysql-8.0.md").read_text())[1:]
         cluster.build_up()
         primary = self.wait(cluster.healthy, 240, "a pair under the shell agent")
         server = cluster.server(primary)

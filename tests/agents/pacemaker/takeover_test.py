@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Replaces ocf:heartbeat:mysql and IPaddr2 under Pacemaker as docs/from-shell-agents.md says, while clients write. The
+"""Replaces ocf:heartbeat:mysql and IPaddr2 under Pacemaker as from-shell-agents.md says, while clients write. The
 pair replicates by file and position at first. At the end, its primary loses power, and no acknowledged row is lost.
 
 usage: takeover_test.py BUILD_FOLDER [--prefix P] [--logs FOLDER]

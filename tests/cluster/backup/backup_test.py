@@ -339,7 +339,7 @@ class Jobs(Inspected):
 
     @staticmethod
     def recipe(title):
-        section = (SOURCES / "docs/backups.md").read_text().split(f"## {title}\n")[1].split("\n#")[0]
+        section = (SOURCES / "docs/guides/backups.md").read_text().split(f"## {title}\n")[1].split("\n#")[0]
         return re.findall(r"^    (n\d)# (.*)", section, re.M)
 
     def setUp(self):

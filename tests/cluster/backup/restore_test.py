@@ -24,7 +24,7 @@ PID = "$(cut -d' ' -f1 /run/resource-agents/systole-mysql-db.{}.pid)"
 class RestoreCase(Case):
     def guide(self, title):
         """Returns the node and the words of each command in that section of the guide."""
-        section = (SOURCES / "docs/backups.md").read_text().split(f"## {title}\n")[1].split("\n#")[0]
+        section = (SOURCES / "docs/guides/backups.md").read_text().split(f"## {title}\n")[1].split("\n#")[0]
         return [(node, *shlex.split(line.replace("2027-01-31 14:05:00", self.until)))
                 for node, line in re.findall(r"^ +(n\d)# (.*)", section, re.MULTILINE)]
 

@@ -131,7 +131,7 @@ class Tables(Case):
         wait_until(lambda: time.time() > second, 5, "the moment")
         self.sql("n1", "DELETE FROM shop.orders ORDER BY id LIMIT 10")
         self.await_writes()
-        section = (SOURCES / "docs/backups.md").read_text().split("## Fetch a few rows")[1].split("\n## ")[0]
+        section = (SOURCES / "docs/guides/backups.md").read_text().split("## Fetch a few rows")[1].split("\n## ")[0]
         for node, line in re.findall(r"(?m)^    (n\d)# (.*)", section):
             line = line.replace("2027-01-31 14:05:00", time.strftime("%F %TZ", time.gmtime(second)))
             self.pair.at(node, "sh", "-c", line.replace("mariadb", self.product))

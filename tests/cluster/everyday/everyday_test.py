@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs each command of docs/everyday-commands.md, in its order, on a cluster with a database and an address."""
+"""Runs each command of docs/guides/everyday-commands.md, in its order, on a cluster with a database and an address."""
 import os
 import re
 import unittest
@@ -40,7 +40,7 @@ class Everyday(unittest.TestCase):
         return primary
 
     def test_each_command_of_the_guide_works(self):
-        guide = (SOURCES / "docs/everyday-commands.md").read_text()
+        guide = (SOURCES / "docs/guides/everyday-commands.md").read_text()
         lines = re.findall(r"^(?:\| `| {4})(systole [^`\n]+)", guide, re.M)
         self.assertGreater(len(lines), 15)
         for line in (each for each in lines if not each.startswith(tuple(ELSEWHERE))):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An administrator sets up fencing as docs/fencing.md says, and then things fail while clients write."""
+"""An administrator sets up fencing as docs/guides/fencing.md says, and then things fail while clients write."""
 import os
 import unittest
 

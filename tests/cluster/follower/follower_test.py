@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""docs/moving-in.md and docs/remote-copy.md, while clients write. n1 and n2 are the pair, n3 is its witness, and n4 is
+"""moving-in.md and remote-copy.md, while clients write. n1 and n2 are the pair, n3 is its witness, and n4 is
 the old server or the remote copy.
 
 usage: follower_test.py BUILD_FOLDER [--mysql] [unittest's arguments]"""

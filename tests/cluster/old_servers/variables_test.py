@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A difference between the servers' settings is named, unless docs/server-settings.md excuses it, and no value makes a
+"""A difference between the servers' settings is named, unless server-settings.md excuses it, and no value makes a
 command fail.
 
 usage: variables_test.py BUILD_FOLDER [unittest's arguments]"""
@@ -17,7 +17,7 @@ from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 120  # s
-GUIDE = (SOURCES / "docs/server-settings.md").read_text()
+GUIDE = (SOURCES / "docs/reference/server-settings.md").read_text()
 EXCUSED = " ".join(re.findall(r"`([^`]+)`", GUIDE[GUIDE.index("## What may differ"):])).split()
 # For the variables that are neither switches nor numbers. Each gets the first one that its server accepts.
 TEXTS = ("latin2", "latin2_bin", "de_DE", "+05:45", "SERIALIZABLE", "ANSI", "MyISAM", "mrr=on", "aes-256-cbc")

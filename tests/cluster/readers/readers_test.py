@@ -293,7 +293,7 @@ class Readers(Scenarios):
 
     @given("no endpoints")
     def test_the_endpoint_runs_as_a_clone_and_is_restarted(self):
-        page = (EXAMPLES.parent / "readers.md").read_text()
+        page = (EXAMPLES.parent / "guides/readers.md").read_text()
         clone = page[page.index('<clone id="endpoint-clone">'):]
         clone = clone[:clone.index("</clone>") + len("</clone>")]
         self.cluster.at("n1", "cibadmin", "--create", "--scope", "resources", "--xml-pipe", data=clone)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Sets up a cluster with everything that can run in one, and compares each process's user and capabilities with the
-table in docs/security.md. SYSTOLE_RENEW_GOLDEN=1 writes that table. On the way, strangers try the ports.
+table in docs/design/security.md. SYSTOLE_RENEW_GOLDEN=1 writes that table. On the way, strangers try the ports.
 
 usage: privileges_test.py BUILD_FOLDER [unittest's arguments]"""
 import collections
@@ -25,7 +25,7 @@ from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 180  # s
-PAGE = SOURCES / "docs/security.md"
+PAGE = SOURCES / "docs/design/security.md"
 IPC = "systole-pacemaker-ipc"
 SHOWN = {"ann": "the one who logs in", "nobody": "user nobody"}
 HEAD = "| process | user | capabilities | reads from |\n|---|---|---|---|\n"

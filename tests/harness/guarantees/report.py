@@ -66,14 +66,15 @@ each case, and what a client saw when we made it happen. The *owner* is the node
 
 ## What Systole guarantees
 
-The result depends on the [mode](safety.md) of the cluster. "never two" is a guarantee.
+The result depends on the [mode](guarantees.md) of the cluster. "never two" is a guarantee.
 "possible" means that the address may have two owners for some time. In an empty cell, the case does not exist.
 
 Of the scenarios on this page, the modes `witness` and `majority` leave one open: a whole machine is frozen, such as a
 paused virtual machine, and then continues. A hardware watchdog covers that.
 
 The table also holds for servers, whose processes the guardian kills. A resource that it
-[cannot stop](fencing.md#resources-that-the-guardian-cannot-stop), such as a mounted file system, never has two owners
+[cannot stop](../guides/fencing.md#resources-that-the-guardian-cannot-stop), such as a mounted file system, never
+has two owners
 in the modes `witness`, `majority` and `fencing`, because it waits for fencing, for its node's report or for
 `systole confirm-lost`. In the modes `none` and `ping`, two owners are possible whenever its node is silent but not off.
 

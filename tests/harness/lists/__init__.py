@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Tests what docs/safety.md guarantees for reads: clients append to lists and read them, and a checker judges their
+"""Tests what guarantees.md guarantees for reads: clients append to lists and read them, and a checker judges their
 history."""

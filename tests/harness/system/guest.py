@@ -70,7 +70,7 @@ ifup br0
 
 
 def prepare(pair):
-    """Gives the nodes what docs/recipe-virtual-machine.md requires."""
+    """Gives the nodes what docs/tutorials/recipe-virtual-machine.md requires."""
     web = pair.shop.machine("web")
     web.write("/guest/init", INIT, "755")
     web.write("/guest/www/cgi-bin/numbers", NUMBERS, "755")

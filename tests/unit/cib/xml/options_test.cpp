@@ -148,7 +148,7 @@ TEST(Options, the_manual_is_made_from_the_table) {
     for (const Option& option : all_options())
       if (option.scope == scope) page += row_of(option);
   }
-  tests::expect_golden("docs/cib-options.md", page);
+  tests::expect_golden("docs/reference/cib-options.md", page);
 }
 
 }  // namespace
