@@ -47,7 +47,7 @@ struct TeardownReport {
 };
 
 // ---- events
-struct Tick {};  // the time returned by next_deadline() has come
+struct Tick {};  // time has passed
 /// The lease ends then. An earlier end than the known one is ignored, because renewals may overtake each other.
 struct LeaseUntil {
   Time until;

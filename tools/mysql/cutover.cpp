@@ -335,9 +335,9 @@ int reseed_from_source(const std::string& resource, bool yes) {
     if (state->stage > FollowStage::following) return Error{Errc::refused, "a cutover has begun"};
     // From the stage `copying` on, the old data can no longer take over.
     mysql::SourceAccess access = own.tables.access(own.server.settings.source_secret);
-    if (const auto source = mysql::SourceServer::connect(access, own.server.settings.product, own.session.error);
-        !source)
-      return source.error();
+    auto source = mysql::SourceServer::connect(access, own.server.settings.product, own.session.error);
+    const auto tables = source ? own.session.error.result(list_tables(source->session)) : source.error();
+    if (!tables) return tables.error();
     say("ALL DATA HERE IS DROPPED, and copied from the source again. Until that is complete, it cannot take over.\n");
     if (!yes) return end_dry_run("reseed");
     const auto begun = own.tables.change_stage(*state, FollowStage::copying);

@@ -28,11 +28,13 @@ void RowCopy::add(const std::string& name, const std::string& type) {
 }
 
 void RowCopy::add_to_sum(const std::string& name, const std::string& type) {
-  const std::string value = with_all_digits(name, type);
+  std::string value = with_all_digits(name, type);
   // As a text, a DECIMAL in MySQL's JSON becomes a DOUBLE, which 5.7 prints without ".0".
-  sums_ += type == "json" && tolerates_json
-               ? fmt::format(", IFNULL(CRC32(REPLACE(CAST(CAST({} AS CHAR) AS JSON), '.0', '')), '')", value)
-               : fmt::format(", IFNULL(CRC32({}), '')", value);
+  if (type == "json" && tolerates_json) {
+    value = fmt::format("CONCAT(CAST(CAST(CAST({} AS CHAR) AS JSON) AS CHAR), ',')", value);
+    for (const char end : {',', '}', ']'}) value = fmt::format("REPLACE({0}, '.0{1}', '{1}')", value, end);
+  }
+  sums_ += fmt::format(", IFNULL(CRC32({}), '')", value);
 }
 
 std::string RowCopy::sum_question(const std::string& table) const {

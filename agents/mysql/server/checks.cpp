@@ -24,12 +24,6 @@ constexpr std::string_view of_users =
 constexpr std::uint64_t day_s = 86'400, expiry_min_s = 3 * day_s;
 constexpr std::size_t counted_max = 10'000, counted_at_once = 25;
 
-std::string hex_literal(std::string_view text) {
-  std::string digits;
-  for (const char c : text) digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
-  return fmt::format("_utf8mb4 X'{}'", digits);
-}
-
 std::string quoted_table(std::string_view schema, std::string_view name) {
   return sql_identifier(schema) + "." + sql_identifier(name);
 }
@@ -173,7 +167,7 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
 Result<TableDefinition> read_definition(const CheckedServer& server, const std::string& schema,
                                         const std::string& name) {
   const std::string where =
-      fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", hex_literal(schema), hex_literal(name));
+      fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", name_literal(schema), name_literal(name));
   const auto kind = select_row(server,
                                "SELECT CREATE_OPTIONS LIKE '%partitioned%', TABLE_TYPE = 'SYSTEM VERSIONED' FROM "
                                "information_schema.TABLES WHERE " +
@@ -484,7 +478,7 @@ std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect
 
 std::vector<std::string> safe_to_paste(const std::string& statement) {
   if (without_controls(statement) == statement && statement.find('\\') == std::string::npos) return {statement};
-  return {"SET @cure = " + hex_literal(statement), "PREPARE cure FROM @cure", "EXECUTE cure"};
+  return {"SET @cure = " + name_literal(statement), "PREPARE cure FROM @cure", "EXECUTE cure"};
 }
 
 }  // namespace systole::mysql

@@ -213,7 +213,10 @@ void SourceServer::seek(const std::string& position) {
   if (access_.is_cluster && (from->origin != cluster_.origin || diverged(from->gtids, cluster_.gtids)))
     return error.note({errc::diverged, "the source has another history now, as after a restore or a forced promotion"});
   if (replayer_ && position == delivered_) return;
-  if (has_purged(*from)) error.note({errc::archive_ended, "the source no longer has a part of its log that is needed"});
+  if (has_purged(*from)) {
+    list_tables(session);  // its error comes first, so that the old data stays while no new copy can be made
+    error.note({errc::archive_ended, "the source no longer has a part of its log that is needed"});
+  }
   auto log = another_session();
   if (!log) return;
   if (access_.is_cluster) log->ask("USE systole");  // see Connection::read_log()

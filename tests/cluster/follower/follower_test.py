@@ -262,8 +262,10 @@ class MovingIn(Case):
 
     @given("following")
     def test_a_copy_that_differs_does_not_take_over(self):
-        self.sql(self.primary(), "DELETE FROM `old-shop`.child")
-        self.assertIn("differs from the source in `old-shop`.`child`", self.cut_over("--yes", code=1))
+        self.sql("n4", "CREATE TABLE demo.prices (id SERIAL, j JSON); INSERT demo.prices VALUES (1, '[1.05]')")
+        self.until_current(self.primary())
+        self.sql(self.primary(), "DELETE FROM `old-shop`.child; UPDATE demo.prices SET j = '[15]'")
+        self.assertIn("differs from the source in `demo`.`prices`, `old-shop`.`child`", self.cut_over("--yes", code=1))
         self.assertEqual(self.as_client("n4", "clerk", "INSERT `old-shop`.child VALUES (1)"), "")
         self.systole(self.primary(), "mysql", "reseed", "--source", "--yes")
         self.until_current(self.primary())
@@ -468,7 +470,12 @@ class LostSite(Remote):
             return len(self.sql(primary, f"PURGE BINARY LOGS TO '{last}'; SHOW BINARY LOGS")) == 1
         last = self.sql(primary, "UPDATE `old-shop`.kinds SET d = 7; FLUSH BINARY LOGS; SHOW BINARY LOGS")[-1][0]
         self.until("the logs to be purged", purge)
+        self.sql(primary, "CREATE TABLE demo.merged (id INT) ENGINE = MERGE")
         self.link(True)
+        self.until_said("n4", "cannot be copied")
+        self.assertIn("cannot be copied", self.systole("n4", "mysql", "reseed", "--source", "--yes", code=1))
+        self.assertEqual(self.copy("n4")["stage"], "following")
+        self.sql(primary, "DROP TABLE demo.merged")
         self.until_said("n4", "being filled")
         self.expect_equal()
 
