@@ -25,7 +25,7 @@ set(folders common/base common/log common/multicall common/net common/os common/
 if(SYSTOLE_MANAGER)
   list(APPEND folders
        common/bzip2 common/client common/config common/invite common/pattern common/wire cib/model cib/xml cib/store
-       crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
+       crmd/membership crmd/cib_sync crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
        guardian/core guardian/process crmd/io crmd/main agents/systemd health services compat tools system)
   install(DIRECTORY docs/examples DESTINATION ${CMAKE_INSTALL_DOCDIR})
 endif()

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "health/finding.hpp"
 
 namespace systole::health {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/protocol/following.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
+#include "agents/mysql/protocol/source_report.hpp"
 #include "health/finding.hpp"
 
 namespace systole::health {

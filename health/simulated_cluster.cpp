@@ -9,7 +9,7 @@
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "crmd/scheduler/outcome.hpp"
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 
 namespace systole::health {
 

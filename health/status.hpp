@@ -10,7 +10,7 @@
 #include "common/config/cluster_conf.hpp"
 #include "common/wire/ipc.hpp"
 #include "health/backups.hpp"
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 #include "health/finding.hpp"
 #include "health/following.hpp"
 

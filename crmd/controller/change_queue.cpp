@@ -70,7 +70,7 @@ void ChangeQueue::on(Now now, CheckNext /*next*/) {
   if (queue_.empty() || checking_) return;
   checking_ = state_.known.status;
   Situation present = state_.situation(now, *checking_);
-  present.document = replica_.head().document;
+  present.document = sync_.head().document;
   out_.add(CheckChange{++last_check_, std::move(present), state_.header(), queue_.front().change});
 }
 
@@ -100,11 +100,11 @@ void ChangeQueue::on(Now /*now*/, ChangeChecked answer) {
 }
 
 void ChangeQueue::apply(const Origin& origin, cib::ChangeResult changed) {
-  if (!replica_.ready())
+  if (!sync_.ready())
     return out_.reply(origin, exit_code::no_quorum, "this node lost the lead before the change was stored; try again");
   // Another site may rely on a revoked ticket. A member that has stored the new stamp has got the edit before it.
   const bool needs_commit = !changed.status || changed.status->tickets != checking_->tickets;
-  if (!replica_.may_change() && (changed.configuration || needs_commit))
+  if (!sync_.may_change() && (changed.configuration || needs_commit))
     return out_.reply(
         origin, exit_code::no_quorum,
         "nothing was changed, because the other node has neither joined nor been fenced; try again. If it "
@@ -112,9 +112,9 @@ void ChangeQueue::apply(const Origin& origin, cib::ChangeResult changed) {
   if (changed.status) out_.add(StatusEdited{std::move(*checking_), std::move(*changed.status)});
   if (!changed.configuration) {
     // This reply says that the configuration is as requested, which must be true of the committed one, too.
-    if (origin.node && needs_commit) out_.add_all(replica_.restamp());
-    const std::uint64_t newest = replica_.head().stamp.index;
-    if (!origin.node || replica_.committed() >= newest) return out_.reply(origin, exit_code::ok, changed.output);
+    if (origin.node && needs_commit) out_.add_all(sync_.restamp());
+    const std::uint64_t newest = sync_.head().stamp.index;
+    if (!origin.node || sync_.committed() >= newest) return out_.reply(origin, exit_code::ok, changed.output);
     uncommitted_.emplace(newest, AnswerTo{origin, {exit_code::ok, std::move(changed.output)}});
     return;
   }
@@ -123,19 +123,19 @@ void ChangeQueue::apply(const Origin& origin, cib::ChangeResult changed) {
                       fmt::format("the change is refused: the configuration would have {} bytes, and the limit is {}",
                                   changed.document.size(), limits::document_bytes_max));
   }
-  replica::Replica::Proposed proposed = replica_.propose(std::move(changed.document));
+  cib_sync::CibSync::Proposed proposed = sync_.propose(std::move(changed.document));
   out_.add(Proposed{});
   if (origin.node) uncommitted_.emplace(proposed.index, AnswerTo{origin, {exit_code::ok, std::move(changed.output)}});
   out_.add_all(std::move(proposed.effects));
 }
 
-void ChangeQueue::on(Now /*now*/, const replica::Committed& document) {
+void ChangeQueue::on(Now /*now*/, const cib_sync::Committed& document) {
   for (auto it = uncommitted_.begin(); it != uncommitted_.end() && it->first <= document.index;
        it = uncommitted_.erase(it))
     out_.add(std::move(it->second));
 }
 
-void ChangeQueue::on(Now /*now*/, const replica::Dropped& document) {
+void ChangeQueue::on(Now /*now*/, const cib_sync::Dropped& document) {
   for (auto it = uncommitted_.upper_bound(document.after_index); it != uncommitted_.end();
        it = uncommitted_.erase(it)) {
     probe("change in doubt: leadership lost");

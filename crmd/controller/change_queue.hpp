@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Changes of the CIB on the leader. They are checked one after the other, each against the result of the one before,
-// and then given to the replica. A tool gets its answer when the change is committed.
+// and then given to CibSync. A tool gets its answer when the change is committed.
 //
-//   Submit ─▶ (queue) ─▶ CheckChange … ChangeChecked ─▶ Replica::propose ─▶ Committed ─▶ AnswerTo
+//   Submit ─▶ (queue) ─▶ CheckChange … ChangeChecked ─▶ CibSync::propose ─▶ Committed ─▶ AnswerTo
 #pragma once
 
 #include <deque>
@@ -22,18 +22,18 @@ class ChangeQueue : public StateMachine<ChangeQueue> {
   /// Begins to check the next change, unless a check is running. It must follow each other event, after that event's
   /// effects are carried out, because the check is based on their result.
   struct CheckNext {};
-  using Event = std::variant<Submit, CheckNext, ChangeChecked, replica::Committed, replica::Dropped>;
+  using Event = std::variant<Submit, CheckNext, ChangeChecked, cib_sync::Committed, cib_sync::Dropped>;
 
   /// A change has edited the status section, which is not replicated as a part of the document.
   struct StatusEdited {
     cib::Status before, after;
   };
-  /// The replica has a new document.
+  /// CibSync has a new document.
   struct Proposed {};
-  using Effect = std::variant<AnswerTo, CheckChange, wire::ChronicleEntry, replica::Effect, StatusEdited, Proposed>;
+  using Effect = std::variant<AnswerTo, CheckChange, wire::ChronicleEntry, cib_sync::Effect, StatusEdited, Proposed>;
 
-  ChangeQueue(const LeaderState& state, replica::Replica& replica)
-      : state_(state), replica_(replica), last_check_(state.first_number()) {}
+  ChangeQueue(const LeaderState& state, cib_sync::CibSync& documents)
+      : state_(state), sync_(documents), last_check_(state.first_number()) {}
 
   /// Returns true if a tool waits for a commit.
   bool awaits_commit() const { return !uncommitted_.empty(); }
@@ -44,12 +44,12 @@ class ChangeQueue : public StateMachine<ChangeQueue> {
   void on(Now now, Submit submitted);
   void on(Now now, CheckNext next);
   void on(Now now, ChangeChecked answer);
-  void on(Now now, const replica::Committed& document);
-  void on(Now now, const replica::Dropped& document);
+  void on(Now now, const cib_sync::Committed& document);
+  void on(Now now, const cib_sync::Dropped& document);
   void apply(const Origin& origin, cib::ChangeResult changed);
 
   const LeaderState& state_;
-  replica::Replica& replica_;
+  cib_sync::CibSync& sync_;
   std::deque<Submit> queue_;
   std::uint64_t last_check_;
   std::optional<cib::Status> checking_;                 // the status against which the first change is being checked

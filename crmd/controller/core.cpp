@@ -67,7 +67,7 @@ struct Core::Impl {
   void settle(Now now);
   void lead(Now now, LeaderEvent event);  // does nothing if another node leads
   void take(Now now, std::vector<membership::Effect> effects);
-  void take(Now now, std::vector<replica::Effect> effects);
+  void take(Now now, std::vector<cib_sync::Effect> effects);
   void take(std::vector<executor::Effect> effects);
   void take(Now now, std::vector<LeaderEffect> effects);
   /// Steps the Forwarder, an exchange or the Reexec. Returns false if that had no effects.
@@ -81,8 +81,8 @@ struct Core::Impl {
   bool is_witness(NodeId id) const { return config.is_witness(id); }
   /// Returns the leader that decides and accepts requests. For a node, there is none while a witness leads.
   NodeId decider() const { return witnesses.distrusts(members.leader()) ? NodeId{} : members.leader(); }
-  void send_document(NodeId to, replica::Message message);
-  void take_document(Now now, NodeId from, replica::Message message);
+  void send_document(NodeId to, cib_sync::Message message);
+  void take_document(Now now, NodeId from, cib_sync::Message message);
   void not_stored(Now now, const DocumentStoreFailed& failed);
 
   // ---- tools
@@ -161,7 +161,7 @@ struct Core::Impl {
   DocumentRules rules;
   Dice dice;
   membership::Membership members;
-  replica::Replica documents;
+  cib_sync::CibSync documents;
   executor::Executor runner;
   Decider own_decider;  // not used if Config::has_external_decider is set
   Known known;
@@ -237,7 +237,7 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                    [&](const membership::PeerLost& lost) {
                      run(now, reexec, Reexec::MembersChanged{});
                      if (reexec.is_pending()) members.withdraw_resignation(), flush = true;
-                     // The peer may be up again by the end of this step, but the replica must learn that it was gone.
+                     // The peer may be up again by the end of this step, but CibSync must learn that it was gone.
                      record_lost(now, lost);
                      for (const auto& [client, asked] : std::map(settings_asked))
                        settings_answered(lost.peer, {client, exit_code::not_connected, "the contact was lost"});
@@ -262,21 +262,21 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
   }
 }
 
-void Core::Impl::take(Now now, std::vector<replica::Effect> effects) {
-  for (replica::Effect& effect : effects) {
+void Core::Impl::take(Now now, std::vector<cib_sync::Effect> effects) {
+  for (cib_sync::Effect& effect : effects) {
     std::visit(Overloaded{
-                   [&](replica::Store& store) { out.push_back(StoreDocument{std::move(store.document)}); },
-                   [&](replica::Send& message) { send_document(message.to, std::move(message.message)); },
-                   [&](const replica::Ready& ready) { lead(now, ready); },
-                   [&](const replica::Committed& committed) {
+                   [&](cib_sync::Store& store) { out.push_back(StoreDocument{std::move(store.document)}); },
+                   [&](cib_sync::Send& message) { send_document(message.to, std::move(message.message)); },
+                   [&](const cib_sync::Ready& ready) { lead(now, ready); },
+                   [&](const cib_sync::Committed& committed) {
                      members.set_up_to_date(true);
                      lead(now, committed);
                    },
-                   [&](const replica::Adopted&) { known.num_updates = 0; },
-                   [&](replica::Aside& aside) {
+                   [&](const cib_sync::Adopted&) { known.num_updates = 0; },
+                   [&](cib_sync::Aside& aside) {
                      out.push_back(KeepAside{std::move(aside.document), std::move(aside.reason)});
                    },
-                   [&](const replica::Dropped& dropped) { lead(now, dropped); },
+                   [&](const cib_sync::Dropped& dropped) { lead(now, dropped); },
                },
                effect);
   }
@@ -328,7 +328,7 @@ bool Core::Impl::run(Now now, Machine& machine, typename Machine::Event event) {
 }
 
 void Core::Impl::leader_changed(Now now, const membership::LeaderChanged& changed) {
-  lead(now, replica::Dropped{0});
+  lead(now, cib_sync::Dropped{0});
   leader.reset();
   known.progress = {};
   offer.reset();
@@ -421,7 +421,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                  [&](const Farewell&) { expect(from, false); },
                  [&](const ResetsItself&) { known.reset_themselves.insert(from); },
                  [&](const MayLeave& leave) { may_leave(now, from, leave); },
-                 [&](const replica::Message& inner) { take_document(now, from, inner); },
+                 [&](const cib_sync::Message& inner) { take_document(now, from, inner); },
                  [&](const auto& for_the_leader) {
                    lead(now, FromMember{from, Message{for_the_leader}});
                  },
@@ -455,8 +455,8 @@ void Core::Impl::take(Now now, std::vector<LeaderEffect> effects) {
                      if (answer.origin.node)
                        send(answer.origin.node, ForwardReply{answer.origin.id, std::move(answer.reply)});
                    },
-                   [&](replica::Effect& of_document) {
-                     std::vector<replica::Effect> one;  // an initializer list would copy the document
+                   [&](cib_sync::Effect& of_document) {
+                     std::vector<cib_sync::Effect> one;  // an initializer list would copy the document
                      one.push_back(std::move(of_document));
                      take(now, std::move(one));
                    },
@@ -586,15 +586,15 @@ void Core::Impl::keep_attributes() {
   out.push_back(KeepAttributes{kept_attributes});
 }
 
-/// Sends a replica's message. A document gets a proof on its way from a node to a witness.
-void Core::Impl::send_document(NodeId to, replica::Message message) {
-  if (auto* const keep = std::get_if<replica::Replicate>(&message); keep && witnesses.distrusts(to))
+/// Sends CibSync's message. A document gets a proof on its way from a node to a witness.
+void Core::Impl::send_document(NodeId to, cib_sync::Message message) {
+  if (auto* const keep = std::get_if<cib_sync::Replicate>(&message); keep && witnesses.distrusts(to))
     witnesses.add_proof(keep->document);
   send(to, std::move(message));
 }
 
-void Core::Impl::take_document(Now now, NodeId from, replica::Message message) {
-  auto* const keep = std::get_if<replica::Replicate>(&message);
+void Core::Impl::take_document(Now now, NodeId from, cib_sync::Message message) {
+  auto* const keep = std::get_if<cib_sync::Replicate>(&message);
   if (keep != nullptr && !from_leader(from, keep->term)) return;
   if (keep != nullptr && witnesses.distrusts(from)) {
     const Stamp head = documents.head().stamp;
@@ -1252,7 +1252,7 @@ const chronicle::Chronicle& Core::chronicle() const {
 const attributes::Marks& Core::marks() const {
   return impl_->marks.all();
 }
-const replica::Replica& Core::replica() const {
+const cib_sync::CibSync& Core::sync() const {
   return impl_->documents;
 }
 const executor::Executor& Core::executor() const {

@@ -3,7 +3,7 @@
 // into one pure state machine. The daemon's shell and the simulator feed it events and carry out its effects; neither
 // makes decisions.
 //
-//   packet ─▶ membership ─▶ (ordered message) ─▶ controller ─▶ replica / executor / attributes ─▶ effects
+//   packet ─▶ membership ─▶ (ordered message) ─▶ controller ─▶ CibSync / executor / attributes ─▶ effects
 //
 // The core itself routes events, keeps this node's lease, and leaves the cluster. Leader, Forwarder, ChronicleExchange
 // and Reexec are state machines inside it.
@@ -19,10 +19,10 @@
 #include "common/wire/ipc.hpp"
 #include "crmd/attributes/attributes.hpp"
 #include "crmd/chronicle/chronicle.hpp"
+#include "crmd/cib_sync/cib_sync.hpp"
 #include "crmd/controller/decider.hpp"
 #include "crmd/executor/executor.hpp"
 #include "crmd/membership/membership.hpp"
-#include "crmd/replica/replica.hpp"
 
 namespace systole::controller {
 
@@ -196,7 +196,7 @@ class Core {
 
   // ---- for the simulator's invariants and for tests
   const membership::Membership& membership() const;
-  const replica::Replica& replica() const;
+  const cib_sync::CibSync& sync() const;
   const executor::Executor& executor() const;
   const cib::Status& status() const;
   const chronicle::Chronicle& chronicle() const;

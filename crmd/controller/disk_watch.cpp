@@ -9,11 +9,11 @@
 namespace systole::controller {
 
 void DiskWatch::on(Now now, membership::Tick /*tick*/) {
-  if (!replica_.is_restamped()) return;  // nothing was to be stored in this term
+  if (!sync_.is_restamped()) return;  // nothing was to be stored in this term
   for (const auto& [id, peer] : state_.peers) {
     Disk& disk = disks_[id];
-    if (replica_.kept_by(id) >= disk.behind) disk.behind_since = never;
-    if (replica_.holds_head(id)) {
+    if (sync_.kept_by(id) >= disk.behind) disk.behind_since = never;
+    if (sync_.holds_head(id)) {
       if (std::exchange(disk.timed_out, false)) {
         probe("member stores again");
         out_.note(Level::notice, fmt::format("node {} stores the configuration again", state_.name_of(id).value));
@@ -22,7 +22,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
       continue;
     }
     if (disk.behind_since == never) {
-      disk.behind = replica_.head().stamp.index;
+      disk.behind = sync_.head().stamp.index;
       disk.behind_since = now.at;
     } else if (!disk.timed_out && now.at >= disk.behind_since + store_timeout) {
       disk.timed_out = true;
@@ -52,7 +52,7 @@ void DiskWatch::does_not_store(NodeId id) {
     return;
   } else {
     if (state_.peers.at(id).released == never) out_.add(Expel{id, reason});
-    out_.add_all(replica_.forsake(id));
+    out_.add_all(sync_.forsake(id));
   }
   out_.add(DiskChecked{state_.name_of(id), false});
 }
@@ -60,28 +60,28 @@ void DiskWatch::does_not_store(NodeId id) {
 /// A check sends and reads the whole document, so a large one is checked less often.
 Duration DiskWatch::check_interval() const {
   constexpr std::ptrdiff_t bytes_per_second = 16 << 10;
-  const Duration by_size = 1s * (std::ssize(replica_.head().document) / bytes_per_second);
+  const Duration by_size = 1s * (std::ssize(sync_.head().document) / bytes_per_second);
   return std::max(state_.config.disk_check_interval, std::min<Duration>(by_size, 1min));
 }
 
 void DiskWatch::check_disk(Now now, NodeId id, Disk& disk) {
   if (disk.checked == never) disk.checked = now.at;  // it has just stored something
-  if (replica_.in_doubt(id)) {
+  if (sync_.in_doubt(id)) {
     if (now.at >= disk.checked + store_timeout) out_.add(DiskChecked{state_.name_of(id), false});
     return;
   }
   out_.add(DiskChecked{state_.name_of(id), true});
   if (now.at < disk.checked + check_interval()) return;
   disk.checked = now.at;
-  out_.add_all(replica_.ask_again(id));
+  out_.add_all(sync_.ask_again(id));
 }
 
 Time DiskWatch::next_deadline() const {
   Time soonest = never;
   for (const auto& [id, disk] : disks_) {
     if (disk.behind_since != never && !disk.timed_out) soonest = std::min(soonest, disk.behind_since + store_timeout);
-    if (disk.checked == never || !replica_.holds_head(id)) continue;
-    if (!replica_.in_doubt(id))
+    if (disk.checked == never || !sync_.holds_head(id)) continue;
+    if (!sync_.in_doubt(id))
       soonest = std::min(soonest, disk.checked + check_interval());
     else if (state_.known.attributes.find(state_.name_of(id), disk_attribute) == nullptr)
       soonest = std::min(soonest, disk.checked + store_timeout);

@@ -31,9 +31,9 @@ class DiskWatch : public StateMachine<DiskWatch> {
     NodeName node;
     bool works;
   };
-  using Effect = std::variant<membership::Note, replica::Effect, Resign, Expel, DiskChecked>;
+  using Effect = std::variant<membership::Note, cib_sync::Effect, Resign, Expel, DiskChecked>;
 
-  DiskWatch(const LeaderState& state, replica::Replica& replica) : state_(state), replica_(replica) {}
+  DiskWatch(const LeaderState& state, cib_sync::CibSync& documents) : state_(state), sync_(documents) {}
 
   Time next_deadline() const;
   /// Returns true for a member that did not store within store_timeout, until it has.
@@ -56,7 +56,7 @@ class DiskWatch : public StateMachine<DiskWatch> {
   void check_disk(Now now, NodeId id, Disk& disk);
 
   const LeaderState& state_;
-  replica::Replica& replica_;
+  cib_sync::CibSync& sync_;
   std::map<NodeId, Disk> disks_;
   Outbox<Effect> out_;
 };

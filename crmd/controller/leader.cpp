@@ -51,10 +51,10 @@ bool shutdown_keeps_resources(const cib::Configuration& configuration) {
 
 }  // namespace
 
-Leader::Leader(const Config& config, Term term, Known& known, replica::Replica& replica, const DocumentRules& rules,
+Leader::Leader(const Config& config, Term term, Known& known, cib_sync::CibSync& documents, const DocumentRules& rules,
                Dice& dice)
     : known_(known),
-      replica_(replica),
+      sync_(documents),
       state_{config, rules, known, term},
       transition_(state_, dice),
       fencing_(state_, Dice(dice.next())) {}
@@ -63,7 +63,7 @@ std::vector<LeaderEffect> Leader::step(Now now, LeaderEvent event) {
   std::visit([&](auto& which) { on(now, std::move(which)); }, event);
   for (const auto& [id, peer] : state_.peers)
     if (peer.is_kept_out && peer.released == never) offer(now, id);
-  if (state_.config.membership.fences) out_.add_all(replica_.set_other_down(fencing_.is_other_node_down()));
+  if (state_.config.membership.fences) out_.add_all(sync_.set_other_down(fencing_.is_other_node_down()));
   return out_.take();
 }
 
@@ -205,7 +205,7 @@ void Leader::on(Now now, const TermBegins& term) {
   out_.record({.what = wire::Happened::leads, .node = state_.self_name().value});
 }
 
-void Leader::on(Now now, const replica::Ready& /*document*/) {
+void Leader::on(Now now, const cib_sync::Ready& /*document*/) {
   ready_ = true;
   configuration_committed(now);
   chronicle_.record_takeover(now, std::exchange(before_term_, {}), heard_);
@@ -369,8 +369,8 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
       status_.publish(tickets);
   }
   if (from != state_.self()) {
-    const bool has_led_alone = !replica_.is_restamped();
-    out_.add_all(replica_.restamp());
+    const bool has_led_alone = !sync_.is_restamped();
+    out_.add_all(sync_.restamp());
     out_.send(from,
               Welcome{state_.term, known_.status, known_.attributes.memory(), known_.num_updates, known_.tickets});
     out_.send(from, Updates{state_.term, {known_.progress}});
@@ -494,7 +494,7 @@ void Leader::let_go(NodeId id, bool keeps_resources) {
 void Leader::step_back_as_witness() {
   if (!ready_ || !state_.is_witness(state_.self()) || changes_.awaits_commit()) return;
   const auto successor = std::ranges::find_if(state_.peers, [&](const auto& entry) {
-    return !state_.is_witness(entry.first) && replica_.holds_head(entry.first);
+    return !state_.is_witness(entry.first) && sync_.holds_head(entry.first);
   });
   if (successor == state_.peers.end()) return;
   probe("witness resigns in favour of a node");
@@ -510,10 +510,10 @@ void Leader::on(Now now, ChangeChecked answer) {
   proceed(now);
 }
 
-void Leader::on(Now now, const replica::Committed& document) {
+void Leader::on(Now now, const cib_sync::Committed& document) {
   run(now, changes_, document);
   // Decisions are based only on what can no longer be lost.
-  if (!ready_ || replica_.head().stamp.index > document.index) return;
+  if (!ready_ || sync_.head().stamp.index > document.index) return;
   configuration_committed(now);
   fruitless_ = 0;
   not_before_ = Time::min();
@@ -522,14 +522,14 @@ void Leader::on(Now now, const replica::Committed& document) {
 }
 
 void Leader::configuration_committed(Now now) {
-  Result<cib::Configuration> parsed = state_.rules.parse(replica_.head().document);
+  Result<cib::Configuration> parsed = state_.rules.parse(sync_.head().document);
   if (!parsed) {
     out_.note(Level::warning,
               "the stored configuration cannot be read; keeping the last valid one: " + parsed.error().what);
     return;
   }
   absent_.configure(*parsed);
-  state_.configure(replica_.head().document, std::move(*parsed));
+  state_.configure(sync_.head().document, std::move(*parsed));
   chronicle_.configure(*state_.configuration);
   run(now, fencing_, Fencing::ConfigurationChanged{});
 }
@@ -561,7 +561,7 @@ void Leader::publish_version(Now now) {
 
 void Leader::submit_own(Now now, cib::Change change) {
   // No entry of ours is worth a new stamp, with which an outdated document would replace the other node's.
-  if (!replica_.is_restamped()) return;
+  if (!sync_.is_restamped()) return;
   change.origin = state_.self_name().value;
   change.client = "crmd";
   change.user = "root";

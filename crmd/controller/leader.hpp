@@ -2,11 +2,11 @@
 // The leader's loop (Pacemaker's DC): it collects what every member knows, asks for decisions, and has them carried
 // out. It exists for one term, and is a state machine like the others of the core.
 //
-//   replica ready ─▶ JoinOffer ─▶ all members joined ─▶ Decide … Decided ─▶ transition ─▶ Decide … ─▶ settled
+//   CibSync ready ─▶ JoinOffer ─▶ all members joined ─▶ Decide … Decided ─▶ transition ─▶ Decide … ─▶ settled
 //
 // A decision does not wait for running actions. It leaves out the resources that are busy (ADR 61).
 //
-// "Replica" is this node's copy of the configuration, not a database. A member joins by answering a JoinOffer with what
+// "CibSync" is this node's copy of the configuration, not a database. A member joins by answering a JoinOffer with what
 // runs on it. Work that lasts longer than a step has a state machine of its own: TransitionRunner, Fencing, ChangeQueue
 // and DiskWatch. They read LeaderState and return effects; the leader carries these out or passes them on to Core.
 #pragma once
@@ -27,7 +27,7 @@
 
 namespace systole::controller {
 
-// ---- events, besides those of the replica and of membership, Decided and ChangeChecked
+// ---- events, besides those of CibSync and of membership, Decided and ChangeChecked
 /// The first event.
 struct TermBegins {
   std::set<NodeId> up;
@@ -52,7 +52,7 @@ struct FromTool {
   wire::ipc::Request request;
 };
 using LeaderEvent =
-    std::variant<TermBegins, replica::Ready, replica::Committed, replica::Dropped, NodesChanged, membership::PeerUp,
+    std::variant<TermBegins, cib_sync::Ready, cib_sync::Committed, cib_sync::Dropped, NodesChanged, membership::PeerUp,
                  membership::PeerLost, Confirmed, FromMember, FromTool, Decided, ChangeChecked, membership::Tick>;
 
 /// Core creates a Leader when this node wins a term, and destroys it when the term ends. It steps the leader with
@@ -61,7 +61,7 @@ class Leader {
  public:
   /// known: this node's status and attributes, which only the leader changes. rules: how to parse a document. The
   /// references must remain valid as long as the leader exists.
-  Leader(const Config& config, Term term, Known& known, replica::Replica& replica, const DocumentRules& rules,
+  Leader(const Config& config, Term term, Known& known, cib_sync::CibSync& documents, const DocumentRules& rules,
          Dice& dice);
   Leader(const Leader&) = delete;
 
@@ -77,9 +77,9 @@ class Leader {
  private:
   // ---- one handler for each event
   void on(Now now, const TermBegins& term);
-  void on(Now now, const replica::Ready& document);  // it is committed under this term
-  void on(Now now, const replica::Committed& document);
-  void on(Now now, const replica::Dropped& document) { run(now, changes_, document); }
+  void on(Now now, const cib_sync::Ready& document);  // it is committed under this term
+  void on(Now now, const cib_sync::Committed& document);
+  void on(Now now, const cib_sync::Dropped& document) { run(now, changes_, document); }
   void on(Now now, const NodesChanged& nodes);
   void on(Now now, const membership::PeerUp& up);
   void on(Now now, const membership::PeerLost& lost);
@@ -120,7 +120,7 @@ class Leader {
   void step_back_as_witness();
 
   // ---- the configuration
-  /// Bases all further decisions on the replica's newest document, unless it cannot be parsed.
+  /// Bases all further decisions on CibSync's newest document, unless it cannot be parsed.
   void configuration_committed(Now now);
   /// Adds the nodes of cluster.conf that the CIB lacks.
   void ensure_nodes_are_configured(Now now);
@@ -153,13 +153,13 @@ class Leader {
   void show_progress(Now now);
 
   Known& known_;
-  replica::Replica& replica_;
+  cib_sync::CibSync& sync_;
   LeaderState state_;
   Outbox<LeaderEffect> out_;
   TransitionRunner transition_;
   Fencing fencing_;
-  ChangeQueue changes_{state_, replica_};
-  DiskWatch disks_{state_, replica_};
+  ChangeQueue changes_{state_, sync_};
+  DiskWatch disks_{state_, sync_};
   AbsentNodes absent_{state_, known_.absent};  // what may still run on nodes that have not joined
   ChronicleWriter chronicle_{state_, out_};    // for `systole events`
   StatusWriter status_{state_, known_, out_, [this](std::string why) { reschedule(std::move(why)); }};

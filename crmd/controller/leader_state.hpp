@@ -18,7 +18,7 @@ struct Grant {
   NodeId node;
   bool renewed = false;
 };
-using LeaderEffect = std::variant<SendTo, AnswerTo, replica::Effect, membership::Note, wire::ChronicleEntry,
+using LeaderEffect = std::variant<SendTo, AnswerTo, cib_sync::Effect, membership::Note, wire::ChronicleEntry,
                                   KeepDecision, Grant, Resign, Decide, CheckChange>;
 
 /// A node or witness that is up.

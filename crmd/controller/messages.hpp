@@ -14,9 +14,9 @@
 #include "common/wire/ipc.hpp"
 #include "crmd/attributes/attributes.hpp"
 #include "crmd/chronicle/chronicle.hpp"
+#include "crmd/cib_sync/cib_sync.hpp"
 #include "crmd/executor/executor.hpp"
 #include "crmd/fencer/fencer.hpp"
-#include "crmd/replica/replica.hpp"
 
 namespace systole::controller {
 
@@ -356,7 +356,7 @@ struct KnownMarks {
 
 using Message =
     std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
-                 ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
+                 ForwardReply, Leaving, MayLeave, Expelled, cib_sync::Message, Restarting, RestartAgreed, Forgotten,
                  ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell, ResetsItself,
                  StoppedHere, SettingsWanted, SettingsAnswered, KnownMarks, MachineAsked>;
 

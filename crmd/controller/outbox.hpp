@@ -46,7 +46,7 @@ class Outbox {
   void add(One&& effect) {
     effects_.emplace_back(std::forward<One>(effect));
   }
-  void add_all(std::vector<replica::Effect> effects) { std::ranges::move(effects, std::back_inserter(effects_)); }
+  void add_all(std::vector<cib_sync::Effect> effects) { std::ranges::move(effects, std::back_inserter(effects_)); }
   void send(NodeId to, Message message) { add(SendTo{to, std::move(message)}); }
   void reply(const Origin& origin, int code, std::string text) { add(AnswerTo{origin, {code, std::move(text)}}); }
   void note(Level level, std::string text, std::string_view id = {}) {

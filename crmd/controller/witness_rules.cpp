@@ -45,9 +45,9 @@ std::string_view without_proof(std::string_view document) {
 
 bool WitnessRules::admits(Now now, const membership::Deliver& delivered, NodeId leader) {
   if (!distrusts(delivered.from)) return true;
-  static const std::string kept = wire::encode(Message{replica::Message{replica::Replicated{}}});
+  static const std::string kept = wire::encode(Message{cib_sync::Message{cib_sync::Replicated{}}});
   const std::string& bytes = delivered.message;
-  // The first byte is the type of the message, the second one that of a replica's message.
+  // The first byte is the type of the message, the second one that of CibSync's message.
   if (bytes.size() == kept.size() && bytes.starts_with(kept.substr(0, 2))) return true;
   const bool is_document = delivered.from == leader && bytes.starts_with(kept.front());
   if (bytes.size() > witness_message_bytes_max + (is_document ? limits::document_bytes_max : 0)) return false;
@@ -66,7 +66,7 @@ bool WitnessRules::may_say(NodeId from, const Message& message) const {
                         [](const KnownMarks&) { return true; },  // each needs a node's proof
                         [](const Restarting&) { return true; },  // it gets an answer, but no promise
                         [](const RestartAgreed&) { return true; },
-                        [](const replica::Message&) { return true; },
+                        [](const cib_sync::Message&) { return true; },
                         [](const auto&) { return false; },
                     },
                     message);
@@ -102,8 +102,8 @@ Stamp WitnessRules::made_at(const Stamped& stamped) const {
 bool WitnessRules::is_plausible(const Stamped& of_witness) const {
   const Stamp made = made_at(of_witness), stamp = of_witness.stamp;
   const auto& history = of_witness.history;
-  return stamp.index > made.index && stamp.index - made.index <= replica::history_terms_max &&
-         history.size() <= replica::history_terms_max && std::ranges::is_sorted(history) &&
+  return stamp.index > made.index && stamp.index - made.index <= cib_sync::history_terms_max &&
+         history.size() <= cib_sync::history_terms_max && std::ranges::is_sorted(history) &&
          (history.empty() || history.back() < stamp);
 }
 

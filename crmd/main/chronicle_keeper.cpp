@@ -61,7 +61,7 @@ void ChronicleKeeper::begin() {
   alive_.expires_after(alive_every);
   alive_.async_wait([this](const boost::system::error_code& stopped) {
     if (stopped) return;
-    worker_.run([path = directory_ + "/" + chronicle_file]() -> io::Worker::AtHome {
+    worker_.run([path = directory_ + "/" + chronicle_file]() -> io::WorkerThread::AtHome {
       ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0);
       return [] {};
     });
@@ -88,7 +88,7 @@ void ChronicleKeeper::finish() {
 
 void ChronicleKeeper::save_marks() {
   if (marks_() == saved_marks_) return;
-  worker_.run([this, marks = marks_()]() -> io::Worker::AtHome {
+  worker_.run([this, marks = marks_()]() -> io::WorkerThread::AtHome {
     auto disk = cib::PosixDisk::open(directory_);
     if (!disk || !disk->write_atomically(marks_file, wire::encode(marks))) return [] {};  // the next call retries
     return [this, marks] { saved_marks_ = marks; };
@@ -97,7 +97,7 @@ void ChronicleKeeper::save_marks() {
 
 void ChronicleKeeper::save() {
   save_marks();
-  worker_.run([this, bytes = wire::encode(current_())]() -> io::Worker::AtHome {
+  worker_.run([this, bytes = wire::encode(current_())]() -> io::WorkerThread::AtHome {
     auto disk = cib::PosixDisk::open(directory_);
     const Result<void> written = disk ? disk->write_atomically(chronicle_file, bytes) : Result<void>(disk.error());
     return [this, why = written ? "" : written.error().what] { complain(why); };

@@ -14,7 +14,7 @@
 #include "common/log/log.hpp"
 #include "common/wire/chronicle_entry.hpp"
 #include "crmd/attributes/attributes.hpp"
-#include "crmd/io/worker.hpp"
+#include "crmd/io/worker_thread.hpp"
 
 namespace systole {
 
@@ -52,7 +52,7 @@ class ChronicleKeeper {
   attributes::Marks saved_marks_;
   boost::asio::steady_timer timer_, alive_;
   bool waiting_ = false, complained_ = false;
-  io::Worker worker_;  // last, so that its thread ends before the members that it uses are destroyed
+  io::WorkerThread worker_;  // last, so that its thread ends before the members that it uses are destroyed
 };
 
 }  // namespace systole

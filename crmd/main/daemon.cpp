@@ -242,7 +242,7 @@ void Daemon::check_carrier(Time now) {
   if (setting_.conf.mode == config::QuorumMode::majority || now < check_carrier_at_) return;
   if (!core_->membership().any_peer_late(now)) return;
   check_carrier_at_ = never;
-  answers_.run([this, now, addresses = setting_.conf.nodes[setting_.self].addresses]() -> io::Worker::AtHome {
+  answers_.run([this, now, addresses = setting_.conf.nodes[setting_.self].addresses]() -> io::WorkerThread::AtHome {
     return [this, now, found = io::has_carrier(addresses)] {
       check_carrier_at_ = now + setting_.conf.keepalive / 2;
       if (found) put(controller::CarrierChecked{*found});
@@ -252,7 +252,7 @@ void Daemon::check_carrier(Time now) {
 
 /// A failed check leaves the last result in place.
 void Daemon::watch_addresses(std::string before) {
-  answers_.run([this, before = std::move(before)]() -> io::Worker::AtHome {
+  answers_.run([this, before = std::move(before)]() -> io::WorkerThread::AtHome {
     const auto found = net::interface_addresses();
     return [this, before, text = found ? addresses_text(*found) : before] {
       if (text != before) put(controller::AddressesChanged{text});
@@ -266,14 +266,14 @@ void Daemon::watch_addresses(std::string before) {
 
 void Daemon::learn_addresses(const std::string& document) {
   if (document.empty()) return;
-  worker_.run([this, document]() -> io::Worker::AtHome {
+  worker_.run([this, document]() -> io::WorkerThread::AtHome {
     return [this, addresses = addresses_in(document)] { service_addresses_ = addresses; };
   });
 }
 
 void Daemon::follow_companions(const std::string& document) {
   if (setting_.conf.nodes[setting_.self].witness) return;
-  answers_.run([this, document]() -> io::Worker::AtHome {
+  answers_.run([this, document]() -> io::WorkerThread::AtHome {
     return [this, wanted = companions_in(document)] {
       if (!wanted) return log_.warning("cannot read the settings of alerts and the web page: {}", wanted.error().what);
       alerts_.want(wanted->alerts);
@@ -305,7 +305,7 @@ int Daemon::run() {
   core_ = std::make_unique<controller::Core>(std::move(config), boot, memory_.vote, std::move(memory_.document),
                                              setting_.first_document, rules_with(setting_.keys), Dice(random_number()),
                                              io::present());
-  follow_companions(core_->replica().head().document);
+  follow_companions(core_->sync().head().document);
   if (may_have_request(options_.config)) follow_request(true);
   if (!setting_.conf.nodes[setting_.self].witness) watch_addresses("");
   wait_for_signal();
@@ -400,7 +400,7 @@ void Daemon::perform(const membership::StoreVote& effect) {
 }
 
 void Daemon::store_vote(Vote vote) {
-  worker_.run([this, vote, order = newest_vote_]() -> io::Worker::AtHome {
+  worker_.run([this, vote, order = newest_vote_]() -> io::WorkerThread::AtHome {
     const auto saved = memory_.store->save_vote(vote);
     if (saved) return [this, vote] { put(membership::VoteStored{vote}); };
     return [this, vote, order, what = saved.error().what] {
@@ -434,11 +434,11 @@ void Daemon::perform(const executor::KillAgent& effect) {
 }
 
 void Daemon::perform(const controller::StoreDocument& effect) {
-  if (effect.document.stamp != core_->replica().stored_stamp()) {  // otherwise only the disk is checked
+  if (effect.document.stamp != core_->sync().stored_stamp()) {  // otherwise only the disk is checked
     if (pinger_) learn_addresses(effect.document.document);
     follow_companions(effect.document.document);
   }
-  worker_.run([this, document = effect.document]() -> io::Worker::AtHome {
+  worker_.run([this, document = effect.document]() -> io::WorkerThread::AtHome {
     const auto saved = memory_.store->save(document);
     if (saved) return [this, stamp = document.stamp] { put(controller::DocumentStored{stamp}); };
     return [this, stamp = document.stamp, what = saved.error().what] {
@@ -451,7 +451,7 @@ void Daemon::perform(const controller::KeepAside& effect) {
   // The initial configuration need not be kept: it is still beside cluster.conf, or it is empty.
   if (effect.document.document == setting_.first_document) return;
   worker_.run([this, document = effect.document, reason = effect.reason,
-               winner = core_->replica().head().document]() -> io::Worker::AtHome {
+               winner = core_->sync().head().document]() -> io::WorkerThread::AtHome {
     if (cib::has_same_settings(document.document, winner)) return [] {};
     const auto kept = memory_.store->keep_lost(document, file_stamp());
     if (kept)
@@ -471,7 +471,7 @@ void Daemon::perform(const controller::KeepAside& effect) {
 
 /// Runs in the worker, because the disk may hang. Until then, replies have the previous result.
 void Daemon::check_for_lost_configurations() {
-  worker_.run([this]() -> io::Worker::AtHome {
+  worker_.run([this]() -> io::WorkerThread::AtHome {
     return [this, found = memory_.store->lost()] { lost_configurations_ = found; };
   });
 }
@@ -518,7 +518,7 @@ void Daemon::perform(const controller::ReplyCib& effect) {
     return (restricted ? queries_of_users_ : queries_)
         .ask(query, [this, client = effect.client](const ipc::Reply& reply) { tools_->reply(client, reply); });
   if (const auto known = latest_cib_.answer(query)) return tools_->reply(effect.client, *known);
-  answers_.run([this, client = effect.client, query = std::move(query)]() mutable -> io::Worker::AtHome {
+  answers_.run([this, client = effect.client, query = std::move(query)]() mutable -> io::WorkerThread::AtHome {
     ipc::Reply reply = answer_query(query);
     return [this, client, query = std::move(query), reply = std::move(reply)] {
       latest_cib_.keep(query, reply);
@@ -530,13 +530,13 @@ void Daemon::perform(const controller::ReplyCib& effect) {
 // ---- requests, and the re-exec
 
 void Daemon::asked(std::uint64_t client, ipc::Request request, std::string user) {
-  const std::string& document = core_->replica().head().document;
+  const std::string& document = core_->sync().head().document;
   if (!cib::may_be_restricted(document, user)) return admit(client, std::move(request), std::move(user));
   if (auto* const set = std::get_if<ipc::SetAttribute>(&request)) {
     set->is_private = set->is_private || core_->has_private(set->name);
     if (set->node.empty()) set->node = setting_.conf.nodes[setting_.self].name;
   }
-  answers_.run([this, document, status = core_->status(), client, request, user]() -> io::Worker::AtHome {
+  answers_.run([this, document, status = core_->status(), client, request, user]() -> io::WorkerThread::AtHome {
     const cib::Caller caller = caller_named(user);
     if (const auto refused = refused_by_acl(document, status, caller, request))
       return [this, client, refused] { tools_->reply(client, *refused); };
@@ -556,7 +556,7 @@ void Daemon::admit(std::uint64_t client, ipc::Request request, std::string user)
   controller::ClientRequest asks{client, std::move(request), std::move(user)};
   if (!std::holds_alternative<ipc::Reexec>(asks.request)) return put(std::move(asks));
   // Check first that the new program can start: after a failed start, no process would be left to report the reason.
-  worker_.run([this, asks]() -> io::Worker::AtHome {
+  worker_.run([this, asks]() -> io::WorkerThread::AtHome {
     const auto fit = try_successor(options_.command_line);
     if (fit) return [this, asks] { put(asks); };
     return [this, asks, what = fit.error().what] {
@@ -586,7 +586,7 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     const Error problem = become_successor(options_.command_line, sockets);
     log_.error("re-exec failed, so crmd keeps running as it is: {}", problem.what);
     starting_again_ = false;
-    follow_companions(core_->replica().head().document);
+    follow_companions(core_->sync().head().document);
     if (may_have_request(options_.config)) follow_request(true);
     put(membership::Tick{});
   });

@@ -22,7 +22,7 @@
 #include "crmd/io/ipc_server.hpp"
 #include "crmd/io/links.hpp"
 #include "crmd/io/pinger.hpp"
-#include "crmd/io/worker.hpp"
+#include "crmd/io/worker_thread.hpp"
 #include "crmd/main/chronicle_keeper.hpp"
 #include "crmd/main/companion.hpp"
 #include "crmd/main/deciders.hpp"
@@ -148,7 +148,7 @@ class Daemon {
   MachineTasks machine_;
   // Last, so that their threads end before the members that they use are destroyed. Answers must not delay what is
   // stored.
-  io::Worker answers_, worker_;
+  io::WorkerThread answers_, worker_;
 };
 
 }  // namespace systole

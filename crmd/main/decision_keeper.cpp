@@ -26,7 +26,7 @@ DecisionKeeper::DecisionKeeper(boost::asio::io_context& home, std::string direct
 void DecisionKeeper::keep(controller::KeepDecision decision) {
   if (waiting_ == waiting_max) return failed(fmt::format("{} decisions are already waiting for the disk", waiting_));
   ++waiting_;
-  worker_.run([this, decision = std::move(decision)]() -> io::Worker::AtHome {
+  worker_.run([this, decision = std::move(decision)]() -> io::WorkerThread::AtHome {
     return [this, transition = decision.transition, name = write(decision)] { done(transition, name); };
   });
 }

@@ -11,7 +11,7 @@
 #include "cib/store/posix_disk.hpp"
 #include "common/log/log.hpp"
 #include "crmd/controller/core.hpp"
-#include "crmd/io/worker.hpp"
+#include "crmd/io/worker_thread.hpp"
 
 namespace systole {
 
@@ -34,7 +34,7 @@ class DecisionKeeper {
   // Used only by the thread.
   std::optional<cib::PosixDisk> disk_;
   std::optional<cib::Decisions> decisions_;
-  io::Worker worker_;  // last, so that its thread ends before the members that it uses are destroyed
+  io::WorkerThread worker_;  // last, so that its thread ends before the members that it uses are destroyed
 };
 
 }  // namespace systole

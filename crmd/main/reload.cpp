@@ -19,7 +19,7 @@ namespace systole {
 namespace ipc = wire::ipc;
 
 void Daemon::reload(Answer answer) {
-  worker_.run([this, answer]() -> io::Worker::AtHome {
+  worker_.run([this, answer]() -> io::WorkerThread::AtHome {
     return [this, answer, read = read_again(options_)] {
       if (!read) return refuse_reload(answer, read.error());
       propose(answer, *read);
@@ -82,8 +82,8 @@ void Daemon::perform(const controller::ApplySettings& effect) {
   if (!keys) return answer({exit_code::not_connected, "the keys were not sealed for this process"});
   edit.keys = *keys;
   worker_.run(
-      [this, answer, edit, public_key = key_receiver_.public_key(), running = setting_]() -> io::Worker::AtHome {
-        const auto says = [&](int code, std::string text) -> io::Worker::AtHome {
+      [this, answer, edit, public_key = key_receiver_.public_key(), running = setting_]() -> io::WorkerThread::AtHome {
+        const auto says = [&](int code, std::string text) -> io::WorkerThread::AtHome {
           return [answer, code, text] { answer({code, text, {}, {}}); };
         };
         const auto failed = [&](const Error& error) { return says(exit_code::configuration, error.what); };
@@ -116,7 +116,7 @@ void Daemon::perform(const controller::ApplySettings& effect) {
 }
 
 void Daemon::store_request(const std::string& bytes, const Answer& answer) {
-  worker_.run([this, bytes, answer]() -> io::Worker::AtHome {
+  worker_.run([this, bytes, answer]() -> io::WorkerThread::AtHome {
     // If the command has died meanwhile, another node may have got the turn.
     const auto locked = config::is_locked(config::change_lock_in(options_.run_directory));
     const auto stored = locked && *locked ? write_request(options_.config, bytes)
@@ -152,7 +152,7 @@ void Daemon::put_into_force(const SettingsFiles& before, const Setting& wanted, 
   propose(
       [this, before, answer](const ipc::Reply& reply) {
         if (reply.exit_code == exit_code::ok) return answer(reply);
-        worker_.run([before, answer, reply]() -> io::Worker::AtHome {
+        worker_.run([before, answer, reply]() -> io::WorkerThread::AtHome {
           const auto restored = before.write();
           return [=] { answer(restored ? reply : ipc::Reply{exit_code::io, restored.error().what, {}, {}}); };
         });

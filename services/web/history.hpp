@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 #include "services/web/load.hpp"
 
 namespace systole::web {

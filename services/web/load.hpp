@@ -12,7 +12,7 @@
 #include "agents/mysql/binlog/history.hpp"
 #include "common/base/time.hpp"
 #include "common/client/daemon_link.hpp"
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 
 namespace systole::web {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/wire/chronicle_entry.hpp"
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 
 namespace systole::web {
 

@@ -2,7 +2,7 @@
 # (see SYSTOLE_PRODUCT), and a build with sanitizers runs some of them as well.
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sim_sources EXCLUDE REGEX "/(main|availability|features|settings).cpp$")
-systole_library(sim_world KIND simulator SOURCES ${sim_sources} USES controller cib_xml replica membership guardian wire base)
+systole_library(sim_world KIND simulator SOURCES ${sim_sources} USES controller cib_xml cib_sync membership guardian wire base)
 systole_program(sim simulator SOURCES main.cpp availability.cpp features.cpp settings.cpp
   USES sim_world settings_request Threads::Threads)
 

@@ -118,7 +118,7 @@ class WholeCore final : public Machine {
 
   Time next_deadline() const override { return core_.next_deadline(); }
   const membership::Membership& membership() const override { return core_.membership(); }
-  const replica::Replica& replica() const override { return core_.replica(); }
+  const cib_sync::CibSync& sync() const override { return core_.sync(); }
   bool settled() const override { return core_.settled(); }
 
   std::string at_odds_with(const Machine& leader) const override {
@@ -142,7 +142,7 @@ class WholeCore final : public Machine {
   }
 
   std::string problems(Now now) const override {
-    const auto configuration = cib::parse_configuration(core_.replica().head().document);
+    const auto configuration = cib::parse_configuration(core_.sync().head().document);
     if (!configuration) return configuration.error().what;
     const scheduler::View view{&*configuration, &core_.status(), true, NodeName{name_of(self_)}, now.epoch_s()};
     return fmt::format("{}", fmt::join(scheduler::schedule(view).problems, "\n"));

@@ -208,7 +208,7 @@ std::string World::not_as_configured() const {
   const auto leader =
       std::ranges::find_if(nodes_, [](const Node& each) { return each.machine && each.machine->membership().leads(); });
   if (leader == nodes_.end()) return "there is no leader";
-  const auto configuration = cib::parse_configuration(leader->machine->replica().head().document);
+  const auto configuration = cib::parse_configuration(leader->machine->sync().head().document);
   if (!configuration) return "the configuration cannot be read: " + configuration.error().what;
   const auto wanted = all_wanted(*configuration);
   std::map<std::string, std::size_t> active, promoted;
@@ -253,7 +253,7 @@ void World::finish_edits() {
   editor_->finish();
   const auto leader = [this]() -> Node* {
     for (Node& node : nodes_)
-      if (node.machine && node.machine->membership().leads() && node.machine->replica().ready()) return &node;
+      if (node.machine && node.machine->membership().leads() && node.machine->sync().ready()) return &node;
     return nullptr;
   };
   const Time timeout = now_ + plan_.deadtime * 8 + plan_.extra_time;

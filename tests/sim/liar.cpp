@@ -56,22 +56,22 @@ void Liar::send(NodeId to, const controller::Message& message) {
 
 void Liar::hear(NodeId from, const controller::Message& message) {
   if (const auto* const offer = std::get_if<controller::JoinOffer>(&message)) offer_ = *offer;
-  const auto* const inner = std::get_if<replica::Message>(&message);
-  const auto* const keep = inner == nullptr ? nullptr : std::get_if<replica::Replicate>(inner);
+  const auto* const inner = std::get_if<cib_sync::Message>(&message);
+  const auto* const keep = inner == nullptr ? nullptr : std::get_if<cib_sync::Replicate>(inner);
   if (keep == nullptr) return;
   documents_.push_back(keep->document);
   const Stamp stamp = tells(documents) ? Stamp{keep->term, any_number()} : keep->document.stamp;
-  send(from, replica::Message{replica::Replicated{keep->term, stamp}});
+  send(from, cib_sync::Message{cib_sync::Replicated{keep->term, stamp}});
 }
 
 void Liar::talk(NodeId to) {
   if (tells(leads) && !documents_.empty()) {
     Stamped document = dice_.chance(1, 2) ? documents_.back() : documents_[dice_.below(documents_.size())];
-    if (document.history.size() == replica::history_terms_max) document.history.erase(document.history.begin());
+    if (document.history.size() == cib_sync::history_terms_max) document.history.erase(document.history.begin());
     document.history.push_back(document.stamp);
     document.stamp = {claimed_, tells(documents) ? any_number() : document.stamp.index + 1};
     if (tells(sizes)) document.history.insert(document.history.begin(), 100, Stamp{});
-    send(to, replica::Message{replica::Replicate{claimed_, document}});
+    send(to, cib_sync::Message{cib_sync::Replicate{claimed_, document}});
   }
   if (tells(sizes) && dice_.chance(1, 20)) members_->send(to, std::string(dice_.below(20'000), '\5'));
   if (!tells(messages)) return;
@@ -150,7 +150,7 @@ void World::meet_a_liar() {
   for (const Node& node : nodes_) {
     const Stamped& stored = node.disk.document;
     if (node.disk.vote.number >> 24 != 0 || stored.stamp.index >> 16 != 0 ||
-        stored.history.size() > replica::history_terms_max)
+        stored.history.size() > cib_sync::history_terms_max)
       judge_.broken(fmt::format("node {} has stored a number that the witness chose", node.id.value));
   }
   notify("--- a new witness starts");

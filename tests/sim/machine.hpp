@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The interface between the simulated world and a node's program: a pure machine that turns inputs into outputs. There
-// are two implementations: the small one (membership and replica under a toy controller), which simulates thousands of
+// are two implementations: the small one (membership and CibSync under a toy controller), which simulates thousands of
 // clusters in seconds, and the whole core of crmd.
 #pragma once
 
@@ -14,9 +14,9 @@
 
 #include "common/wire/ipc.hpp"
 #include "crmd/attributes/attributes.hpp"
+#include "crmd/cib_sync/cib_sync.hpp"
 #include "crmd/executor/executor.hpp"
 #include "crmd/membership/membership.hpp"
-#include "crmd/replica/replica.hpp"
 
 namespace systole::sim {
 
@@ -75,7 +75,7 @@ using Input = std::variant<membership::Tick, membership::PacketIn, membership::V
 
 // ---- outputs
 struct StoreDocument {
-  replica::Stamped document;
+  cib_sync::Stamped document;
 };
 struct Acknowledged {  // the client was told that its change is stored
   std::uint64_t write = 0;
@@ -134,7 +134,7 @@ class Machine {
   virtual std::vector<Output> step(Now now, const Input& input) = 0;
   virtual Time next_deadline() const = 0;
   virtual const membership::Membership& membership() const = 0;
-  virtual const replica::Replica& replica() const = 0;
+  virtual const cib_sync::CibSync& sync() const = 0;
   /// Returns the numbers of the client writes in this document.
   virtual std::vector<std::uint64_t> writes(const std::string& document) const = 0;
   /// Returns true if there is nothing left to do, as far as this node knows.
@@ -152,7 +152,7 @@ class Machine {
 
 struct Disk {  // what survives a crash of the daemon
   Vote vote;
-  replica::Stamped document;
+  cib_sync::Stamped document;
   attributes::OfNode attributes = {};  // in memory: lost with the power, and void when the node's lease ends
   /// The keys for the proofs of documents, of which the first one is used. A running daemon sees changes.
   std::shared_ptr<std::vector<std::string>> keys = std::make_shared<std::vector<std::string>>(1);

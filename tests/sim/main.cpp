@@ -28,7 +28,7 @@ constexpr const char* usage =
     "           [--until-failure]\n"
     "       sim [KIND] --seed N [--trace] [--nodes N] [--mode majority|ping|none]\n"
     "KIND is one of these:\n"
-    "--core: nodes run the whole core of crmd with agents; without it membership and replica under a toy controller\n"
+    "--core: nodes run the whole core of crmd with agents; without it membership and CibSync under a toy controller\n"
     "--edits: the same, and resources are edited while they run\n"
     "--fencing: the same as --core, with fencing devices or watchdog_fencing\n"
     "--liar: the same as --core, with a witness that lies\n"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Membership and replica under a toy controller. The document is a list of write numbers. The leader sends orders that
+// Membership and CibSync under a toy controller. The document is a list of write numbers. The leader sends orders that
 // carry its term, and each member obeys only those of its leader. All nodes also exchange numbered messages of very
 // different sizes, which show whether the streams are complete and in order.
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ struct RunOperation {
     a(term);
   }
 };
-using Message = std::variant<replica::Message, Chat, RunOperation>;
+using Message = std::variant<cib_sync::Message, Chat, RunOperation>;
 
 class Small final : public Machine {
  public:
@@ -88,7 +88,7 @@ class Small final : public Machine {
 
   Time next_deadline() const override { return std::min({members_.next_deadline(), chat_at_, retry_at_}); }
   const membership::Membership& membership() const override { return members_; }
-  const replica::Replica& replica() const override { return documents_; }
+  const cib_sync::CibSync& sync() const override { return documents_; }
   bool settled() const override { return documents_.ready() && waiting_.empty(); }
   std::string at_odds_with(const Machine&) const override { return {}; }
   std::string problems(Now) const override { return {}; }
@@ -168,7 +168,7 @@ class Small final : public Machine {
     const auto message = wire::decode<Message>(delivered.message);
     if (!message) return out_.push_back(Broken{"a message came out of the stream torn"});
     std::visit(Overloaded{
-                   [&](const replica::Message& inner) { take(documents_.message(delivered.from, inner)); },
+                   [&](const cib_sync::Message& inner) { take(documents_.message(delivered.from, inner)); },
                    [&](const Chat& chat) {
                      if (chat.number != ++heard_[delivered.from])
                        out_.push_back(Broken{fmt::format("message {} of node {} came where {} was due", chat.number,
@@ -184,21 +184,21 @@ class Small final : public Machine {
                *message);
   }
 
-  void take(std::vector<replica::Effect> effects) {
-    for (replica::Effect& effect : effects) {
+  void take(std::vector<cib_sync::Effect> effects) {
+    for (cib_sync::Effect& effect : effects) {
       std::visit(Overloaded{
-                     [&](replica::Store& store) { out_.push_back(StoreDocument{std::move(store.document)}); },
-                     [&](replica::Send& message) { send(message.to, message.message); },
-                     [&](const replica::Ready&) { out_.push_back(Rare{"leader ready"}); },
-                     [&](const replica::Committed& committed) {
+                     [&](cib_sync::Store& store) { out_.push_back(StoreDocument{std::move(store.document)}); },
+                     [&](cib_sync::Send& message) { send(message.to, message.message); },
+                     [&](const cib_sync::Ready&) { out_.push_back(Rare{"leader ready"}); },
+                     [&](const cib_sync::Committed& committed) {
                        while (!waiting_.empty() && waiting_.begin()->first <= committed.index) {
                          out_.push_back(Acknowledged{waiting_.begin()->second});
                          waiting_.erase(waiting_.begin());
                        }
                      },
-                     [&](const replica::Adopted&) {},
-                     [&](const replica::Aside&) { out_.push_back(Rare{"document kept aside"}); },
-                     [&](const replica::Dropped&) {
+                     [&](const cib_sync::Adopted&) {},
+                     [&](const cib_sync::Aside&) { out_.push_back(Rare{"document kept aside"}); },
+                     [&](const cib_sync::Dropped&) {
                        if (!waiting_.empty()) out_.push_back(Rare{"proposal dropped with the leadership"});
                        waiting_.clear();
                      },
@@ -211,7 +211,7 @@ class Small final : public Machine {
   Duration chat_every_;
   Dice dice_;
   membership::Membership members_;
-  replica::Replica documents_;
+  cib_sync::CibSync documents_;
   Time chat_at_, retry_at_ = never;
   bool flush_ = false;
   std::set<NodeId> present_;

@@ -173,7 +173,7 @@ bool World::at_rest() const {
   };
   // A leader tests each disk by storing again what is already there.
   const auto is_test = [](const Node& node, const Store& store) {
-    const auto* document = std::get_if<replica::Stamped>(&store.what);
+    const auto* document = std::get_if<cib_sync::Stamped>(&store.what);
     return document != nullptr && document->stamp == node.disk.document.stamp;
   };
   const Node* leader = nullptr;
@@ -189,7 +189,7 @@ bool World::at_rest() const {
     std::set<NodeId> up = members.up();
     if (plan_.witness && !nodes_[plan_.witness->value - 1].in_service) up.insert(*plan_.witness);
     return members.term() == leader->machine->membership().term() && up == target_ && members.quorate() &&
-           same(node, node.machine->replica().head(), leader->machine->replica().head()) &&
+           same(node, node.machine->sync().head(), leader->machine->sync().head()) &&
            same(node, node.disk.document, leader->disk.document) &&
            node.machine->at_odds_with(*leader->machine).empty();
   });
@@ -322,10 +322,10 @@ void World::look(Node& node) {
     if (node.lost_document != Stamp{} && node.disk.document.stamp == Stamp{})
       judge_.broken(fmt::format("node {} leads with the empty document of its new disk", node.id.value));
     notify(fmt::format("node {} leads term {}", node.id.value, members.term().number));
-    node.committed = node.machine->replica().committed();  // in its earlier terms, or in those of other leaders
+    node.committed = node.machine->sync().committed();  // in its earlier terms, or in those of other leaders
   }
   check_commits(node);
-  const bool ready = node.machine->replica().ready();
+  const bool ready = node.machine->sync().ready();
   if (ready && !node.was_ready) {
     notify(fmt::format("node {} is ready", node.id.value));
     judge_.ready(node.id, members.term(), writes_of(node));
@@ -340,9 +340,9 @@ void World::look(Node& node) {
 /// Counts by the node's own list of nodes, because the lists of other nodes may differ. A new leader stamps its
 /// document with its term, and nothing of that term is committed yet.
 void World::check_commits(Node& node) {
-  const replica::Replica& replica = node.machine->replica();
-  if (replica.head().stamp.term != node.was_leading || replica.committed() <= node.committed) return;
-  node.committed = replica.committed();
+  const cib_sync::CibSync& documents = node.machine->sync();
+  if (documents.head().stamp.term != node.was_leading || documents.committed() <= node.committed) return;
+  node.committed = documents.committed();
   const Stamp document{node.was_leading, node.committed};
   const auto on_disk = std::ranges::count_if(node.list, [&](NodeId id) {
     const Node& each = nodes_[id.value - 1];
@@ -380,7 +380,7 @@ void World::check_for_ghosts(const Node& node) {
 }
 
 std::set<std::uint64_t> World::writes_of(const Node& node) const {
-  const auto writes = node.machine->writes(node.machine->replica().head().document);
+  const auto writes = node.machine->writes(node.machine->sync().head().document);
   return {writes.begin(), writes.end()};
 }
 
@@ -494,7 +494,7 @@ void World::store(Node& node, Store what) {
     if (node.life != life || node.stores.empty()) return;
     // A write is completed even while the daemon is stopped. The daemon learns of it when it continues.
     Store first = node.stores.front();
-    const auto* document = std::get_if<replica::Stamped>(&first.what);
+    const auto* document = std::get_if<cib_sync::Stamped>(&first.what);
     if (document != nullptr && now_ < node.full_until) {
       count("document could not be stored");
       notify(fmt::format("node {} cannot store its document", node.id.value));
@@ -515,7 +515,7 @@ void World::stored(Node& node) {
                    judge_.vote_written(node.id, node.disk.vote, vote);
                    node.disk.vote = vote;
                  },
-                 [&](replica::Stamped& document) {
+                 [&](cib_sync::Stamped& document) {
                    judge_.document_written(node.id, node.disk.document.stamp, document.stamp,
                                            node.machine->writes(document.document));
                    node.disk.document = std::move(document);

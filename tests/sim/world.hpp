@@ -81,7 +81,7 @@ class World {
 
  protected:
   struct Store {  // requested from the disk, not yet durable
-    std::variant<Vote, replica::Stamped> what;
+    std::variant<Vote, cib_sync::Stamped> what;
   };
   struct Agent {  // a running agent
     std::string action;
@@ -149,7 +149,7 @@ class World {
     int wakes_in_a_row = 0;
     bool was_ready = false;
     Term was_leading;
-    std::uint64_t committed = 0;  // as last reported by its replica
+    std::uint64_t committed = 0;  // as last reported by its CibSync
     Time started{}, check_again{};
     Duration lost_after{};         // of its daemon
     std::map<NodeId, Time> heard;  // when it last processed a packet that came from the peer itself, not a replayed one

@@ -18,7 +18,7 @@ LAYERS = [("cmake", "common", "cib"), ("crmd", "guardian", "agents"), ("health",
 # These folders do no I/O, and include only each other.
 PURE = ("agents/mysql/follower",
         "common/base", "common/bzip2", "common/pattern", "common/wire", "cib/model", "cib/xml", "crmd/attributes",
-        "crmd/chronicle", "crmd/controller", "crmd/executor", "crmd/fencer", "crmd/membership", "crmd/replica",
+        "crmd/chronicle", "crmd/controller", "crmd/executor", "crmd/fencer", "crmd/membership", "crmd/cib_sync",
         "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/protocol",
         "agents/mysql/policy", "health", "compat/pacemaker/protocol")
 # Headers of other folders from which `health` takes only types and formatting.
@@ -286,7 +286,7 @@ def check_database(name, text):
     """One runner starts the database's jobs, and only the holder of the instance's lock changes a server (ADR 67).
     Only agents/mysql/server, and the module that defines the products, ask which one it is."""
     match = re.search(r"\bProduct::(?:mariadb|mysql)\b|\bis_(?:mariadb|mysql)\b", text)
-    defines_products = name.startswith("agents/mysql/protocol/release.")
+    defines_products = name.startswith("agents/mysql/protocol/server_version.")
     if match and not defines_products and not is_below(name, ("agents/mysql/server", "tests")):
         yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: asks for the product: use Traits, Phrase or Flavor"
     if not is_below(name, DATABASE):

@@ -4,4 +4,4 @@ systole_library(mysql_commands KIND shell
           password.cpp request.cpp reseed.cpp restart.cpp setup.cpp setup_cib.cpp steps.cpp switch.cpp upgrade.cpp
           adoption.cpp fix.cpp variable_check.cpp versions.cpp
           backup.cpp cutover.cpp restore.cpp source_setup.cpp
-  USES agent_commands check_options control mysql_source)
+  USES agent_commands check_options control mysql_follower_sql)

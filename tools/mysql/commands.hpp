@@ -12,7 +12,7 @@
 #include <functional>
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/policy/overview.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/client/tool.hpp"
 #include "common/log/log.hpp"

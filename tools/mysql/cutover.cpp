@@ -6,8 +6,8 @@
 #include <list>
 
 #include "agents/mysql/backup/plan.hpp"
+#include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/server/checks.hpp"
-#include "agents/mysql/source/remotes.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"

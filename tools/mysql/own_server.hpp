@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "agents/mysql/protocol/release.hpp"
+#include "agents/mysql/protocol/server_version.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 #include "tools/mysql/client.hpp"

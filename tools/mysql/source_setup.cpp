@@ -7,8 +7,8 @@
 
 #include <iostream>
 
+#include "agents/mysql/follower_sql/accounts.hpp"
 #include "agents/mysql/server/profile.hpp"
-#include "agents/mysql/source/accounts.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"

@@ -2,7 +2,7 @@
 // What the commands of source.hpp share.
 #pragma once
 
-#include "agents/mysql/source/tables.hpp"
+#include "agents/mysql/follower_sql/tables.hpp"
 #include "tools/mysql/own_server.hpp"
 
 namespace systole::tools {

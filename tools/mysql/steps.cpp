@@ -13,7 +13,7 @@
 #include "agents/mysql/jobs/port_filter.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/credentials.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"

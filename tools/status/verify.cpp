@@ -21,7 +21,7 @@
 #include "common/os/process.hpp"
 #include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 #include "tools/status/commands.hpp"
 
 namespace systole::tools {

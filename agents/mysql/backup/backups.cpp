@@ -17,7 +17,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/lock_file.hpp"

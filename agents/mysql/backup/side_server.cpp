@@ -7,7 +7,7 @@
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/definitions.hpp"
-#include "agents/mysql/server/same_data.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/base/text.hpp"
 #include "common/os/interrupt.hpp"
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "agents/mysql/follower/replay.hpp"
-#include "agents/mysql/protocol/following.hpp"
+#include "agents/mysql/protocol/source_report.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::mysql {

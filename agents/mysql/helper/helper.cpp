@@ -24,7 +24,7 @@
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/instance/cluster.hpp"
-#include "agents/mysql/instance/sql_server.hpp"
 #include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/lifecycle/cluster.hpp"
+#include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/protocol/operations.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"

@@ -5,7 +5,7 @@
 
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "common/base/text.hpp"
 

@@ -10,11 +10,11 @@
 #include "agents/mysql/helper/client_watch.hpp"
 #include "agents/mysql/helper/publisher.hpp"
 #include "agents/mysql/helper/watches.hpp"
-#include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/check_watch.hpp"
 #include "agents/mysql/jobs/definition_flush.hpp"
 #include "agents/mysql/jobs/port_filter.hpp"
 #include "agents/mysql/jobs/profile_watch.hpp"
+#include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/unit.hpp"
 

@@ -9,7 +9,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/policy/news.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"

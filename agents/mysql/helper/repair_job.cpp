@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "agents/mysql/instance/upgrade.hpp"
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

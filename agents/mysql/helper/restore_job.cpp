@@ -15,7 +15,7 @@
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/server/account.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"

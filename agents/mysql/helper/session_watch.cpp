@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "agents/mysql/jobs/disk_check.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/events.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "common/base/text.hpp"
 #include "common/net/sockets.hpp"
 

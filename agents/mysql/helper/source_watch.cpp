@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/source_watch.hpp"
 
-#include "agents/mysql/source/follower_port.hpp"
-#include "agents/mysql/source/remotes.hpp"
-#include "agents/mysql/source/tables.hpp"
+#include "agents/mysql/follower_sql/follower_port.hpp"
+#include "agents/mysql/follower_sql/remotes.hpp"
+#include "agents/mysql/follower_sql/tables.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

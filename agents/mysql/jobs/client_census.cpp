@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agents/mysql/protocol/following.hpp"
+#include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "agents/mysql/server/sessions.hpp"

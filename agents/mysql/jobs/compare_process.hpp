@@ -7,7 +7,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/policy/comparison.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/settings.hpp"
 
@@ -15,9 +15,9 @@ namespace systole::mysql {
 
 /// The state of the comparison. It is kept in the datadir, so that a new copy of the database is compared from the
 /// beginning. `systole mysql status` reads it from the state file.
-class ComparedMark : public DatadirMark {
+class ComparedMark : public ManifestEntry {
  public:
-  explicit ComparedMark(const Settings& settings) : DatadirMark(settings, "compared") {}
+  explicit ComparedMark(const Settings& settings) : ManifestEntry(settings, "compared") {}
   /// Returns an empty state if there is none.
   Result<ComparisonState> state() const;
 };

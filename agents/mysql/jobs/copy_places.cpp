@@ -12,7 +12,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -71,7 +71,7 @@ Result<void> move_contents(const std::string& from, const std::string& to) {
 }
 
 /// Marks a database whose errant transactions are all archived.
-DatadirMark mark_of_kept(const Settings& settings, const std::string& datadir) {
+ManifestEntry mark_of_kept(const Settings& settings, const std::string& datadir) {
   return {settings, datadir, "kept"};
 }
 
@@ -282,7 +282,7 @@ Result<void> CopyPlaces::make_ready(const Lock& lock, const std::string& databas
   if (const auto name = free_name(); !name) return name.error();
   if (auto movable = check_movable(database); !movable) return movable;
   // An earlier attempt may have left the mark. A damaged manifest never counts as having it.
-  const DatadirMark kept = mark_of_kept(settings_, datadir_);
+  const ManifestEntry kept = mark_of_kept(settings_, datadir_);
   if (auto marked = archives ? kept.set(*archives) : kept.remove(); !marked && marked.error().code != Errc::corrupt)
     return marked;
   if (auto flushed = flush_file_system(database); !flushed) return flushed;

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 #include "agents/mysql/jobs/worker.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/os/launch.hpp"

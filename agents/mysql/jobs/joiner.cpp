@@ -8,7 +8,7 @@
 #include "agents/mysql/jobs/clone.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/port_filter.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"

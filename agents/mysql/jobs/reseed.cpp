@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
 
 namespace systole::mysql {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/jobs.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
 
 namespace systole::mysql {
 

@@ -7,7 +7,7 @@
 #include <array>
 #include <span>
 
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -6,7 +6,7 @@
 #include <array>
 
 #include "agents/mysql/protocol/dependencies.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/unit_summary.hpp"
 #include "common/base/text.hpp"
 

@@ -16,10 +16,10 @@
 #include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/facts.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/jobs.hpp"
-#include "agents/mysql/protocol/release.hpp"
+#include "agents/mysql/protocol/server_version.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/result.hpp"
 

@@ -12,7 +12,7 @@
 #include "agents/mysql/protocol/findings.hpp"
 #include "agents/mysql/protocol/promotion.hpp"
 #include "agents/mysql/protocol/record.hpp"
-#include "agents/mysql/protocol/release.hpp"
+#include "agents/mysql/protocol/server_version.hpp"
 
 namespace systole::mysql {
 

@@ -11,7 +11,7 @@
 #include <fstream>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/own_copy.hpp"

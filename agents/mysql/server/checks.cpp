@@ -11,6 +11,7 @@
 #include <span>
 #include <utility>
 
+#include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/protocol/report.hpp"
 #include "common/base/text.hpp"
 

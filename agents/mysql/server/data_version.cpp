@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/os/child.hpp"

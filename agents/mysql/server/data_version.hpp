@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "agents/mysql/protocol/release.hpp"
+#include "agents/mysql/protocol/server_version.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/os/clock.hpp"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "agents/mysql/protocol/release.hpp"
+#include "agents/mysql/protocol/server_version.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/os/child.hpp"
 
@@ -37,7 +37,7 @@ class LazyFlushing {
   Result<void> conclude(const std::optional<ProcessId>& flushed) const;
 
   const Settings& settings_;
-  DatadirMark mark_;
+  ManifestEntry mark_;
 };
 
 }  // namespace systole::mysql

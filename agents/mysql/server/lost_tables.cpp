@@ -14,7 +14,7 @@
 
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/server/checks.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/os/clock.hpp"
@@ -16,9 +16,9 @@
 namespace systole::mysql {
 
 /// Contains the names as a list for SQL.
-class LostTables : public DatadirMark {
+class LostTables : public ManifestEntry {
  public:
-  explicit LostTables(const Settings& settings) : DatadirMark(settings, "lost_tables") {}
+  explicit LostTables(const Settings& settings) : ManifestEntry(settings, "lost_tables") {}
 };
 
 /// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "agents/mysql/server/same_data.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

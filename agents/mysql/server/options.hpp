@@ -26,7 +26,7 @@ struct ServerOptions {
   std::vector<std::string> hidden_folders = {};  // folders in datadir that are not databases
   Role role = Role::primary;
   bool log_bin_configured = false;  // in the configuration file or `additional`; or not needed
-  bool replicates = false;          // as a primary or a replica, see same_data.hpp
+  bool replicates = false;          // as a primary or a replica, see unsafe_settings.hpp
   std::string relay_log = {};       // "": the configuration names it
   bool acknowledges = true;         // as a replica, acknowledges what it receives
   unsigned extra_port = 0;          // 0: none

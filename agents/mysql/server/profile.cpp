@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "agents/mysql/server/same_data.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 

@@ -9,8 +9,8 @@
 #include <filesystem>
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"

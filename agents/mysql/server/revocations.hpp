@@ -5,14 +5,14 @@
 
 #include <string>
 
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 
 namespace systole::mysql {
 
-class Revocations : public DatadirMark {
+class Revocations : public ManifestEntry {
  public:
   explicit Revocations(const Settings& settings) : Revocations(settings, settings.datadir) {}
-  Revocations(const Settings& settings, const std::string& folder) : DatadirMark(settings, folder, "revoked") {}
+  Revocations(const Settings& settings, const std::string& folder) : ManifestEntry(settings, folder, "revoked") {}
 
   Result<void> add(const std::string& statement) const;
   /// Returns lines for an init-file. They ignore errors, because an account may have been dropped.

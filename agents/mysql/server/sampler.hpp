@@ -10,12 +10,12 @@
 #include <utility>
 #include "agents/mysql/policy/apply_estimate.hpp"
 #include "agents/mysql/policy/canary.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
-#include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/sessions.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {

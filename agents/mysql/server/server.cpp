@@ -12,7 +12,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/mysql/server/same_data.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/instance/cluster.hpp"
-#include "agents/mysql/instance/sql_server.hpp"
+#include "agents/mysql/lifecycle/cluster.hpp"
+#include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"

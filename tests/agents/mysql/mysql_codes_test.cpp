@@ -13,7 +13,7 @@
 #include <cstdlib>
 #include "agents/mysql/helper/helper.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

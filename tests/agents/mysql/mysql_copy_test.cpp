@@ -22,7 +22,7 @@
 #include "agents/mysql/jobs/donor.hpp"
 #include "agents/mysql/jobs/login_relay.hpp"
 #include "agents/mysql/jobs/reseed.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/os/child.hpp"

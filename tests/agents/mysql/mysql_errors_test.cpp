@@ -14,9 +14,9 @@
 #include <filesystem>
 
 #include <cstdlib>
-#include "agents/mysql/instance/sql_server.hpp"
+#include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/server/connection.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/rejoin.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/base/handles.hpp"

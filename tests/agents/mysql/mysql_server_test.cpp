@@ -16,7 +16,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"

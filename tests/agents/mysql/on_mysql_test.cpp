@@ -9,7 +9,7 @@
 #include <future>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -351,7 +351,7 @@ TEST_F(OnMysql, the_comparison_finds_a_row_that_no_log_shows) {
   const Environment environment = rig().environment("n2", "monitor");
   agents::Call call(about_mysql(), environment, "monitor", boot_time());
   const Settings settings = settings_of(call);
-  ASSERT_TRUE(DatadirMark(settings, "compared").remove());
+  ASSERT_TRUE(ManifestEntry(settings, "compared").remove());
   EXPECT_TRUE(monitored_until("n2", [&] { return rig().log("n2").find("d.notes") != std::string::npos; }));
 }
 

@@ -216,7 +216,8 @@ class WhoMayChange(Case):
         for words in (("cibadmin", "--create", "--scope", "resources", "--xml-text", evil), ("systole", "cleanup"),
                       ("systole", "reload"), ("systole", "daemon", "reexec")):
             done = self.ask_as(ANN, HACLIENT, [], *words)
-            self.assertEqual(done.returncode, 77 if words[0] == "systole" else 4, f"{words}: {done.stdout}{done.stderr}")
+            self.assertEqual(done.returncode, 77 if words[0] == "systole" else 4,
+                             f"{words}: {done.stdout}{done.stderr}")
             self.assertIn("Permission denied", done.stderr)
         # crmd must refuse this before the leader evaluates the expensive expression.
         slow = "//*[" * 6 + "1=2" + "]" * 6

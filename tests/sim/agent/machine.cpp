@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "agents/mysql/server/credentials.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"

@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "agents/mysql/server/same_data.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "tests/sim/agent/session.hpp"
 

@@ -168,7 +168,7 @@ void Cluster::reboot(int n, Duration span) {
 
 mysql::Record Cluster::record(int n) const {
   const Node& here = node(n);
-  return here.machine ? record_in(here.machine->replica().head().document) : stored_record(n);
+  return here.machine ? record_in(here.machine->sync().head().document) : stored_record(n);
 }
 
 mysql::Record Cluster::stored_record(int n) const {
@@ -230,7 +230,7 @@ void Cluster::note_stored(int n, const mysql::Record& record) {
 void Cluster::check_leaders() {
   if (plan_.mode != membership::Mode::majority && !plan_.fencing) return;
   for (const Node& each : nodes_) {
-    if (!each.machine || !each.machine->membership().leads() || !each.machine->replica().ready()) continue;
+    if (!each.machine || !each.machine->membership().leads() || !each.machine->sync().ready()) continue;
     if (each.machine->membership().term() >= stored_in_ && is_newer(stored_, record(index_of(each))))
       judge_.broken(
           fmt::format("node{} leads without the record {}, which was acknowledged", each.id.value, to_string(stored_)));

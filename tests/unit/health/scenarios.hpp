@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "agents/mysql/protocol/exit_reasons.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "tests/unit/health/shop.hpp"
 
 namespace systole::tools::test {

@@ -8,8 +8,8 @@
 
 #include "agents/mysql/protocol/drain.hpp"
 #include "agents/mysql/server/data_version.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "common/base/handles.hpp"

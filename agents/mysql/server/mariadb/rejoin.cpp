@@ -10,10 +10,10 @@
 
 #include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/policy/judge.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
-#include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/server/sessions.hpp"
+#include "agents/mysql/server/unsafe_settings.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

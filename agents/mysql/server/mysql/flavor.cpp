@@ -10,8 +10,8 @@
 
 #include "agents/mysql/binlog/mysql_log.hpp"
 #include "agents/mysql/server/data_version.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "common/base/handles.hpp"

@@ -7,7 +7,7 @@
 #include <future>
 #include <thread>
 
-#include "agents/mysql/instance/sql_server.hpp"
+#include "agents/mysql/lifecycle/sql_server.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/sim/database/contract/servers.hpp"

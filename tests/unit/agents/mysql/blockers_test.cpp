@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agents/mysql/binlog/errant.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -6,7 +6,7 @@
 #include <pwd.h>
 
 #include "agents/mysql/protocol/records.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
@@ -126,10 +126,10 @@ TEST_F(InTheCluster, removing_a_database_removes_its_marks_but_no_schema) {
   settings.datadir = folder_;
   settings.user = ::getpwuid(::geteuid())->pw_name;
   std::filesystem::create_directory(folder_ + "/systole_shop");  // a user's database
-  for (const char* const name : {"identity", "compared"}) ASSERT_TRUE(DatadirMark(settings, name).set("x\n"));
+  for (const char* const name : {"identity", "compared"}) ASSERT_TRUE(ManifestEntry(settings, name).set("x\n"));
   EXPECT_TRUE(remove_marks(settings));
-  EXPECT_FALSE(DatadirMark(settings, "identity").is_set());
-  EXPECT_FALSE(DatadirMark(settings, "compared").is_set());
+  EXPECT_FALSE(ManifestEntry(settings, "identity").is_set());
+  EXPECT_FALSE(ManifestEntry(settings, "compared").is_set());
   EXPECT_TRUE(std::filesystem::exists(folder_ + "/systole_shop"));
 }
 

@@ -17,7 +17,7 @@
 #include <functional>
 
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "common/os/files.hpp"
 

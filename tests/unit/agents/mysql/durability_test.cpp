@@ -8,7 +8,7 @@
 
 #include "agents/mysql/helper/instance.hpp"
 #include "agents/mysql/protocol/records.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 
 namespace systole::mysql {
 namespace {

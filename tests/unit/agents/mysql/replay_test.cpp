@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "agents/mysql/follower_sql/accounts.hpp"
 #include "agents/mysql/protocol/errors.hpp"
-#include "agents/mysql/source/accounts.hpp"
 #include "tests/unit/agents/mysql/log_maker.hpp"
 
 namespace systole::mysql {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/instance/cluster.hpp"
+#include "agents/mysql/lifecycle/cluster.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::mysql {

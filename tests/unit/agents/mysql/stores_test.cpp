@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests that everything which "in sync" relies on is checked at each sample, and what happens if a check fails.
 #include "agents/mysql/protocol/facts.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/agents/mysql/sync_story.hpp"
 

@@ -13,8 +13,8 @@
 
 #include <filesystem>
 
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/protocol/report.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agents/mysql/policy/comparison.hpp"
-#include "agents/mysql/protocol/takeover.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/definitions.hpp"
 
 namespace systole::mysql {

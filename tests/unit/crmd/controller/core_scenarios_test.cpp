@@ -61,7 +61,7 @@ TEST(Core, changes_by_root_overtake_those_of_other_users) {
   cluster.change(1, 4, "[hacluster's]", "hacluster");
   cluster.run(1s);
   for (const std::uint64_t client : {1, 2, 3, 4}) EXPECT_EQ(cluster.replies.at(client).exit_code, 0) << client;
-  EXPECT_EQ(cluster.core(1).replica().head().document, "[root's][hacluster's][ann's][ben's]");
+  EXPECT_EQ(cluster.core(1).sync().head().document, "[root's][hacluster's][ann's][ben's]");
 }
 
 /// The leader was stopped for longer than deadtime. The first event after that may be old, or have nothing to do with
@@ -157,7 +157,7 @@ TEST(Core, an_idle_leader_with_a_full_disk_keeps_leading) {
   ASSERT_NE(leader, 0U);
   cluster.hold_disk(leader);
   cluster.run(61s);
-  cluster.step(leader, DocumentStoreFailed{cluster.core(leader).replica().head().stamp, "the disk is full"});
+  cluster.step(leader, DocumentStoreFailed{cluster.core(leader).sync().head().stamp, "the disk is full"});
   cluster.run(10s);
   EXPECT_EQ(cluster.leader(), leader);
   EXPECT_FALSE(cluster.seen_by(leader, leader).stores);
@@ -195,7 +195,7 @@ TEST(Core, a_witness_that_stores_late_still_receives_the_status) {
   ASSERT_NE(cluster.reported[leader].find("witness n3 has not stored the configuration for 5"), std::string::npos);
   cluster.release_disk(witness);
   cluster.run(1s);
-  EXPECT_TRUE(cluster.core(leader).replica().ready());
+  EXPECT_TRUE(cluster.core(leader).sync().ready());
   EXPECT_NE(cluster.reported[leader].find("witness n3 joined"), std::string::npos);
   EXPECT_EQ(cluster.core(witness).status(), cluster.core(leader).status());
 }
@@ -257,7 +257,7 @@ TEST(Core, does_not_obey_a_compromised_witness) {
   cluster.run(5s);
   EXPECT_NE(cluster.reported[2].find("ignoring the configuration that witness node"), std::string::npos)
       << cluster.reported[2];
-  EXPECT_EQ(cluster.core(2).replica().head().document.find("evil"), std::string::npos);
+  EXPECT_EQ(cluster.core(2).sync().head().document.find("evil"), std::string::npos);
   EXPECT_FALSE(cluster.core(2).status().nodes.at(NodeName{"n1"}).transient.contains("evil"));
   EXPECT_FALSE(ran.contains(2)) << "it ordered something";
 }
@@ -305,7 +305,7 @@ TEST(Core, a_witness_hands_over_a_configuration_that_only_it_has) {
   cluster.start(absent);
   cluster.run(10s);
   EXPECT_EQ(cluster.leader(), absent);
-  EXPECT_TRUE(cluster.core(absent).replica().head().document.ends_with("newest"));
+  EXPECT_TRUE(cluster.core(absent).sync().head().document.ends_with("newest"));
 }
 
 TEST(Core, omits_witnesses_when_explaining_a_resource) {
@@ -512,7 +512,7 @@ TEST(Core, an_expelled_member_gets_a_lease_from_the_reelected_leader) {
     const std::uint32_t now = cluster.leader();
     cluster.hold_disk(now);
     cluster.change(now, 2, "b");
-    cluster.step(now, DocumentStoreFailed{cluster.core(now).replica().head().stamp, "the disk is full"});
+    cluster.step(now, DocumentStoreFailed{cluster.core(now).sync().head().stamp, "the disk is full"});
     cluster.release_disk(now);
     cluster.run(3s);
   };

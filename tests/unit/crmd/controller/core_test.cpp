@@ -64,7 +64,7 @@ TEST_F(OneNode, saves_decisions_but_not_rechecks_that_find_nothing) {
   pass(15s);
   ASSERT_FALSE(decisions_.empty());
   const KeepDecision& last = decisions_.back();
-  EXPECT_EQ(last.document, core_.replica().head().document);
+  EXPECT_EQ(last.document, core_.sync().head().document);
   EXPECT_EQ(last.status, core_.status());
   EXPECT_TRUE(last.header.have_quorum);
   EXPECT_EQ(last.header.dc_uuid, "1");
@@ -93,7 +93,7 @@ TEST_F(OneNode, requests_of_excessive_length_are_refused) {
 
 TEST_F(OneNode, what_the_leader_refuses_has_the_exit_code_of_cibadmin) {
   pass(15s);
-  ASSERT_TRUE(core_.replica().ready());
+  ASSERT_TRUE(core_.sync().ready());
   const std::pair<Errc, int> cases[] = {{Errc::refused, 1},  // a patch that cannot be applied
                                         {Errc::invalid, 65},    {Errc::too_big, 65},      {Errc::schema, 78},
                                         {Errc::not_found, 105}, {Errc::old_version, 103}, {Errc::exists, 108}};

@@ -122,8 +122,8 @@ TEST_F(Decisions, that_cannot_be_made_on_a_change_refuse_it) {
   EXPECT_EQ(cluster.replies[1].text, "it crashed");
   EXPECT_NE(cluster.replies[1].exit_code, 0);
   EXPECT_EQ(cluster.replies[3].exit_code, 0);
-  EXPECT_TRUE(cluster.core(1).replica().head().document.ends_with("good and better"));
-  EXPECT_EQ(cluster.core(1).replica().head().document.find("bad"), std::string::npos);
+  EXPECT_TRUE(cluster.core(1).sync().head().document.ends_with("good and better"));
+  EXPECT_EQ(cluster.core(1).sync().head().document.find("bad"), std::string::npos);
 }
 
 }  // namespace

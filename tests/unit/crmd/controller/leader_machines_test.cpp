@@ -26,9 +26,9 @@ struct LeaderMachine : testing::Test {
     documents.lead(state.term, {n1, n2});
     store_everywhere();
   }
-  std::vector<replica::Effect> store_everywhere() {
+  std::vector<cib_sync::Effect> store_everywhere() {
     documents.stored(documents.head().stamp);
-    return documents.message(n2, replica::Replicated{state.term, documents.head().stamp});
+    return documents.message(n2, cib_sync::Replicated{state.term, documents.head().stamp});
   }
   static scheduler::Action action(int id, std::string operation, std::string node, std::vector<int> after = {}) {
     scheduler::Action made;
@@ -46,7 +46,7 @@ struct LeaderMachine : testing::Test {
   DocumentRules rules{};
   Known known;
   LeaderState state{config, rules, known, Term{7, n1}};
-  replica::Replica documents{n1, 2, membership::Mode::none, {{}, "old", {}}};
+  cib_sync::CibSync documents{n1, 2, membership::Mode::none, {{}, "old", {}}};
   Dice dice{1};
   Now now{Time{} + 1h, 0};
 };
@@ -170,7 +170,7 @@ TEST_F(QueuedChanges, answers_only_after_the_commit) {
   submit(1, "root");
   EXPECT_TRUE(accept(check_next().at(0)).empty());
   EXPECT_TRUE(queue.awaits_commit());
-  const auto answers = only<AnswerTo>(queue.step(now, only<replica::Committed>(store_everywhere()).at(0)));
+  const auto answers = only<AnswerTo>(queue.step(now, only<cib_sync::Committed>(store_everywhere()).at(0)));
   EXPECT_EQ(answers.at(0).reply.exit_code, exit_code::ok);
 }
 
@@ -182,7 +182,7 @@ TEST_F(QueuedChanges, a_change_without_effect_waits_for_a_commit) {
   submit(1, "root");
   const ChangeChecked unchanged{check_next().at(0).number, cib::ChangeResult{"old", false, {}, {}}, {}, {}};
   EXPECT_TRUE(only<AnswerTo>(queue.step(now, unchanged)).empty());
-  const auto commit = only<replica::Committed>(documents.stored(documents.head().stamp)).at(0);
+  const auto commit = only<cib_sync::Committed>(documents.stored(documents.head().stamp)).at(0);
   EXPECT_EQ(only<AnswerTo>(queue.step(now, commit)).at(0).reply.exit_code, exit_code::ok);
 }
 
@@ -207,7 +207,7 @@ TEST_F(QueuedChanges, root_overtakes_and_the_outdated_check_is_ignored) {
 TEST_F(QueuedChanges, is_in_doubt_when_the_lead_is_lost) {
   submit(1, "root");
   accept(check_next().at(0));
-  EXPECT_EQ(only<AnswerTo>(queue.step(now, replica::Dropped{0})).at(0).reply.exit_code, exit_code::timeout);
+  EXPECT_EQ(only<AnswerTo>(queue.step(now, cib_sync::Dropped{0})).at(0).reply.exit_code, exit_code::timeout);
 }
 
 TEST_F(QueuedChanges, refuses_changes_when_it_is_full) {

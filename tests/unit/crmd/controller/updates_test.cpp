@@ -91,7 +91,7 @@ TEST(Messages, every_kind_survives_the_wire) {
       Leaving{},
       MayLeave{},
       Expelled{{}, "does not answer"},
-      replica::Message{replica::Replicated{}},
+      cib_sync::Message{cib_sync::Replicated{}},
       Restarting{7},
       RestartAgreed{7, {2, NodeId{1}}},
       Forgotten{},

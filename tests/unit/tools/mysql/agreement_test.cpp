@@ -3,7 +3,7 @@
 // reason: `systole status`, `wait`, `standby` and `move`, and `systole mysql status` and `switch`.
 #include <gtest/gtest.h>
 
-#include "health/continuity.hpp"
+#include "health/failure_impact.hpp"
 #include "services/control/commands.hpp"
 #include "tests/unit/health/scenarios.hpp"
 #include "tools/mysql/switch.hpp"

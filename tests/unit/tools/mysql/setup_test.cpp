@@ -9,7 +9,7 @@
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/credentials.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/follower_sql/accounts.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "agents/mysql/policy/unproven.hpp"
+#include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/literal.hpp"
+#include "common/base/text.hpp"
+#include "common/config/key_file.hpp"
+
+namespace systole::mysql {
+namespace {
+
+bool is_of_systole(const std::string& user, const Settings& settings) {
+  return user.starts_with("systole_") || (user == settings.replication.user && user != "root");
+}
+
+bool is_of_server(const std::string& user, const std::string& host, const Settings& settings) {
+  return host == "localhost" && (has(own_users(settings), user) || user.starts_with("mysql."));
+}
+
+struct ListedAccount {
+  std::string name, plain;  // with and without quotes
+  bool is_role = false, is_in_use = false;
+};
+
+std::vector<ListedAccount> list_accounts(Dialogue& server, const Settings& settings) {
+  const sql::Table all =
+      server.ask("SELECT User u, Host h, CURRENT_USER() own /*M! , is_role */ FROM mysql.user ORDER BY 1, 2");
+  std::vector<ListedAccount> accounts;
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const std::string user = all.text(i, "u"), host = all.text(i, "h");
+    const bool is_role = all.text(i, "is_role") == "Y";
+    if (!is_of_systole(user, settings) && !is_of_server(user, host, settings))
+      accounts.push_back({sql_identifier(user) + (is_role ? "" : "@" + sql_identifier(host)), user + "@" + host,
+                          is_role, all.text(i, "own") == user + "@" + host});
+  }
+  return accounts;
+}
+
+bool is_locked(std::string_view definition) {
+  for (std::string_view token; !(token = take_sql_token(definition)).empty();)
+    if (token == "LOCK") return true;
+  return false;
+}
+
+}  // namespace
+
+std::string reading_grant(const std::string& line, const std::string& kept) {
+  if (line.starts_with("SET DEFAULT ROLE ")) return line;
+  // The account's name ends before the first keyword. What follows can be a password, or the right to grant.
+  std::string_view rest = line;
+  std::string privilege, target;
+  for (std::string_view token; !(token = take_sql_token(rest)).empty();) {
+    if (!target.empty() && has({"IDENTIFIED", "REQUIRE", "WITH"}, token)) break;
+    if (token == "ON" || !target.empty())
+      target += fmt::format("{}{}", token == "@" || target.ends_with('@') ? "" : " ", token);
+    if (target.empty() && has({"ALL", kept}, token)) privilege = kept;
+    if (target.empty() && token == kept && rest.starts_with(" ("))
+      while (!rest.empty() && token != ")") privilege += token = take_sql_token(rest);
+  }
+  if (!line.starts_with("GRANT ")) return {};
+  if (target.empty()) return line;  // of a role
+  return privilege.empty() ? "" : "GRANT " + privilege + target;
+}
+
+AccountSteps account_steps(Dialogue& source, const Settings& settings) {
+  using enum ReplayStep::Kind;
+  source.ask("SET @unused = 0 /*!80017 , print_identified_with_as_hex = ON */");
+  AccountSteps steps;
+  std::string everything;
+  std::vector<std::size_t> with_default_role;
+  std::vector<std::string> definers;  // their views cannot be opened unless they may call functions
+  for (const auto& row : source.ask("SELECT DISTINCT DEFINER FROM information_schema.VIEWS", 1h).rows)
+    definers.push_back(row.front().value_or(""));
+  for (const ListedAccount& account : list_accounts(source, settings)) {
+    const bool is_public = account.name == "`PUBLIC`";
+    std::string all =
+        account.is_role ? "CREATE ROLE " + account.name : source.ask("SHOW CREATE USER " + account.name).value();
+    if (const std::size_t name_at = sizeof "CREATE USER"; !is_public && all.size() > name_at)
+      steps.creation.push_back({definition, all.insert(name_at, "IF NOT EXISTS ")});
+    const sql::Table grants = source.ask("SHOW GRANTS FOR " + account.name);
+    const bool has_exceptions = std::ranges::any_of(
+        grants.rows, [](const auto& row) { return row.front().value_or("").starts_with("REVOKE"); });
+    for (const auto& row : grants.rows) {
+      std::string line = row.front().value_or("");
+      all += line;
+      for (const std::string& kept : words(has(definers, account.plain) ? "SELECT EXECUTE" : "SELECT"))
+        if (const std::string part = reading_grant(line, kept); !part.empty() && !has_exceptions)
+          steps.creation.push_back({attempt, part});
+      if (!line.starts_with("GRANT USAGE ") || line.find(" GRANT OPTION") != line.npos)
+        steps.opening.push_back({definition, std::move(line)});
+    }
+    const char* const verb = is_public         ? "REVOKE ALL PRIVILEGES, GRANT OPTION FROM"
+                             : account.is_role ? "DROP ROLE IF EXISTS"
+                                               : "DROP USER IF EXISTS";
+    if (all.find("DEFAULT ROLE") != all.npos) with_default_role.push_back(steps.removal.size());
+    steps.removal.push_back(
+        {is_public ? attempt : definition, fmt::format("{} {} -- {}", verb, account.name, text_fingerprint(all))});
+    everything += all;
+  }
+  // They lose it whenever that role is made again.
+  for (const std::size_t each : with_default_role)
+    steps.removal[each].text += fmt::format(" {}", text_fingerprint(everything));
+  return steps;
+}
+
+Result<std::string> new_password() {
+  const auto key = config::random_key();
+  if (!key) return key.error();
+  return fmt::format("Sy-{:02x}", fmt::join(std::span(*key).first(16), ""));
+}
+
+void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls) {
+  const std::string name = sql_literal(account.user) + "@'%'";
+  source.ask("DROP USER IF EXISTS " + name);
+  source.ask(
+      fmt::format("CREATE USER {} IDENTIFIED BY {} {} /*M!100403 PASSWORD EXPIRE NEVER */ /*!50706 PASSWORD EXPIRE "
+                  "NEVER */ /*!80013 PASSWORD REQUIRE CURRENT OPTIONAL */",
+                  name, sql_literal(account.password), requires_tls ? "REQUIRE SSL" : ""));
+  // No lesser privilege shows triggers and events.
+  const char* const for_snapshots = traits_of(version.product).locates_snapshots ? ""
+                                    : version < Version{8, 0, 23}                ? ", PROCESS, RELOAD"
+                                                                                 : ", PROCESS, FLUSH_TABLES";
+  source.ask(
+      fmt::format("GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT{} "
+                  "ON *.* TO {}",
+                  for_snapshots, name));
+}
+
+void end_sessions_of(Dialogue& server, const std::string& user) {
+  const std::string question = "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER = ";
+  for (const auto& row : server.ask(question + sql_literal(user)).rows)
+    static_cast<void>(server.attempt("KILL CONNECTION " + row.front().value_or("")));
+}
+
+void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster) {
+  // See client_threads() for the order.
+  const sql::Table all = server.ask(
+      "SELECT ID, USER, HOST FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER <> 'system user' "
+      "AND COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID') ORDER BY STATE LIKE '%semi-sync%'");
+  std::string ids = "0";
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const std::string user = all.text(i, "USER");
+    if (is_of_systole(user, settings) || (is_cluster && is_of_server(user, all.text(i, "HOST"), settings))) continue;
+    ids += fmt::format(", {}", parse_int<std::uint64_t>(all.text(i, "ID")).value_or(0));
+  }
+  // Galera refuses to end a session while it commits.
+  for (const Deadline deadline = Deadline::in(short_statement);;) {
+    const sql::Table left = server.ask(fmt::format(
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE ID > 0 AND ID IN ({0}) ORDER BY FIELD(ID, {0})", ids));
+    if (left.rows.empty()) return;
+    for (const auto& row : left.rows) static_cast<void>(server.attempt("KILL CONNECTION " + row.front().value_or("")));
+    if (!pause_for(10ms, deadline.at()))
+      server.error.note({Errc::timeout, fmt::format("the session {} does not end", left.value())});
+  }
+}
+
+Closure plan_closure(Dialogue& server, const Settings& settings, bool is_cluster) {
+  Closure closure{"DO 0", "DO 0"};
+  const auto add = [&](const std::string& closing, const std::string& reopening) {
+    closure = {closure.closing + "; " + closing, reopening + "; " + closure.reopening};
+  };
+  std::vector<std::string> names;
+  server.ask("SET @unused = 0 /*!80017 , print_identified_with_as_hex = ON */");
+  if (server.ask("SELECT 0 /*M!100402 + 1 */ /*!50706 + 1 */").value() == "1")
+    for (const ListedAccount& each : list_accounts(server, settings))
+      if (!each.is_role && !each.is_in_use && !is_locked(server.ask("SHOW CREATE USER " + each.name).value()))
+        names.push_back(each.name);
+  if (const std::string alter = "ALTER USER IF EXISTS " + join(names, ", "); !names.empty())
+    add(alter + " ACCOUNT LOCK", alter + " ACCOUNT UNLOCK");
+  // A cluster would take read_only for a failure. On MariaDB, only the default for transactions applies to root.
+  const sql::Table all = server.ask(fmt::format(
+      "SHOW GLOBAL VARIABLES WHERE (Variable_name = 'event_scheduler' AND Value = 'ON') OR ({:d} AND Value = 'OFF' AND "
+      "Variable_name IN ('read_only', 'super_read_only' /*M! , 'tx_read_only' */))",
+      !is_cluster));
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const std::string set = "SET GLOBAL " + all.text(i, "Variable_name");
+    add(set + (all.text(i, "Value") == "ON" ? " = OFF" : " = ON"), set + " = " + all.text(i, "Value"));
+  }
+  return closure;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The accounts of a source: how a follower gets them, and how a cutover shuts them out.
+#pragma once
+
+#include "agents/mysql/follower_sql/dialogue.hpp"
+#include "agents/mysql/server/settings.hpp"
+
+namespace systole::mysql {
+
+/// Each list can be repeated. None concerns the accounts that every server has for itself, such as root@localhost.
+struct AccountSteps {
+  ReplaySteps removal = {};   // the text of each changes with its account
+  ReplaySteps creation = {};  // after the removal; with only what reading needs
+  ReplaySteps opening = {};   // all privileges
+};
+AccountSteps account_steps(Dialogue& source, const Settings& settings);
+/// Returns the part of a line of SHOW GRANTS that grants this one privilege, or a role; "": there is none.
+std::string reading_grant(const std::string& line, const std::string& kept = "SELECT");
+
+/// Returns a random password that the usual policies accept.
+Result<std::string> new_password();
+/// Creates or resets the account with which a follower reads this server.
+void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls);
+
+/// Spares the calling connection, and does not wait.
+void end_sessions_of(Dialogue& server, const std::string& user);
+/// Ends the sessions of all clients, and waits until they are gone. On a server of a cluster, local administrators
+/// stay.
+void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster);
+
+/// Two scripts for one server. It is closed after the first one and end_client_sessions(). The locks of its accounts
+/// also outlast a restart.
+struct Closure {
+  std::string closing, reopening;
+};
+Closure plan_closure(Dialogue& server, const Settings& settings, bool is_cluster);
+
+}  // namespace systole::mysql

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/follower_sql/dump.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/backup/row_copy.hpp"
+#include "agents/mysql/server/literal.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration catalog_timeout = 1h;
+constexpr std::string_view schema_list = "'DATABASE', SCHEMA_NAME, '' FROM information_schema.SCHEMATA",
+                           routine_list = "ROUTINE_TYPE, ROUTINE_SCHEMA, ROUTINE_NAME FROM information_schema.ROUTINES",
+                           view_list = "'VIEW', TABLE_SCHEMA, TABLE_NAME FROM information_schema.VIEWS",
+                           trigger_list = "'TRIGGER', TRIGGER_SCHEMA, TRIGGER_NAME FROM information_schema.TRIGGERS",
+                           event_list = "'EVENT', EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS";
+
+struct DumpedObject {
+  std::string kind;
+  ComparedTable name;
+  std::string in_sql() const { return kind + " " + (name.table.empty() ? sql_identifier(name.schema) : name.quoted()); }
+};
+
+std::vector<DumpedObject> list_objects(Dialogue& server, std::string_view list) {
+  const auto question = fmt::format("SELECT {} ORDER BY {}1, 2, 3", list, list == trigger_list ? "ACTION_ORDER, " : "");
+  std::vector<DumpedObject> all;
+  for (const auto& row : server.ask(question, catalog_timeout).rows)
+    if (row.size() == 3 && row[1] && !is_system_schema(*row[1]) && !row[1]->starts_with("#mysql50#"))  // as lost+found
+      all.push_back({row[0].value_or(""), {*row[1], row[2].value_or("")}});
+  return all;
+}
+
+std::string portable_sql_mode(const std::string& mode, Product product) {
+  std::vector<std::string> all = split(mode, ',');
+  std::erase_if(all, [&](const std::string& each) { return has(words(traits_of(product).removed_modes), each); });
+  return join(all, ",");
+}
+
+ReplayStep definition_of(Dialogue& source, const DumpedObject& object, Product product) {
+  const sql::Table shown = source.ask("SHOW CREATE " + object.in_sql());
+  ReplayStep step{.text = shown.text(0, object.kind == "TRIGGER" ? "SQL Original Statement" : "Create " + object.kind),
+                  .schema = object.name.schema};
+  if (step.text.empty()) source.error.note({Errc::permission, "the source does not show " + object.in_sql()});
+  for (const std::string& name : shown.columns)
+    if (has({"sql_mode", "time_zone", "character_set_client", "collation_connection"}, name))
+      step.context += fmt::format(
+          "{} {} = {}", step.context.empty() ? "SET" : ",", name,
+          sql_literal(name == "sql_mode" ? portable_sql_mode(shown.text(0, name), product) : shown.text(0, name)));
+  return step;
+}
+
+struct DumpedRows {
+  RowCopy columns = {};
+  std::string from = {};
+};
+
+DumpedRows rows_of(Dialogue& server, const DumpedTable& table) {
+  const sql::Table all =
+      server.ask(fmt::format("SELECT COLUMN_NAME n, DATA_TYPE d, GENERATION_EXPRESSION g FROM "
+                             "information_schema.COLUMNS WHERE TABLE_SCHEMA = {} "
+                             "AND TABLE_NAME = {} ORDER BY ORDINAL_POSITION",
+                             sql_literal(table.name.schema), sql_literal(table.name.table)));
+  bool hides_period = table.type == "SYSTEM VERSIONED";
+  DumpedRows rows{.from = table.name.quoted() + (hides_period ? " FOR SYSTEM_TIME ALL" : "")};
+  rows.columns.tolerates_json = true;
+  const auto add = [&](const std::string& name, const std::string& type) {
+    rows.columns.add(name, type);
+    rows.columns.add_to_sum(name, type);
+  };
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    if (all.text(i, "g") == "ROW START") hides_period = false;
+    if (has({"", "ROW START", "ROW END"}, all.text(i, "g"))) add(all.text(i, "n"), all.text(i, "d"));
+  }
+  for (const std::string& name : words(hides_period ? "row_start row_end" : "")) add(name, "timestamp");
+  return rows;
+}
+
+void copy_rows(Dialogue& source, const DumpedRows& rows, Dialogue& own, const ComparedTable& table) {
+  if (own.error.is_set()) return;
+  const auto run = [&](const std::string& statement) -> Result<void> {
+    own.ask(statement);
+    return own.error.is_set() ? Error{Errc::io, ""} : Result<void>();
+  };
+  if (const auto sent = rows.columns.send(source.connection, rows.from, run, table.quoted()); !sent)
+    own.error.note(sent.error());
+}
+
+/// SHOW CREATE TABLE can print a question mark for a character of four bytes.
+ReplaySteps exact_defaults(Dialogue& source) {
+  const sql::Table all = source.ask(
+      "SELECT TABLE_SCHEMA s, TABLE_NAME t, COLUMN_NAME c FROM information_schema.COLUMNS WHERE CHARACTER_SET_NAME = "
+      "'utf8mb4' AND DATA_TYPE LIKE '%char' AND EXTRA = '' AND COLUMN_DEFAULT LIKE CONCAT(/*M! '\\'', */ '%?%')",
+      catalog_timeout);
+  ReplaySteps steps;
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const std::string table = ComparedTable{all.text(i, "s"), all.text(i, "t")}.quoted(),
+                      column = sql_identifier(all.text(i, "c"));
+    const auto found = source.attempt(
+        fmt::format("SELECT DEFAULT(t.{}) FROM (SELECT 1) one LEFT JOIN {} t ON 1 LIMIT 1", column, table));
+    if (found && !found->value().empty())  // the table may be empty, or a view
+      steps.push_back({ReplayStep::Kind::attempt, fmt::format("ALTER TABLE {} ALTER {} SET DEFAULT {}", table, column,
+                                                              sql_literal(found->value()))});
+  }
+  return steps;
+}
+
+void create_all(Dialogue& own, const ReplaySteps& steps) {
+  for (const RefusedStep& each : run_in_any_order(own, steps))
+    own.error.note({Errc::invalid, fmt::format("in the schema {}: {}", each.step.schema, each.why.what)});
+}
+
+}  // namespace
+
+std::vector<DumpedTable> list_tables(Dialogue& server) {
+  const sql::Table all = server.ask(
+      fmt::format("SELECT TABLE_SCHEMA s, TABLE_NAME t, ENGINE e, TABLE_TYPE k FROM information_schema.TABLES WHERE "
+                  "TABLE_TYPE <> 'VIEW' AND BINARY TABLE_SCHEMA NOT IN {} ORDER BY ENGINE = 'InnoDB'",
+                  system_schemas),
+      catalog_timeout);
+  std::vector<DumpedTable> tables;
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const std::string engine = all.text(i, "e");
+    tables.push_back({{all.text(i, "s"), all.text(i, "t")}, all.text(i, "k"), engine != "InnoDB"});
+    if (!has({"InnoDB", "MyISAM", "Aria", "MEMORY", "ARCHIVE", "CSV"}, engine))
+      server.error.note({Errc::refused, fmt::format("{} cannot be copied, because {}", tables.back().name.words(),
+                                                    engine.empty() ? "it is damaged" : "its engine is " + engine)});
+  }
+  return tables;
+}
+
+Dialogue& Snapshot::session_for(const DumpedTable& table) {
+  if (!table.needs_lock) locked.reset();
+  session.ask(release);
+  return locked ? *locked : session;
+}
+
+void drop_schemas(Dialogue& own) {
+  for (const DumpedObject& schema : list_objects(own, schema_list)) own.ask("DROP " + schema.in_sql());
+}
+
+void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
+                   const std::function<void()>& copy_accounts) {
+  Dialogue& session = source.session;
+  const auto add = [&](ReplaySteps& to, const DumpedObject& object) {
+    to.push_back(definition_of(session, object, version.product));
+  };
+  ReplaySteps before_rows, after_rows;
+  const std::vector<DumpedTable> tables = list_tables(session);
+  std::vector<DumpedRows> rows;
+  for (const DumpedObject& schema : list_objects(session, schema_list)) add(before_rows, schema);
+  for (const DumpedTable& table : tables) {
+    add(before_rows, {"TABLE", table.name});
+    rows.push_back(rows_of(session, table));
+  }
+  std::ranges::move(exact_defaults(session), std::back_inserter(before_rows));
+  for (const std::string_view list : {routine_list, view_list, trigger_list})
+    for (const DumpedObject& object : list_objects(session, list)) {
+      add(after_rows, object);
+      if (list == view_list && !session.attempt("SHOW COLUMNS FROM " + object.name.quoted()))
+        after_rows.back().kind = ReplayStep::Kind::attempt;  // it is broken
+    }
+
+  session.ask(source.release);
+  // Before MySQL 8, a definition does not name this collation.
+  own.ask(fmt::format("SET /*M! system_versioning_insert_history = 1 */ /*!80000 default_collation_for_utf8mb4 = {} */",
+                      version.major < 8 ? "utf8mb4_general_ci" : "DEFAULT"));
+  create_all(own, before_rows);
+  make_transactional(own);
+  for (std::size_t i = 0; i < tables.size(); ++i)
+    copy_rows(source.session_for(tables[i]), rows[i], own, tables[i].name);
+  source.locked.reset();
+  session.ask(source.release);
+  own.ask("SET @unused = 0 /*M! , system_versioning_insert_history = 0 */");
+  copy_accounts();
+  create_all(own, after_rows);
+}
+
+Checksums checksums_of(Snapshot& snapshot) {
+  Checksums sums;
+  const std::vector<DumpedTable> tables = list_tables(snapshot.session);
+  for (const std::string_view list : {schema_list, routine_list, trigger_list})
+    for (const DumpedObject& object : list_objects(snapshot.session, list)) sums[object.in_sql()] = "exists";
+  for (const DumpedTable& table : tables) {
+    const DumpedRows rows = rows_of(snapshot.session, table);
+    std::string& sum = sums[table.name.quoted()] = join(rows.columns.names, ",");
+    if (table.type == "SEQUENCE") continue;  // no snapshot covers it
+    // A table with a history is read twice, because releases differ in which rows they take for the present ones.
+    for (const std::string& from : std::set{rows.from, table.name.quoted()}) {
+      const sql::Table found = snapshot.session_for(table).ask(rows.columns.sum_question(from), long_statement);
+      sum += fmt::format(" {} {}", found.text(0, "n"), found.text(0, "x"));
+    }
+  }
+  return sums;
+}
+
+void make_transactional(Dialogue& own) {
+  for (const DumpedTable& table : list_tables(own)) {
+    if (!table.needs_lock) break;
+    const auto done = own.attempt(
+        fmt::format("ALTER TABLE {} ENGINE = InnoDB ROW_FORMAT = DYNAMIC KEY_BLOCK_SIZE = 0", table.name.quoted()));
+    if (!done)
+      own.error.note(
+          {Errc::invalid, fmt::format("{} cannot become an InnoDB table: {}", table.name.words(), done.error().what)});
+  }
+}
+
+ReplaySteps event_steps(Dialogue& source, Product product) {
+  const bool run = source.ask("SELECT @@global.event_scheduler").value() == "ON";
+  ReplaySteps steps{{.text = fmt::format("SET GLOBAL event_scheduler = {:d}", run)}};
+  for (const DumpedObject& event : list_objects(source, event_list)) {
+    steps.push_back({.text = "DROP EVENT IF EXISTS " + event.name.quoted()});
+    steps.push_back(definition_of(source, event, product));
+  }
+  return steps.size() > 1 ? steps : ReplaySteps();
+}
+
+void copy_time_zones(Dialogue& source, Dialogue& own) {
+  const std::string any = "SELECT 1 FROM mysql.time_zone_name LIMIT 1";
+  if (source.ask(any).rows.empty() || !own.ask(any).rows.empty()) return;
+  for (const char* const name : {"time_zone", "time_zone_transition", "time_zone_transition_type", "time_zone_name"}) {
+    const DumpedTable table{{"mysql", name}};
+    own.ask("TRUNCATE " + table.name.quoted());
+    copy_rows(source, rows_of(source, table), own, table.name);
+  }
+}
+
+ServerVariables variables_of(Dialogue& server) {
+  ServerVariables all;
+  for (const auto& row : server.ask("SHOW GLOBAL VARIABLES").rows)
+    all[row.front().value_or("")] = row.back().value_or("");
+  return all;
+}
+
+ServerVariables missing_settings(ServerVariables its, ServerVariables ours, Product product) {
+  if (its.contains("sql_mode")) its["sql_mode"] = portable_sql_mode(its["sql_mode"], product);
+  if (its.contains("tx_isolation")) its["transaction_isolation"] = its["tx_isolation"];
+  ServerVariables missing;
+  for (const std::string& name :
+       words("sql_mode time_zone character_set_server collation_server tx_isolation transaction_isolation autocommit "
+             "explicit_defaults_for_timestamp group_concat_max_len max_allowed_packet max_connections wait_timeout "
+             "div_precision_increment default_week_format lc_time_names innodb_strict_mode"))
+    if (its.contains(name) && ours.contains(name) && its[name] != ours[name] &&
+        !(name.starts_with("max_") && parse_int<std::uint64_t>(its[name]) < parse_int<std::uint64_t>(ours[name])))
+      missing[name] = its[name];
+  return missing;
+}
+
+}  // namespace systole::mysql

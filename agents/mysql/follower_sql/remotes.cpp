@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `reopening` is stored before the closure, and removed after its end. `is_closed` is true only in between, and becomes
+// false only while the copy does not want a closure.
+#include "agents/mysql/follower_sql/remotes.hpp"
+
+#include <fmt/format.h>
+
+#include <ctime>
+
+#include "agents/mysql/server/literal.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr std::string_view wants_closure = "stage IN ('closing', 'draining', 'opening', 'open')";
+
+void update_remote(Dialogue& server, const std::string& name, std::string_view assignments,
+                   std::string_view only_if = "1") {
+  server.ask(fmt::format("UPDATE systole.remotes SET {} WHERE name = {} AND {} AND NOT @@global.read_only", assignments,
+                         sql_literal(name), only_if));
+}
+
+}  // namespace
+
+Error restored_before_cutover() {
+  return {Errc::refused,
+          "it was restored to a moment before its cutover: 'systole mysql cutover --force' opens it again"};
+}
+
+/// The serial keeps a statement from taking effect that has waited behind a dead link.
+bool report_to_cluster(Dialogue& source, const std::string& user, const FollowState& state) {
+  const std::string name = user.substr(std::min(user.size(), follower_prefix.size()));
+  const FollowReport progress = report_of(state);
+  update_remote(
+      source, name,
+      fmt::format("serial = {}, stage = '{}', as_of_s = {} * (UNIX_TIMESTAMP() - {}), delay_s = {}, fault = {}, "
+                  "defect = {}",
+                  state.serial, to_string(state.stage), progress.as_of_s != 0, std::time(nullptr) - progress.as_of_s,
+                  state.delay_s, bytes_literal(progress.fault), bytes_literal(progress.defect)),
+      fmt::format("serial <= {} AND stage <> 'open'", state.serial));
+  const sql::Table row = source.ask(
+      fmt::format("SELECT is_closed AND (serial = {} OR stage = 'open'), stage FROM systole.remotes WHERE name = {}",
+                  state.serial, sql_literal(name)));
+  if (row.text(0, "stage") == "open" && state.stage < FollowStage::open) source.error.note(restored_before_cutover());
+  return row.value() == "1";
+}
+
+std::optional<std::string> closures_of(Dialogue& source) {
+  const sql::Table sums = source.ask("SELECT SUM(reopening <> ''), SUM(closures) AS n FROM systole.remotes");
+  return sums.value() == "0" ? std::optional(sums.text(0, "n")) : std::nullopt;
+}
+
+void Remotes::add(const std::string& name, const std::string& password, const Version& version) {
+  own_.ask(
+      "CREATE TABLE IF NOT EXISTS systole.remotes (name VARBINARY(32) PRIMARY KEY, serial BIGINT, stage VARBINARY(16), "
+      "as_of_s BIGINT, delay_s BIGINT, fault BLOB, defect BLOB, is_closed BOOL, closures INT, reopening MEDIUMBLOB) "
+      "ENGINE = InnoDB");
+  if (const auto other = own_.ask(fmt::format("SELECT name FROM systole.remotes WHERE {}", wants_closure));
+      !other.rows.empty())
+    return own_.error.note(
+        {Errc::refused, fmt::format("this database is closed, because {} takes over", other.value())});
+  const std::string user = std::string(follower_prefix) + name;
+  provide_reader(own_, version, {user, password}, true);
+  own_.ask(fmt::format("GRANT UPDATE (serial, stage, as_of_s, delay_s, fault, defect) ON systole.remotes TO {}",
+                       sql_literal(user)));
+  own_.ask(
+      fmt::format("INSERT systole.remotes VALUES ({}, 0, '', 0, 0, 'it has not connected yet', '', 0, 0, '') ON "
+                  "DUPLICATE KEY UPDATE serial = 0",
+                  sql_literal(name)));
+}
+
+void Remotes::remove(const std::string& name) {
+  const std::string user = std::string(follower_prefix) + name;
+  take_turn(own_, "systole.remotes");
+  own_.ask("DROP USER IF EXISTS " + sql_literal(user));
+  end_sessions_of(own_, user);
+  // A restore can have removed the table.
+  if (const auto found = own_.attempt("SELECT 1 FROM systole.remotes"); !found && found.error().is_missing_table())
+    return;
+  update_remote(own_, name, "stage = ''");
+  reopen(name);
+  own_.ask("DELETE FROM systole.remotes WHERE name = " + sql_literal(name));
+}
+
+void Remotes::reopen(const std::string& name) {
+  update_remote(own_, name, "is_closed = 0", fmt::format("NOT {}", wants_closure));
+  const sql::Table row =
+      own_.ask("SELECT reopening FROM systole.remotes WHERE NOT is_closed AND name = " + sql_literal(name));
+  if (row.value().empty()) return;
+  own_.script(row.value());
+  update_remote(own_, name, "reopening = ''");
+}
+
+/// Only one copy at a time gets the closure, so two cannot take over.
+std::vector<FollowReport> Remotes::supervise() {
+  take_turn(own_, "systole.remotes");
+  const sql::Table all = own_.ask(fmt::format(
+      "SELECT *, {} AS wants FROM systole.remotes ORDER BY reopening = '', wants DESC, name", wants_closure));
+  const std::string name = all.text(0, "name");
+  if (all.text(0, "wants") != "1") {
+    if (!all.text(0, "reopening").empty()) reopen(name);
+  } else if (!has_closed_ || all.text(0, "is_closed") != "1") {
+    const Closure closure = plan_closure(own_, settings_, true);
+    update_remote(own_, name,
+                  fmt::format("closures = closures + 1, reopening = CONCAT_WS('; ', {}, NULLIF(reopening, ''))",
+                              bytes_literal(closure.reopening)));
+    own_.script(closure.closing);
+    end_client_sessions(own_, settings_, true);
+    update_remote(own_, name, "is_closed = 1");
+    has_closed_ = !own_.error.is_set();
+  }
+  own_.ask("DO RELEASE_LOCK('systole.remotes')");
+  std::vector<FollowReport> reports;
+  for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    const auto seconds = [&](std::string_view column) {
+      return parse_int<std::uint32_t>(all.text(i, column)).value_or(0);
+    };
+    reports.push_back({all.text(i, "name"), true, parse_follow_stage(all.text(i, "stage")), seconds("as_of_s"),
+                       seconds("delay_s"), all.text(i, "fault"), all.text(i, "defect")});
+  }
+  return reports;
+}
+
+}  // namespace systole::mysql

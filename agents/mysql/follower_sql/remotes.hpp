@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A cluster knows its remote copies by the table systole.remotes, in which each of them updates its row. The cluster
+// never connects to them, and never waits for them.
+#pragma once
+
+#include "agents/mysql/follower/follower.hpp"
+#include "agents/mysql/follower_sql/accounts.hpp"
+
+namespace systole::mysql {
+
+/// A database that has taken over must never follow again, because that would undo the restore.
+Error restored_before_cutover();
+
+/// For the remote copy. See FollowerPort::report().
+bool report_to_cluster(Dialogue& source, const std::string& user, const FollowState& state);
+/// Returns a text that changes whenever the cluster closes itself; nullopt: accounts may be locked for a cutover now.
+std::optional<std::string> closures_of(Dialogue& source);
+
+/// For the cluster's primary.
+class Remotes {
+ public:
+  /// Both must outlive this object.
+  Remotes(Dialogue& own, const Settings& settings) : own_(own), settings_(settings) {}
+
+  /// Creates the copy's account and its row. An existing copy only gets the new password.
+  void add(const std::string& name, const std::string& password, const Version& version);
+  /// Also opens this database again if it was closed for that copy.
+  void remove(const std::string& name);
+  /// Closes this database while a copy takes over or has done so, and opens it if that is cancelled.
+  std::vector<FollowReport> supervise();
+
+ private:
+  void reopen(const std::string& name);
+
+  Dialogue& own_;
+  const Settings& settings_;
+  bool has_closed_ = false;  // this server; its sessions and its scheduler are not replicated
+};
+
+}  // namespace systole::mysql

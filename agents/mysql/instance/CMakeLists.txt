@@ -1,3 +1,0 @@
-systole_library(mysql_instance KIND outer
-  SOURCES apply_variables.cpp cluster.cpp launch.cpp prepare.cpp server_tls.cpp sql_server.cpp upgrade.cpp
-  USES mysql_jobs)
