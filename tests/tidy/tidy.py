@@ -97,6 +97,7 @@ ORDERING_PREFIX = re.compile(
 TEST_WORDS_MAX = 10
 PROSE = (".cpp", ".hpp", ".ts", ".tsx", ".md", ".scd")
 QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py")
+INVENTED_PAGES = ("tests/tidy/tidy_test.py", "tests/suites/suite_test.py", "tests/fuzz/corpus/", "node_modules/")
 
 
 def is_below(name, folders):
@@ -411,6 +412,14 @@ def check_references(name, raw, files):
                 yield f"{name}:{number}: there is no file {named}"
 
 
+def check_page_names(name, raw, files):
+    """Finds names of documents that do not exist. Paths in a build, and relative ones, are left out."""
+    for number, line in enumerate(raw.replace("/usr/share/doc/systole/", " docs/").split("\n"), 1):
+        for named in re.findall(r"(?<![\w/.*}-])(?!build/)\w[\w/.-]*\.md(?![a-z0-9])", line) if ".md" in line else ():
+            if not any(file.endswith("/" + named) for file in files):
+                yield f"{name}:{number}: there is no document {named}"
+
+
 def sources(root):
     for folder, folders, files in os.walk(root):
         folders[:] = sorted(f for f in folders if f not in ("build", ".git", "dist", "__pycache__"))
@@ -436,6 +445,8 @@ def check_tree(root):
     exceptions = process_exceptions(root)
     for path in sources(root):
         name = str(path.relative_to(root))
+        if not name.startswith(INVENTED_PAGES) and path.is_file():
+            yield from check_page_names(name, path.read_text(errors="replace"), files)
         if path.suffix in (".cpp", ".hpp", ".md"):
             yield from check_references(name, path.read_text(), files)
         if (path.suffix in PROSE or is_python(path)) and name not in QUOTING:

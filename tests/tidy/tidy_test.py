@@ -238,5 +238,12 @@ class Tree(unittest.TestCase):
             self.assertIn("cib/model is not described", next(tidy.check_tree(root)))
 
 
+class PageNames(unittest.TestCase):
+    def test_only_names_of_missing_documents_are_found(self):
+        for line, count in [("see a.md, docs/guides/a.md, docs/*.md", 0), ("_/usr/share/doc/systole/guides/a.md_", 0),
+                            ("see b.md or docs/a.md", 2), ("_/usr/share/doc/systole/a.md_", 1)]:
+            self.assertEqual(len(list(tidy.check_page_names("run", line, ["/docs/guides/a.md"]))), count, line)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -59,12 +59,12 @@ def cell(result):
     return f"{doubled} / {result['gap_ms']:,} / {ending(result)}{mark}"
 
 
-PAGE = """# Guarantees under test
+PAGE = """# Two owners under test
 
 An IP address must never have two owners. This page lists what can go wrong in a cluster, what Systole guarantees in
 each case, and what a client saw when we made it happen. The *owner* is the node that has the address.
 
-## What Systole guarantees
+## What is expected
 
 The result depends on the [mode](guarantees.md) of the cluster. "never two" is a guarantee.
 "possible" means that the address may have two owners for some time. In an empty cell, the case does not exist.
