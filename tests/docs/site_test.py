@@ -69,6 +69,11 @@ class Site(unittest.TestCase):
         self.assertEqual(set(decisions), {False, True})
         self.assertEqual(decisions, sorted(decisions))
 
+    def test_the_menu_opens_on_a_phone(self):
+        self.visit("index.html", 390)
+        self.browser.find_element("css selector", ".wy-nav-top i").click()
+        self.assertEqual(self.browser.find_element("css selector", ".wy-nav-side").location["x"], 0)
+
     def test_tables_fit_a_phone_and_a_desktop(self):
         right = "return [...document.querySelectorAll('td, td code')].map(each => each.getBoundingClientRect().right)"
         label = "return getComputedStyle(document.querySelector('td'), '::before').content"

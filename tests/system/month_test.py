@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A month in a small shop: what its administrator does by quick-start.md, and what breaks, while customers order.
+"""A month in a small shop: what its administrator does by the guides, and what breaks, while customers order.
 
 Each chapter checks what `systole status` says. In the end, every acknowledged order must be in the database.
 

@@ -416,7 +416,7 @@ def check_page_names(name, raw, files):
     """Finds names of documents that do not exist. Paths in a build, and relative ones, are left out."""
     for number, line in enumerate(raw.replace("/usr/share/doc/systole/", " docs/").split("\n"), 1):
         for named in re.findall(r"(?<![\w/.*}-])(?!build/)\w[\w/.-]*\.md(?![a-z0-9])", line) if ".md" in line else ():
-            if not any(file.endswith("/" + named) for file in files):
+            if not any(file.endswith("/" + named.lstrip("_")) for file in files):
                 yield f"{name}:{number}: there is no document {named}"
 
 

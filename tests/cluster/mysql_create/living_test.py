@@ -262,7 +262,7 @@ class Living(PairTest, Scenarios):
 
     @given(NEW, leaves=SPENT)
     def test_a_replica_with_a_new_address_can_take_over(self):
-        """Changes the address in the order that docs/tutorials/quick-start.md recommends."""
+        """Changes the address in the order that docs/guides/changing-a-cluster.md recommends."""
         old, new = self.pair.rig.address("n1"), "10.77.0.61"
         self.pair.at("n1", "sh", "-c", f"""set -e
             kill $(pgrep -o -x crmd); while pgrep -x crmd >/dev/null; do sleep 0.1; done

@@ -74,9 +74,9 @@ paused virtual machine, and then continues. A hardware watchdog covers that.
 
 The table also holds for servers, whose processes the guardian kills. A resource that it
 [cannot stop](../guides/fencing.md#resources-that-the-guardian-cannot-stop), such as a mounted file system, never
-has two owners
-in the modes `witness`, `majority` and `fencing`, because it waits for fencing, for its node's report or for
-`systole confirm-lost`. In the modes `none` and `ping`, two owners are possible whenever its node is silent but not off.
+has two owners in the modes `witness`, `majority` and `fencing`, because it waits for fencing, for its node's report
+or for `systole confirm-lost`. In the modes `none` and `ping`, two owners are possible whenever its node is silent
+but not off.
 
 {promises}
 
