@@ -59,12 +59,12 @@ def cell(result):
     return f"{doubled} / {result['gap_ms']:,} / {ending(result)}{mark}"
 
 
-PAGE = """# Guarantees under test
+PAGE = """# Two owners under test
 
 An IP address must never have two owners. This page lists what can go wrong in a cluster, what Systole guarantees in
 each case, and what a client saw when we made it happen. The *owner* is the node that has the address.
 
-## What Systole guarantees
+## What is expected
 
 The result depends on the [mode](guarantees.md) of the cluster. "never two" is a guarantee.
 "possible" means that the address may have two owners for some time. In an empty cell, the case does not exist.
@@ -74,9 +74,9 @@ paused virtual machine, and then continues. A hardware watchdog covers that.
 
 The table also holds for servers, whose processes the guardian kills. A resource that it
 [cannot stop](../guides/fencing.md#resources-that-the-guardian-cannot-stop), such as a mounted file system, never
-has two owners
-in the modes `witness`, `majority` and `fencing`, because it waits for fencing, for its node's report or for
-`systole confirm-lost`. In the modes `none` and `ping`, two owners are possible whenever its node is silent but not off.
+has two owners in the modes `witness`, `majority` and `fencing`, because it waits for fencing, for its node's report
+or for `systole confirm-lost`. In the modes `none` and `ping`, two owners are possible whenever its node is silent
+but not off.
 
 {promises}
 
