@@ -437,15 +437,15 @@ bool super_is_free(const Version& version) {
 }
 
 std::optional<Cure> cure_for_keyless(const TableDefinition& table, const Dialect& dialect) {
-  using Column = TableDefinition::Column;
-  if (std::ranges::any_of(table.columns, &Column::is_key)) return std::nullopt;
+  using DefinedColumn = TableDefinition::Column;
+  if (std::ranges::any_of(table.columns, &DefinedColumn::is_key)) return std::nullopt;
   // Other servers ignore the computed default of an invisible column in an INSERT without a list of columns.
   const bool drops_counter = !dialect.is_mysql() && dialect.version() >= Version{10, 6, 5};
-  const auto counter = std::ranges::find_if(table.columns, &Column::is_auto_increment);
+  const auto counter = std::ranges::find_if(table.columns, &DefinedColumn::is_auto_increment);
   const bool has_counter = counter != table.columns.end(), is_begun = has_counter && is_added_as(*counter, key_column);
   // A unique key of a partitioned table must include the partitioning columns, which may be NULL. So a plain index
   // must do there.
-  const bool has_index = has_counter || std::ranges::any_of(table.columns, [](const Column& each) {
+  const bool has_index = has_counter || std::ranges::any_of(table.columns, [](const DefinedColumn& each) {
                            return is_added_as(each, key_column);
                          });
   if (table.is_partitioned && has_index && !(is_begun && drops_counter)) return std::nullopt;
