@@ -4,9 +4,9 @@
 
 #include "agents/mysql/backup/store.hpp"
 #include "agents/mysql/follower/replay.hpp"
+#include "agents/mysql/follower_sql/tables.hpp"
 #include "agents/mysql/policy/restore.hpp"
-#include "agents/mysql/protocol/following.hpp"
-#include "agents/mysql/source/tables.hpp"
+#include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/wire/packet.hpp"
@@ -109,8 +109,8 @@ FIELDS(executor::InFlight, id, resource, operation)
 FIELDS(executor::Report, request, standard, provider, type, result, recorded)
 FIELDS(fencer::CallEnded, id, code, timed_out, text)
 FIELDS(fencer::Call, id, node, agent, action, options, timeout)
-FIELDS(replica::Replicate, term, document)
-FIELDS(replica::Replicated, term, stamp)
+FIELDS(cib_sync::Replicate, term, document)
+FIELDS(cib_sync::Replicated, term, stamp)
 FIELDS(controller::TicketsChanged, term, number, tickets)
 FIELDS(controller::JoinOffer, term, number)
 FIELDS(controller::JoinRequest, term, offer, history, attributes, in_flight, leaving, tickets)

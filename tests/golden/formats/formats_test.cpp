@@ -22,7 +22,7 @@
 #include <functional>
 
 #include "agents/mysql/protocol/high_water.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "cib/model/digest.hpp"
 #include "cib/store/posix_disk.hpp"
@@ -176,7 +176,7 @@ TEST_F(Formats, messages_between_members_are_stable) {
   check("packet", wire::encode_packet, wire::decode_packet, packets);
   check_binary<controller::Message>("message");
   check_binary<controller::Update>("update");
-  check_binary<replica::Message>("replication");
+  check_binary<cib_sync::Message>("replication");
   check_binary<ipc::AskMachine::Trait>("trait of a machine");
   check_text<wire::RequestEvent>("request event", wire::parse_request_event);
   check_constant("digest of parameters", cib::digest_of({{"ip", "10.0.0.5"}, {"nic", "eth0"}}, 10s, 20s));
@@ -312,7 +312,7 @@ TEST_F(Formats, stored_state_of_a_database_is_stable) {
   Settings settings;
   settings.user = ::getpwuid(::geteuid())->pw_name;
   settings.datadir = fs::current_path();
-  for (const DatadirMark& mark : std::vector<DatadirMark>{
+  for (const ManifestEntry& mark : std::vector<ManifestEntry>{
            upgrade_mark(settings), ReadOnlyIds(settings), RejoinMark(settings), EmptyMark(settings),
            IncompleteMark(settings), UndecidedMark(settings), MustFollow(settings)})
     ASSERT_TRUE(mark.set());
