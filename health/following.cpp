@@ -41,7 +41,7 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
     return finding(Kind::copy_behind, fmt::format("if {0} is gone for good, run 'systole node remove {0}'", copy.name));
   if (copy.stage >= FollowStage::closing)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover' with --yes or --cancel");
-  if (copy.stage >= FollowStage::following && now_s - copy.as_of_s <= copy_lag_max_s && copy.defect.empty())
+  if (copy.stage >= FollowStage::following && std::abs(now_s - copy.as_of_s) <= copy_lag_max_s && copy.defect.empty())
     return std::nullopt;
   if (copy.is_remote) return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}", copy.name));
   return finding(

@@ -561,7 +561,8 @@ int run_systole(int argc, char** argv) {
       migrates ? become_program(here, "systole", "systole-migrate", arguments) : perform(app, command, here);
   own_console().out(here.out);
   own_console().err(here.err);
-  return verb == "agent" && arguments.at(1) == "run" ? code : documented_exit_code(code);
+  const std::string& last_verb = has({"agent", "link", "mysql"}, verb) ? arguments.at(1) : verb;
+  return last_verb == "run" ? code : documented_exit_code(code, has({"status", "check", "wait"}, last_verb));
 }
 
 }  // namespace

@@ -305,8 +305,8 @@ std::optional<int> parse_command_line(CLI::App& app, std::vector<std::string> ar
   }
 }
 
-int documented_exit_code(int code) {
-  constexpr int last_of_status = 3;
+int documented_exit_code(int code, bool judges) {
+  constexpr int unknown = 3;
   switch (code) {
     case exit_code::usage:
     case exit_code::data:
@@ -322,7 +322,7 @@ int documented_exit_code(int code) {
     case exit_code::timeout:
       return code;
     default:
-      return code >= 0 && code <= last_of_status ? code : exit_code::error;
+      return code >= 0 && code <= unknown ? code : judges ? unknown : exit_code::error;
   }
 }
 

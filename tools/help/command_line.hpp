@@ -20,8 +20,9 @@ std::vector<std::string> expanded_arguments(int argc, char** argv);
 /// Returns an exit code if it has printed help or an error, and no command is to be run.
 std::optional<int> parse_command_line(CLI::App& app, std::vector<std::string> arguments);
 
-/// Returns which of the codes in systole(8) stands for one of exit_codes.hpp.
-int documented_exit_code(int code);
+/// Returns which of the codes in systole(8) stands for one of exit_codes.hpp. For a command that `judges` the cluster,
+/// 1 is a verdict, so its failures mean "unknown".
+int documented_exit_code(int code, bool judges = false);
 
 /// Prints to this process's standard output and error.
 Console own_console();

@@ -122,7 +122,7 @@ int status(ToolContext& here, const std::string& resource, const Result<MysqlVie
     here.out +=
         fmt::format("Database {}, by this node's own copy of the record: {}\n\n", resource, mysql::record_words(*own));
   here.out += status_or_error(view);
-  return 2;
+  return 3;
 }
 
 /// On its own node, the command does without the helper, which may not be running.

@@ -171,7 +171,7 @@ Result<void> announce_loss(mysql::FollowState& state, const std::string& until) 
         mysql::time_in_words(progress.as_of_s), mysql::age_words(age_s),
         position.gtids.empty() ? fmt::format("{}:{}", position.place.file, position.place.position)
                                : to_string(position.gtids)));
-  if (!progress.defect.empty()) say(fmt::format("But {}.\n", progress.defect));
+  if (const std::string defect = report_of(state).defect; !defect.empty()) say(fmt::format("But {}.\n", defect));
   say(fmt::format("LATER WRITES ARE LOST. Make sure that no client uses the source any more{}.\n",
                   state.source_is_cluster ? ": it closes itself only when this machine can reach it" : ""));
   return {};

@@ -30,7 +30,8 @@ std::string differences(Checksums expected, Checksums found) {
 FollowReport report_of(const FollowState& state) {
   const FollowProgress& now = state.progress;
   FollowReport report{{}, false, state.stage, now.as_of_s, state.delay_s, now.fault, now.defect};
-  if (now.is_stuck && now.defect.empty()) std::swap(report.fault, report.defect);
+  if (now.defect.empty() && state.stage < FollowStage::open) report.defect = now.obstacle;
+  if (report.fault == report.defect) report.fault.clear();
   return report;
 }
 
@@ -77,8 +78,8 @@ Result<void> Follower::advance() {
   if (stage == following) return follow();
   if (stage == comparing) return prepare_cutover();
   const auto followed = run_round(false);
-  return followed && stage == draining && state_.progress.defect.empty() ? store_.change_stage(state_, opening)
-                                                                         : followed;
+  return followed && stage == draining && state_.progress.obstacle.empty() ? store_.change_stage(state_, opening)
+                                                                           : followed;
 }
 
 /// A definition can change between the snapshot and its reading. The copy counts only after it has passed that moment.
@@ -138,7 +139,7 @@ Result<void> Follower::prepare_cutover() {
     else if (taken < short_round || std::exchange(last, taken) <= taken)
       return store_.change_stage(state_, FollowStage::closing);
   }
-  state_.progress.defect = changed_accounts;
+  state_.progress.obstacle = changed_accounts;
   const auto stored = commit();
   return stored ? store_.change_stage(state_, FollowStage::following) : stored;
 }
@@ -165,8 +166,9 @@ Result<void> Follower::fail(const Error& error) {
   const std::int64_t serial = state_.serial;
   if (const auto loaded = load(); !loaded || state_.serial != serial) return loaded;
   const bool has_gap = error.code == errc::archive_ended;
-  // An administrator may want the old data: that is what a delay is for.
-  if (has_gap && state_.stage == FollowStage::following && may_copy_again_ && state_.delay_s == 0) {
+  // An administrator may want the old data: that is what a delay is for. And an obstacle could stop a new copy, too.
+  if (has_gap && state_.stage == FollowStage::following && may_copy_again_ && state_.delay_s == 0 &&
+      state_.progress.obstacle.empty()) {
     probe("follower: a gap is repaired by a new copy");
     return store_.change_stage(state_, FollowStage::copying);
   }
@@ -174,7 +176,7 @@ Result<void> Follower::fail(const Error& error) {
   const bool begins_again = is_stuck && state_.stage == FollowStage::copying;
   if (begins_again) state_.progress = {};
   state_.progress.fault = error.what;
-  state_.progress.is_stuck = is_stuck;
+  if (is_stuck) state_.progress.obstacle = error.what;
   failed_ = port_.time();
   pause_ = is_stuck ? report_every : short_round;
   if (state_.progress.position.empty())  // each attempt is a burden for the source
@@ -221,17 +223,17 @@ Result<void> Follower::run_round(bool compares) {
     progress.defect = differences(*expected, *found);
     progress.proven_s = now_s;
   }
-  progress.fault = refused_account_;
-  progress.is_stuck = !progress.fault.empty();
+  progress.fault.clear();
+  if (state_.stage < FollowStage::closing) progress.obstacle = refused_account_;
   return progress == stored_ ? Result<void>() : commit();
 }
 
 Result<void> Follower::take(ReplayStep& step) {
   using enum ReplayStep::Kind;
   // The accounts of a closed source cannot be read again.
-  if (step.kind == accounts && state_.stage >= FollowStage::closing) state_.progress.defect = changed_accounts;
+  if (step.kind == accounts && state_.stage >= FollowStage::closing) state_.progress.obstacle = changed_accounts;
   if (step.kind == accounts || step.kind == closure) has_accounts_ = false;
-  if (step.kind == restart) state_.progress.proven_s = 0;
+  if (step.kind == restart) std::tie(state_.progress.proven_s, rest_) = std::pair(0, Duration());
   if (step.kind == accounts || step.kind == closure || step.kind == restart) return {};
   const bool is_end = step.kind == end;
   if (is_end) state_.progress.position = std::exchange(step.text, "");
@@ -314,8 +316,8 @@ Result<void> Cutover::attempt() {
     if (!state || state->stage >= open) return state ? Result<void>() : state.error();
     if (state->stage == copying) return Error{Errc::refused, "the copy is not complete"};
     const bool is_past_comparison = state->stage == closing || state->stage == draining;
-    if ((state->stage == following && has_begun) || (is_past_comparison && !state->progress.defect.empty()))
-      return Error{Errc::refused, "the copy is unfit: " + state->progress.defect};
+    if ((state->stage == following && has_begun) || (is_past_comparison && !state->progress.obstacle.empty()))
+      return Error{Errc::refused, "the copy is unfit: " + report_of(*state).defect};
     const bool closes = state->stage == closing && !state->source_is_cluster;
     auto step = state->stage == following ? store_.change_stage(*state, comparing) : actions_.wait(*state);
     if (step && closes) step = actions_.close_source();

@@ -22,7 +22,7 @@ struct FollowProgress {
   std::uint64_t done_steps = 0;  // of the next one, if that commits in parts
   std::string pending = {};      // a GTID that exists if one more step is done
   std::string fault = {}, defect = {};
-  bool is_stuck = false;      // the fault will not pass by itself
+  std::string obstacle = {};  // what stops a cutover and needs an administrator, although no row differs
   std::int64_t proven_s = 0;  // when it was last compared; 0: a later event can have made it differ (ADR 76)
   bool operator==(const FollowProgress&) const = default;
 };
@@ -35,7 +35,7 @@ struct FollowState {
   bool source_is_cluster = false;  // and closes itself when it learns of a cutover
   FollowProgress progress = {};
 };
-/// It has no name. A fault that will not pass is reported as a defect.
+/// It has no name. An obstacle is reported as a defect.
 FollowReport report_of(const FollowState& state);
 
 /// What the follower shares with the commands.

@@ -192,8 +192,10 @@ Opening opening_of(std::string_view text, std::string_view default_schema) {
 }
 
 bool is_closure(std::string_view statement) {
-  return statement.starts_with("ALTER USER IF EXISTS ") &&
-         (statement.ends_with(" ACCOUNT LOCK") || statement.ends_with(" ACCOUNT UNLOCK"));
+  std::string keywords;
+  for (std::string_view token; !(token = take_sql_token(statement)).empty();)
+    if (token.find_first_of("`'@,") != 0) keywords += fmt::format("{} ", token);
+  return has({"ALTER USER IF EXISTS ACCOUNT LOCK ", "ALTER USER IF EXISTS ACCOUNT UNLOCK "}, keywords);
 }
 
 /// Returns no tokens if there are more.
@@ -378,9 +380,9 @@ Result<void> Replayer::read_query(const LogEvent& event, ReplaySteps& steps) {
       add({may_fail ? StepKind::attempt : StepKind::definition, std::string(text),
            context_of(status, event.time_s, has_gtid_sets_), schema},
           steps);
-  } else if (is("grant revoke set flush")) {
+  } else if (is("grant revoke set") || (is("flush") && lower(text).find("privileges") != text.npos)) {
     add({StepKind::accounts}, steps);
-  } else if (!is("begin optimize repair") && !(is("analyze") && open_->is_single) && !opening.verb.empty()) {
+  } else if (!is("begin flush optimize repair") && !(is("analyze") && open_->is_single) && !opening.verb.empty()) {
     return logged_as_statement();
   }
   return open_->is_single ? commit(steps) : Result<void>();

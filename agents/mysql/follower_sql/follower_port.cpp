@@ -262,8 +262,8 @@ Error run_follower(const Settings& settings) {
   ::signal(SIGPIPE, SIG_IGN);
   FirstError error;
   Dialogue own{std::move(*connection), error, long_statement};
-  // The session of an earlier process may still be running a statement.
-  take_turn(own, "systole.source");
+  // The session of an earlier process may still be running a statement. Clients cannot guess the name.
+  take_turn(own, own.ask("SELECT SHA2(lock_name, 224) FROM systole.source_state").value());
   prepare_for_copies(own);
   SourceTables tables(own);
   SqlFollowerPort port(own, tables, settings, *dialect);

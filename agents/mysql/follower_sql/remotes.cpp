@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `reopening` is stored before the closure, and removed after its end. `is_closed` is true only in between, and becomes
-// false only while the copy does not want a closure.
+// false only while the copy does not want a closure. Only supervise() closes and reopens, so there is no lock.
 #include "agents/mysql/follower_sql/remotes.hpp"
 
 #include <fmt/format.h>
@@ -21,6 +21,11 @@ void update_remote(Dialogue& server, const std::string& name, std::string_view a
                          sql_literal(name), only_if));
 }
 
+/// A copy can change only its own row, and not after it has taken over.
+std::string view_of_remote(const std::string& name) {
+  return "systole." + sql_identifier("remote_" + name);
+}
+
 }  // namespace
 
 Error restored_before_cutover() {
@@ -32,13 +37,12 @@ Error restored_before_cutover() {
 bool report_to_cluster(Dialogue& source, const std::string& user, const FollowState& state) {
   const std::string name = user.substr(std::min(user.size(), follower_prefix.size()));
   const FollowReport progress = report_of(state);
-  update_remote(
-      source, name,
-      fmt::format("serial = {}, stage = '{}', as_of_s = {} * (UNIX_TIMESTAMP() - {}), delay_s = {}, fault = {}, "
-                  "defect = {}",
-                  state.serial, to_string(state.stage), progress.as_of_s != 0, std::time(nullptr) - progress.as_of_s,
-                  state.delay_s, bytes_literal(progress.fault), bytes_literal(progress.defect)),
-      fmt::format("serial <= {} AND stage <> 'open'", state.serial));
+  source.ask(fmt::format(
+      "UPDATE {0} SET serial = {1}, stage = '{2}', as_of_s = {3} * (UNIX_TIMESTAMP() - {4}), delay_s = {5}, "
+      "fault = {6}, defect = {7} WHERE serial <= {1} AND NOT @@global.read_only",
+      view_of_remote(name), state.serial, to_string(state.stage), progress.as_of_s != 0,
+      std::time(nullptr) - progress.as_of_s, state.delay_s, bytes_literal(progress.fault),
+      bytes_literal(progress.defect)));
   const sql::Table row = source.ask(
       fmt::format("SELECT is_closed AND (serial = {} OR stage = 'open'), stage FROM systole.remotes WHERE name = {}",
                   state.serial, sql_literal(name)));
@@ -62,8 +66,11 @@ void Remotes::add(const std::string& name, const std::string& password, const Ve
         {Errc::refused, fmt::format("this database is closed, because {} takes over", other.value())});
   const std::string user = std::string(follower_prefix) + name;
   provide_reader(own_, version, {user, password}, true);
-  own_.ask(fmt::format("GRANT UPDATE (serial, stage, as_of_s, delay_s, fault, defect) ON systole.remotes TO {}",
-                       sql_literal(user)));
+  own_.ask(
+      fmt::format("CREATE OR REPLACE VIEW {} AS SELECT serial, stage, as_of_s, delay_s, fault, defect "
+                  "FROM systole.remotes WHERE name = {} AND stage <> 'open'",
+                  view_of_remote(name), sql_literal(name)));
+  own_.ask(fmt::format("GRANT UPDATE ON {} TO {}", view_of_remote(name), sql_literal(user)));
   own_.ask(
       fmt::format("INSERT systole.remotes VALUES ({}, 0, '', 0, 0, 'it has not connected yet', '', 0, 0, '') ON "
                   "DUPLICATE KEY UPDATE serial = 0",
@@ -72,15 +79,18 @@ void Remotes::add(const std::string& name, const std::string& password, const Ve
 
 void Remotes::remove(const std::string& name) {
   const std::string user = std::string(follower_prefix) + name;
-  take_turn(own_, "systole.remotes");
   own_.ask("DROP USER IF EXISTS " + sql_literal(user));
   end_sessions_of(own_, user);
+  own_.ask("DROP VIEW IF EXISTS " + view_of_remote(name));
   // A restore can have removed the table.
   if (const auto found = own_.attempt("SELECT 1 FROM systole.remotes"); !found && found.error().is_missing_table())
     return;
   update_remote(own_, name, "stage = ''");
-  reopen(name);
-  own_.ask("DELETE FROM systole.remotes WHERE name = " + sql_literal(name));
+  const std::string its_row = "FROM systole.remotes WHERE name = " + sql_literal(name);
+  for (const Deadline deadline = Deadline::in(own_.timeout); !own_.ask("SELECT reopening " + its_row).value().empty();)
+    if (!pause_for(100ms, deadline.at()))
+      own_.error.note({Errc::timeout, "the database is still closed: see 'systole status', and run this again"});
+  own_.ask("DELETE " + its_row);
 }
 
 void Remotes::reopen(const std::string& name) {
@@ -94,7 +104,6 @@ void Remotes::reopen(const std::string& name) {
 
 /// Only one copy at a time gets the closure, so two cannot take over.
 std::vector<FollowReport> Remotes::supervise() {
-  take_turn(own_, "systole.remotes");
   const sql::Table all = own_.ask(fmt::format(
       "SELECT *, {} AS wants FROM systole.remotes ORDER BY reopening = '', wants DESC, name", wants_closure));
   const std::string name = all.text(0, "name");
@@ -104,13 +113,14 @@ std::vector<FollowReport> Remotes::supervise() {
     const Closure closure = plan_closure(own_, settings_, true);
     update_remote(own_, name,
                   fmt::format("closures = closures + 1, reopening = CONCAT_WS('; ', {}, NULLIF(reopening, ''))",
-                              bytes_literal(closure.reopening)));
+                              bytes_literal(closure.reopening)),
+                  wants_closure);
+    if (own_.ask("SELECT ROW_COUNT()").value() != "1") own_.error.note({Errc::refused, "the cutover was cancelled"});
     own_.script(closure.closing);
     end_client_sessions(own_, settings_, true);
     update_remote(own_, name, "is_closed = 1");
     has_closed_ = !own_.error.is_set();
   }
-  own_.ask("DO RELEASE_LOCK('systole.remotes')");
   std::vector<FollowReport> reports;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     const auto seconds = [&](std::string_view column) {

@@ -14,10 +14,10 @@ namespace {
 std::string assignments_of(const FollowProgress& progress) {
   return fmt::format(
       "position = {}, as_of_s = {}, applied_s = {}, done_steps = {}, pending = {}, fault = {}, defect = {}, "
-      "is_stuck = {}, proven_s = {}",
+      "obstacle = {}, proven_s = {}",
       bytes_literal(progress.position), progress.as_of_s, progress.applied_s, progress.done_steps,
-      bytes_literal(progress.pending), bytes_literal(progress.fault), bytes_literal(progress.defect), progress.is_stuck,
-      progress.proven_s);
+      bytes_literal(progress.pending), bytes_literal(progress.fault), bytes_literal(progress.defect),
+      bytes_literal(progress.obstacle), progress.proven_s);
 }
 
 }  // namespace
@@ -40,7 +40,7 @@ void SourceTables::create(const SourceAccess& access, std::int64_t delay_s) {
         "context BLOB, db BLOB, time_s BIGINT, KEY (list, id))",
         "source_state (id INT PRIMARY KEY, writes BIGINT, stage BLOB, serial BIGINT, delay_s BIGINT, until_s BIGINT, "
         "position MEDIUMBLOB, as_of_s BIGINT, applied_s BIGINT, done_steps BIGINT, pending BLOB, fault BLOB, "
-        "defect BLOB, is_stuck BOOL, proven_s BIGINT)"})
+        "defect BLOB, obstacle BLOB, proven_s BIGINT, lock_name BLOB)"})
     own_.ask(fmt::format("CREATE TABLE IF NOT EXISTS systole.{} ENGINE = InnoDB", table));
   own_.ask(fmt::format(
       "REPLACE systole.source VALUES (1, {}, {}, {}, {}, {}, {}, {}, {})", bytes_literal(join(access.hosts, " ")),
@@ -48,7 +48,7 @@ void SourceTables::create(const SourceAccess& access, std::int64_t delay_s) {
       bytes_literal(join(access.fingerprints, " ")), bytes_literal(access.ca), bytes_literal(access.administrator)));
   own_.ask(
       fmt::format("INSERT IGNORE systole.source_state SET id = 1, writes = 0, stage = '{}', serial = 0, delay_s = {}, "
-                  "until_s = 0, {}",
+                  "until_s = 0, lock_name = (SELECT SHA2(password, 224) FROM systole.source), {}",
                   to_string(FollowStage::copying), delay_s, assignments_of({})));
 }
 
@@ -85,7 +85,7 @@ Result<FollowState> SourceTables::load() {
       number("until_s"),
       text("is_cluster") == "1",
       {text("position"), number("as_of_s"), number("applied_s"), static_cast<std::uint64_t>(number("done_steps")),
-       text("pending"), text("fault"), text("defect"), number("is_stuck") != 0, number("proven_s")}};
+       text("pending"), text("fault"), text("defect"), text("obstacle"), number("proven_s")}};
   if (!stage) return Error{Errc::corrupt, "the row in systole.source_state is damaged"};
   state.stage = *stage;
   return state;

@@ -86,7 +86,7 @@ Result<bool> is_package_manager_running() {
     const Fd file(::open(path, O_RDONLY | O_CLOEXEC));
     if (!file && errno == ENOENT) continue;
     struct flock lock {};
-    lock.l_type = F_WRLCK;
+    lock.l_type = F_RDLCK;
     if (!file || ::fcntl(file.get(), F_GETLK, &lock) != 0)
       return errno_error(fmt::format("examining the package manager's lock '{}'", path));
     if (lock.l_type != F_UNLCK) return true;

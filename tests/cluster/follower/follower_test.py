@@ -255,7 +255,7 @@ class MovingIn(Case):
         self.sql(primary := self.primary(), "CREATE TABLE demo.twice (id INT PRIMARY KEY)")
         self.sql("n4", "CREATE TABLE demo.twice (id INT PRIMARY KEY)")
         self.until_said(primary, "cannot be applied")
-        self.assertIn("reseed --source", " ".join(self.systole(primary, "status", code=1).split()))
+        self.assertRegex(self.systole(primary, "status"), "(?s)reseed --source.*there are problems")
         self.sql(primary, "DROP TABLE demo.twice")
         self.until_current(primary)
         self.assertNotIn("cannot be applied", self.copy(primary)["summary"])
@@ -426,6 +426,18 @@ class LostSite(Remote):
         self.set_up_copy()
         self.until("a backup there", lambda: self.pair.status("n4", PATIENCE)["backups"][0]["spans"])
         self.assertNotIn("second server", self.systole("n4", "status"))
+
+    @given("a copy")
+    def test_a_copy_cannot_speak_for_another_one(self):
+        said = self.systole(primary := self.primary(), "node", "add", "--remote", "other")
+        login = ("mariadb", "--no-defaults", "--ssl", "--skip-ssl-verify-server-cert", "-h", VIP,
+                 "-usystole_copy_other", "-p" + re.search("other/(.*?)/", said)[1], "-e")
+        self.pair.at("cl", *login, "UPDATE systole.remote_other SET fault = 'forged'")
+        self.assertEqual(self.sql(primary, "SELECT name FROM systole.remotes WHERE fault = 'forged'"), [["other"]])
+        for table in ("remotes", "remote_far"):
+            refused = self.pair.at("cl", *login, f"UPDATE systole.{table} SET stage = ''", check=False)
+            self.assertIn("UPDATE command denied", refused.stderr)
+        self.systole(primary, "node", "remove", "other", "--yes")
 
     @given("a copy")
     def test_it_follows_through_failovers_and_breaks(self):
