@@ -242,11 +242,11 @@ class MovingIn(Case):
 
     @given("following")
     def test_a_write_that_a_restart_hides_is_noticed(self):
-        self.sql("n4", "SET sql_log_bin = 0; INSERT `old-shop`.child VALUES (1)")
+        self.sql("n4", "CREATE TABLE demo.hidden (id SERIAL); SET sql_log_bin = 0; INSERT demo.hidden VALUES (1)")
         self.stop_source()
         self.pair.at("n4", self.pair.service, "start")
         self.sql("n4", "SET GLOBAL time_zone = 'Shop/Town'")
-        self.until_said(primary := self.primary(), "differs from the source in `old-shop`.`child`")
+        self.until_said(primary := self.primary(), "differs from the source in `demo`.`hidden`")
         self.systole(primary, "mysql", "reseed", "--source", "--yes")
         self.until_current(primary)
 
