@@ -106,6 +106,23 @@ ReplaySteps exact_defaults(Dialogue& source) {
   return steps;
 }
 
+/// Only MySQL has general tablespaces. They belong to no schema, and get new files in the data directory.
+void replace_tablespaces(Dialogue& source, const Version& version, Dialogue& own) {
+  if (own.ask("SELECT 0 /*!80000 + 1 */").value() != "1") return;
+  const auto list = [](Dialogue& server, bool is_old) {
+    return server.ask(fmt::format("SELECT * FROM information_schema.INNODB_{}TABLESPACES WHERE SPACE_TYPE = 'General' "
+                                  "AND NAME <> 'mysql'",
+                                  is_old ? "SYS_" : ""),
+                      catalog_timeout);
+  };
+  const sql::Table old = list(own, false), all = list(source, version.major < 8);
+  for (std::size_t i = 0; i < old.rows.size(); ++i) own.ask("DROP TABLESPACE " + sql_identifier(old.text(i, "NAME")));
+  for (std::size_t i = 0; i < all.rows.size(); ++i)
+    own.ask(fmt::format(
+        "CREATE TABLESPACE {} FILE_BLOCK_SIZE = {} ENCRYPTION = '{}'", sql_identifier(all.text(i, "NAME")),
+        parse_int<unsigned>(all.text(i, "ZIP_PAGE_SIZE")).value_or(0), all.text(i, "ENCRYPTION") == "Y" ? 'Y' : 'N'));
+}
+
 void create_all(Dialogue& own, const ReplaySteps& steps) {
   for (const RefusedStep& each : run_in_any_order(own, steps))
     own.error.note({Errc::invalid, fmt::format("in the schema {}: {}", each.step.schema, each.why.what)});
@@ -166,6 +183,7 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
   // Before MySQL 8, a definition does not name this collation.
   own.ask(fmt::format("SET /*M! system_versioning_insert_history = 1 */ /*!80000 default_collation_for_utf8mb4 = {} */",
                       version.major < 8 ? "utf8mb4_general_ci" : "DEFAULT"));
+  replace_tablespaces(session, version, own);
   create_all(own, before_rows);
   make_transactional(own);
   for (std::size_t i = 0; i < tables.size(); ++i)
