@@ -103,7 +103,8 @@ Result<History> SqlServer::follow(const Lock&, const std::string& node, const Ma
   const auto primary = cluster_.server_of(node);
   if (!primary) return primary.error();
   cluster_.note_primary(node, primary->host);
-  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+  cluster_.remember([](LastKnown& known) { known.login.clear(); });
+  const auto position = with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
     const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
@@ -111,6 +112,8 @@ Result<History> SqlServer::follow(const Lock&, const std::string& node, const Ma
       return mysql::follow(server, settings_, {*primary, route, cluster_.archives()}, acknowledges, end, call_.log());
     });
   });
+  if (position) cluster_.remember([&](LastKnown& known) { known.login = settings_.replication_login(); });
+  return position;
 }
 
 Result<void> SqlServer::start_receiver(const Lock&, Time deadline) {

@@ -474,6 +474,12 @@ const About& about_mysql() {
   return about;
 }
 
+std::string Settings::replication_login() const {
+  const std::string flags = fmt::format("{} {}", tls.required, tls.verifies_host);
+  return std::to_string(
+      std::hash<std::string>{}(join({replication.user, replication.password, tls.ca, tls.cert, tls.key, flags}, "\n")));
+}
+
 sql::Tls Settings::tls_towards(const std::string& host) const {
   return tls.is_used() ? tls : peers.towards(host);
 }

@@ -73,6 +73,8 @@ struct Settings {
   /// Returns the port at which servers connect to each other. The extra port has room when clients have taken all
   /// connections.
   unsigned peer_port() const { return extra_port != 0 ? extra_port : replication_port; }
+  /// Returns a digest of the account and the TLS parameters with which a replica logs in.
+  std::string replication_login() const;
   /// Returns how to connect to another server of this resource.
   sql::Tls tls_towards(const std::string& host) const;
   sql::Endpoint peer(const std::string& host, unsigned port) const {

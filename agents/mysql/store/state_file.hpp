@@ -32,6 +32,7 @@ struct LastKnown {
   std::string variables = {};   // Settings::variables, as far as the server has them
   std::string options = {};     // the value of options_attribute() for this server
   CopySeries copies = {};
+  std::string login = {};  // Settings::replication_login() when replication was set up; "": unknown
 };
 
 /// Where the server that was started last keeps its files.

@@ -204,7 +204,9 @@ OcfCode MysqlAgent::reload(Call& call) {
   if (start->kind != JobStatus::Kind::none) return OcfCode::ok;  // the monitor reports its failure
   if (const auto ended = enter_state(local.ports(), InstanceState::reloading); !ended)
     return call.explain(OcfCode::error, ended.error().what);
-  request_reconnect(local.ports());  // the account or its TLS may have changed
+  // Writers wait for a reconnect. If one of them changes an account, MySQL admits neither the replica nor a new helper.
+  if (state_file(call).read_or_empty().last_known.login != settings.replication_login())
+    request_reconnect(local.ports());
   local.ports().host.start_helper();
   return OcfCode::ok;
 }

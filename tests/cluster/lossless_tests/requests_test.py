@@ -394,10 +394,12 @@ class Requests(Case):
 
     def test_a_parameter_that_needs_no_restart_causes_none(self):
         before, primary = self.servers(), self.primary
+        setups = self.pair.log_of(self.replica).count("replicating from")
         self.set_parameter("max_failover_time", str(100 + next(numbers)))
         self.wait(lambda: all("reload-agent" in self.pair.log_of(node) for node in self.pair.names), "the reloads")
         self.assert_nothing_lost_or_left()
         self.assertEqual((self.servers(), self.primary), (before, primary))
+        self.assertEqual(self.pair.log_of(self.replica).count("replicating from"), setups)
 
     def test_an_option_of_the_server_is_applied_in_turn(self):
         def values():

@@ -209,7 +209,7 @@ FIELDS(mysql::HelperState, state, record, durability, since, complaint, undone, 
 FIELDS(mysql::RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal, by)
 FIELDS(mysql::Repairs, request, progress.kind, progress.text, progress.since, progress.obstacle, rewinds_before_copy)
 FIELDS(mysql::LastKnown, readable, published, sent_s, primary, primary_host, writable, events, parameters, variables,
-       options, copies.count, copies.last_s, copies.epoch)
+       options, copies.count, copies.last_s, copies.epoch, login)
 FIELDS(mysql::NodeState::SeenMember, member_s, fenced)
 FIELDS(mysql::BackupState, report, is_fault_certain, archived_s, retry_s, server_pid)
 FIELDS(mysql::State, helper, repairs, last_known, layout.source, layout.options, members, comparison, failure,
