@@ -1014,7 +1014,8 @@ attributes, and node attributes and cluster properties with a reserved name. The
 *77*: Permission denied.++
 *102*: *crmd* is not running on this node, or the cluster has no leader.++
 *107*: Nothing was changed. Check the output, then add *--yes* or *--force* to continue.++
-*124*: The command timed out.
+*124*: The command timed out.++
+*130*: It was interrupted.
 
 Only *agent run*, *top* and *mysql endpoint* pass on the status of another program.
 

@@ -306,7 +306,8 @@ std::optional<int> parse_command_line(CLI::App& app, std::vector<std::string> ar
 }
 
 int documented_exit_code(int code, bool judges) {
-  constexpr int unknown = 3;
+  constexpr int unknown = 3, after_signal = 128;  // plus its number, as in a shell
+  if (code > after_signal) return code;
   switch (code) {
     case exit_code::usage:
     case exit_code::data:
