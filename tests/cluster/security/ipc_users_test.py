@@ -301,11 +301,11 @@ class SideDoors(Case):
         self.assertEqual(self.ways_to_set("vault"), {4})
         for words in (("attrd_updater", "-n", "vault", "-Q"), ("attrd_updater", "-n", "vault", "-D"),
                       ("systole", "cleanup"), ("systole", "cleanup", "db")):
-            self.assertEqual(self.ann(*words), 4, words)
+            self.assertEqual(self.ann(*words), 77 if words[0] == "systole" else 4, words)
 
     def test_only_its_own_setting_enables_the_web_page(self):
         self.allow(("read", "/cib"), ("write", "//nodes"), ("write", "//crm_config"))
-        self.assertEqual(self.ann("systole", "web", "enable"), 4)
+        self.assertEqual(self.ann("systole", "web", "enable"), 77)
         node = ('<node id="1" uname="n1"><instance_attributes id="trick"><!-- made by a node: n1 -->'
                 '<nvpair id="systole-web-listen" name="a" value="*:7630"/></instance_attributes></node>')
         self.assertEqual(self.ann("cibadmin", "--modify", "--allow-create", "--scope", "nodes", "--xml-text", node), 0)
@@ -321,7 +321,7 @@ class SideDoors(Case):
         self.allow(("write", "//nodes"))
         self.root("cibadmin", "--create", "--scope", "crm_config", "--xml-text",
                   '<cluster_property_set id="systole-web"/>')
-        self.assertEqual(self.ann("systole", "web", "disable"), 4)
+        self.assertEqual(self.ann("systole", "web", "disable"), 77)
         self.root("systole", "web", "disable")
         self.assertNotIn('id="systole-web"', self.root("cibadmin", "-Q"))
 
