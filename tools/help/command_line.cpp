@@ -161,11 +161,11 @@ std::string help_entry(const std::string& term, const std::string& text, std::si
 }
 
 /// The shells' completion reads this output.
-class HelpFormatter : public CLI::FormatterBase {
+class HelpFormatter {
  public:
   explicit HelpFormatter(bool shows_all) : shows_all_(shows_all) {}
 
-  std::string make_help(const CLI::App* app, std::string, CLI::AppFormatMode) const override {
+  std::string make_help(const CLI::App* app) const {
     const std::string path = path_of(*app), commands = commands_text(*app);
     std::string usage = path + (commands.empty() ? " [OPTIONS]" : " COMMAND"), arguments, options, examples;
     bool omits = std::ranges::count(command_groups, app->get_name(), &CommandGroup::parent) > 0;
@@ -288,7 +288,7 @@ std::optional<int> parse_command_line(CLI::App& app, std::vector<std::string> ar
     command = next;
   }
   const bool wants_all = has(arguments, "--help-all");
-  const auto help = [&] { return HelpFormatter(wants_all).make_help(command, "", CLI::AppFormatMode::Normal); };
+  const auto help = [&] { return HelpFormatter(wants_all).make_help(command); };
   if (wants_all || has(arguments, "--help") || has(arguments, "-h")) return own_console().out(help()), exit_code::ok;
   if (word == arguments.end() && !public_commands(*command).empty()) return own_console().err(help()), exit_code::usage;
   try {
