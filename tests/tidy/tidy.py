@@ -294,11 +294,11 @@ def check_database(name, text):
         return
     if name != RUNNER and (match := re.search(r"\blaunch_resident\b", text)):
         yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: starts a process: add a job to job_table instead"
-    if name == "agents/mysql/backup/side_server.cpp":  # that server is private, and has no lock
-        return
     for kind, header, first, _, begin, end in scopes(text) if not is_below(name, ("agents/mysql/server",)) else ():
         change = CHANGES_SERVER.search(text, begin, end) if kind == "function" else None
-        if change and not re.search(r"\bLock&|\b\w+_lock\(", header + text[begin:end]):
+        # A side server is private, and has no lock.
+        if change and "SideServer::" not in header and \
+                not re.search(r"\bLock&|\b\w+_lock\(", header + text[begin:end]):
             yield f"{name}:{first}: {change[0].lstrip('.>')} changes the server: the function needs the instance's Lock"
 
 

@@ -192,12 +192,16 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertIn("invalid filename", self.join_with("n2", "mbstream", 'echo "invalid filename" >&2'))
 
     @given("one server")
-    def test_a_copy_that_fails_says_why(self):
+    def test_a_folder_that_prevents_a_copy_is_named(self):
         self.pair.at("n1", "mkdir", "-m", "700", f"/{DATADIR}/private")
         self.addCleanup(self.pair.at, "n1", "rmdir", f"/{DATADIR}/private")
+        said = self.expect_undone(*self.systole("n2", "join", "--discard-data", "--yes"))
+        self.assertIn("datadir: private", said)
+
+    @given("one server")
+    def test_a_copy_that_fails_says_why(self):
         said = self.join_with("n1", "mariadb-backup", 'echo "disk is on fire" >&2; exit 2')
         self.assertIn("'mariadb-backup' exited with 2: disk is on fire", said)
-        self.assertIn("datadir: private", said)
 
     @given("one server")
     def test_rollback_removes_a_node_added_without_a_reply(self):
