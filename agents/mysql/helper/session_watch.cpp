@@ -43,16 +43,17 @@ void SessionWatch::step(const SeenServer& seen, bool urgent) {
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
+  if (!sessions_due && !events_due) return;
   const Deadline deadline = Deadline::in(sessions_timeout);
-  if (LocalServer* const server = sessions_due || events_due ? sampler_.server(deadline) : nullptr) {
-    const auto done =
-        sessions_due ? watch_sessions(*server, seen.writable, urgent, deadline) : watch_event_states(*server, deadline);
-    // Thousands of sessions or events must not take all of the helper's time.
-    const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
-    (sessions_due ? next_check_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
-    if (!done && std::exchange(complaint_, done.error().what) != done.error().what)
-      log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
-  }
+  const auto server = sessions_due ? sampler_.connect(deadline) : sampler_.spare(deadline);
+  const auto done = !server        ? server.error()
+                    : sessions_due ? watch_sessions(**server, seen.writable, urgent, deadline)
+                                   : watch_event_states(**server, deadline);
+  // Thousands of sessions or events must not take all of the helper's time.
+  const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
+  (sessions_due ? next_check_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
+  if (!done && std::exchange(complaint_, done.error().what) != done.error().what)
+    log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
 }
 
 void SessionWatch::add_findings(SeenServer& seen) const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include "agents/mysql/binlog/log_events.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
+#include "agents/mysql/server/literal.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
@@ -121,11 +122,26 @@ Result<bool> is_log_closed(LocalServer& server, Deadline deadline) {
 
 Result<LocalServer*> Sampler::connect(Deadline deadline) {
   if (server_ && !server_->connection().is_broken()) return &*server_;
-  auto opened = LocalServer::connect(settings_, deadline);
+  auto opened = spare_ && !spare_->connection().is_broken() ? Result<LocalServer>(*std::exchange(spare_, std::nullopt))
+                                                            : LocalServer::connect(settings_, deadline);
   if (!opened) return opened.error();
   if (!server_) return &server_.emplace(std::move(*opened));
   server_->connection() = std::move(opened->connection());  // a Precedence may refer to the LocalServer
   return &*server_;
+}
+
+Result<LocalServer*> Sampler::spare(Deadline deadline) {
+  if (spare_ && !spare_->connection().is_broken()) return &*spare_;
+  if (is_full_) return connect(deadline);  // the last connection is for the monitor and the administrator
+  auto opened = LocalServer::connect(settings_, deadline, false);
+  if (opened) return &spare_.emplace(std::move(*opened));
+  // Unlike a refusal, a login that hangs is a sign that the statement would hang, too.
+  return opened.error().code == Errc::timeout ? opened.error() : connect(deadline);
+}
+
+void Sampler::disconnect() {
+  server_.reset();
+  spare_.reset();
 }
 
 LocalServer* Sampler::server(Deadline deadline) {
@@ -149,7 +165,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   changes_.clear();
   waits_for_room_ = 0;
   if (!alive) {
-    server_.reset();
+    disconnect();
     return seen;
   }
   const Deadline deadline = Deadline::in(timeout);
@@ -163,7 +179,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {
     why_not_ = reported.error().what;
-    if (reported.error().code == Errc::permission) server_.reset();  // only a new session gets new privileges
+    if (reported.error().code == Errc::permission) disconnect();  // only a new session gets new privileges
     return {.alive = alive};
   }
   if (seen.writable) {
@@ -265,13 +281,13 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   const Time now = boot_time();
   seen.longest_wait = longest_wait(now, number("wait"), number("acknowledged"));
   seen.longest_statement = std::chrono::milliseconds(std::min<std::uint64_t>(number("busy").value_or(0), INT32_MAX));
-  const bool is_full = number("connected").value_or(0) >= number("connections_max").value_or(0);
+  is_full_ = number("connected").value_or(0) >= number("connections_max").value_or(0);
   if (const std::uint64_t refused = number("refused").value_or(0); refused != refused_) {
-    if (refused_ && is_full) refused_at_ = now;  // the counter includes the port for replicas
+    if (refused_ && is_full_) refused_at_ = now;  // the counter includes the port for replicas
     refused_ = refused;
   }
   // Clients that were refused may try again much later.
-  if (refused_at_ && !is_full && now - *refused_at_ >= refusal_remembered) refused_at_.reset();
+  if (refused_at_ && !is_full_ && now - *refused_at_ >= refusal_remembered) refused_at_.reset();
   seen.at_max_connections = refused_at_.has_value();
   // A writer may give up soon, and the next one waits. A backup needs the lock for a moment.
   if (number("locked").value_or(0) > 0 && !holder_) {
@@ -365,11 +381,8 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
 }
 
 Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
-  return with_server(timeout, [&](LocalServer& own, Deadline deadline) {
-    return own.run(
-        deleted.purge_to.empty() ? "FLUSH BINARY LOGS" : "PURGE BINARY LOGS TO " + own.quoted(deleted.purge_to),
-        deadline);
-  });
+  return run(deleted.purge_to.empty() ? "FLUSH BINARY LOGS" : "PURGE BINARY LOGS TO " + sql_literal(deleted.purge_to),
+             timeout);
 }
 
 Result<void> Sampler::slow_writers_down(Duration apply_time) {
@@ -386,7 +399,9 @@ Result<void> Sampler::slow_writers_down(Duration apply_time) {
 }
 
 Result<void> Sampler::run(const std::string& statement, Duration timeout) {
-  return with_server(timeout, [&](LocalServer& own, Deadline deadline) { return own.run(statement, deadline); });
+  const Deadline deadline = Deadline::in(timeout);
+  const auto own = spare(deadline);
+  return own ? (*own)->run(statement, deadline) : own.error();
 }
 
 Result<void> Sampler::acknowledge(bool on, Duration timeout) {
@@ -423,7 +438,9 @@ Result<bool> Sampler::close_opened(Duration timeout) {
 }
 
 Result<void> Sampler::end_connection(unsigned long id, Duration timeout) {
-  return run(fmt::format("KILL CONNECTION {}", id), timeout);
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) {
+    return own.run(fmt::format("KILL CONNECTION {}", id), deadline);
+  });
 }
 
 /// The server tells this only on an encrypted connection. Its file may already contain a newer certificate.

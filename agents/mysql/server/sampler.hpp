@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Queries the helper's own server over one connection, which stays open. A sample takes a few statements, and none
-// waits for a blocked commit. If the answer is late, the connection is closed, and the next sample opens a new one.
+// waits for a blocked commit. If the answer is late, the connection is closed, and the next sample uses another one.
+//
+// That connection also releases blocked commits, and may be irreplaceable then: MySQL allows no login while a statement
+// on accounts waits for its acknowledgement. So whatever can wait behind a commit runs on a spare connection.
 #pragma once
 
 #include <cstdint>
@@ -96,7 +99,7 @@ class Sampler {
   /// Sets how long the proxy delays acknowledgements, for the next seconds. Does nothing without a proxy.
   Result<void> slow_writers_down(Duration apply_time);
 
-  // These run statements for the helper on the same connection.
+  /// Uses the spare connection.
   Result<void> run(const std::string& statement, Duration timeout);
   Result<void> end_connection(unsigned long id, Duration timeout);
   Result<void> acknowledge(bool on, Duration timeout);
@@ -116,7 +119,9 @@ class Sampler {
   Result<LocalServer*> connect(Deadline deadline);
   /// The same; nullptr if the server does not answer.
   LocalServer* server(Deadline deadline);
-  void disconnect() { server_.reset(); }
+  /// Returns the connection for statements that may wait. A server without a free connection gets no second one.
+  Result<LocalServer*> spare(Deadline deadline);
+  void disconnect();
 
  private:
   /// Calls `work` with the connection and a deadline; fails if the server does not answer.
@@ -131,7 +136,8 @@ class Sampler {
   Result<void> replica_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline);
 
   const Settings& settings_;
-  std::optional<LocalServer> server_;
+  std::optional<LocalServer> server_, spare_;
+  bool is_full_ = false;  // at the last sample
   using Answers = decltype(sql::Table::rows);
   struct Precheck {
     std::vector<std::string> statements;

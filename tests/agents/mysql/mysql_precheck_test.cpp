@@ -68,5 +68,25 @@ TEST_P(Precheck, shows_each_change_that_can_lose_a_write) {
   EXPECT_FALSE(sampler.is_unchanged(Deadline::in(wait_timeout)));
 }
 
+TEST_P(Precheck, samples_outlast_timeouts_while_an_account_statement_waits) {
+  const std::string source = is_mysql ? "rpl_semi_sync_source" : "rpl_semi_sync_master";
+  const Settings settings = settings_on(*rig, "n1");
+  ASSERT_EQ(rig->sql("n2", "STOP REPLICA IO_THREAD"), "");
+  for (const bool is_sample_late : {false, true}) {
+    Sampler sampler(settings);
+    ASSERT_TRUE(sampler.at(true, wait_timeout).answers);
+    ASSERT_TRUE(sampler.run(fmt::format("SET GLOBAL {}_enabled=1", source), wait_timeout));
+    auto client = LocalServer::connect(settings, Deadline::in(wait_timeout)).value();
+    ASSERT_TRUE(client.connection().send(fmt::format("CREATE USER u{}", is_sample_late), Deadline::in(wait_timeout)));
+    ASSERT_TRUE(eventually([&] { return sampler.at(true, wait_timeout).longest_wait > 0s; }));
+    if (is_sample_late) {
+      EXPECT_FALSE(sampler.server(Deadline::in(wait_timeout))->run("DO SLEEP(60)", Deadline::in(50ms)));
+    }
+    for (int i = 0; i < 3 && !is_sample_late; ++i) EXPECT_FALSE(sampler.run("DO SLEEP(60)", 50ms));
+    ASSERT_TRUE(sampler.at(true, wait_timeout).answers) << sampler.why_not();
+    EXPECT_TRUE(sampler.server(Deadline::in(wait_timeout))->set_semi_sync(false, Deadline::in(wait_timeout)));
+  }
+}
+
 }  // namespace
 }  // namespace systole::mysql
