@@ -239,7 +239,8 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
               "fill the empty database from a running server (USER@HOST[:PORT]; the password is asked for) or from a "
               "cluster (the token of 'node add --remote'), and follow that until 'systole mysql cutover'")
           ->needs(database);
-  init.add_option("--from-ca", setup.source.ca, "verify the source's certificate with this file, which each node needs")
+  init.add_option("--from-ca", setup.source.ca,
+                  "the certificate of the source or of its authority, or 'none' on a trusted network")
       ->needs(from);
   join.add_flag("--witness", setup.witness, "join as a witness, which votes but runs no resources");
   join.add_flag("--discard-data", setup.discard_data, "move a datadir that contains databases aside");

@@ -692,10 +692,11 @@ files.
 
 *--from* _SOURCE_
 	With *--database*: fill the empty database from a running server, and follow that until *systole mysql cutover*. _SOURCE_ is
-	_USER_@_HOST_[:_PORT_], whose password is asked for or read from standard input, or the token of *systole node add --remote*.
+	_USER_@_HOST_[:_PORT_], or the token of *systole node add --remote*. The password is asked for, or read from standard input.
 
 *--from-ca* _FILE_
-	Verify the source's certificate with this authority. The server's user must be able to read the file on each node.
+	The old server's own certificate, or that of the source's authority, which the server's user must be able to read on each node.
+	With *none*, an old server is not verified, and the connection is encrypted only if it offers that.
 
 *--delay* _TIME_
 	With *--from*: apply each write so much later, such as _6h_.

@@ -90,7 +90,7 @@ mysql create --ip 192.0.2.100/24
 mysql join
 mysql endpoint --resource db
 init --database 192.0.2.100/24
-init --database 192.0.2.100/24 --from admin@192.0.2.5
+init --database 192.0.2.100/24 --from admin@192.0.2.5 --from-ca /root/old-cert.pem
 join TOKEN
 join --witness TOKEN
 node add

@@ -31,6 +31,7 @@ class OldServers {
  public:
   OldServers(OwnPrimary& own, std::vector<std::string> nodes) : own_(own), nodes_(std::move(nodes)) {
     access_.account = {access_.administrator, ask_password(access_.administrator, join(access_.hosts, ", "))};
+    if (const auto named = with_ports(nodes_)) hosts_.insert(named->begin(), named->end());
   }
 
   /// Logs in to all of them.
@@ -74,21 +75,28 @@ class OldServers {
     for (auto& [host, server] : servers_) plans[host] = plan_closure(server, own_.server.settings, false);
     if (error_.is_set()) return error_.result();
     for (const auto& [host, plan] : plans)
-      own_.tables.add(mysql::StepList::reopening, {.text = plan.reopening, .schema = host});
+      own_.tables.add(
+          mysql::StepList::reopening,
+          {.text = join(plan.accounts, std::string(1, '\0')), .context = join(plan.variables, " "), .schema = host});
     if (own_.session.error.is_set()) return own_.session.error.result();
     for (auto& [host, server] : servers_) {
-      server.script(plans[host].closing);
+      server.script(plans[host].closing());
       end_client_sessions(server, own_.server.settings, false);
     }
     if (is_galera_) servers_.front().second.script("SET wsrep_sync_wait = 1; BEGIN; COMMIT");
     return error_.result();
   }
 
+  /// The server's user can change the stored steps, so they must not choose who gets the administrator's password.
   Result<void> reopen() {
+    if (servers_.empty()) static_cast<void>(check());  // those that answer are opened in any case
     mysql::FirstError first;
     for (const mysql::ReplayStep& step : own_.tables.read(mysql::StepList::reopening)) {
       error_ = {};
-      if (auto* const server = connect(step.schema)) server->script(step.text);
+      if (!hosts_.contains(step.schema))
+        error_.note({Errc::refused, fmt::format("if {} is a node of the source, name it with --nodes", step.schema)});
+      else if (auto* const server = connect(step.schema))
+        server->script(mysql::Closure{split(step.text, '\0'), words(step.context)}.reopening());
       if (error_.is_set()) first.note(error_.result().error());
     }
     if (first.is_set()) return first.result();
@@ -98,6 +106,7 @@ class OldServers {
 
  private:
   mysql::Dialogue* connect(const std::string& host) {
+    hosts_.insert(host);
     auto opened = connect_to_source(access_, host, own_.server.settings.product);
     if (!opened) {
       error_.note(opened.error());
@@ -110,9 +119,10 @@ class OldServers {
 
   OwnPrimary& own_;
   const std::vector<std::string> nodes_;
-  mysql::SourceAccess access_ = own_.tables.access();
+  mysql::SourceAccess access_ = own_.tables.access(own_.server.settings);
   mysql::FirstError error_;
   std::list<std::pair<std::string, mysql::Dialogue>> servers_;  // the first one is followed
+  std::set<std::string> hosts_;                                 // that the administrator or the source has named
   bool is_galera_ = false;
 };
 
@@ -304,11 +314,11 @@ Result<int> invite_remote(OwnPrimary& own, const std::string& resource, const So
   if (done && is_new) done = set_parameter(resource, "remote_copies", join(words(*known + " " + name), " "));
   if (!done) return done.error();
   say(fmt::format(
-      "On {}, which must reach {}:\n\n  systole init --database none --from {}/{}/{}{}{}\n\n"
-      "The token works once. Until then, keep it as secret as the data.\n",
+      "On {}, which must reach {}:\n\n  systole init --database none --from {}/{}{}{}\n\n"
+      "It asks for this password, which works once, within {} hours. Keep it as secret as the data.\n\n  {}\n",
       is_new ? fmt::format("a machine with an empty {}", own.server.version) : name + ", whose old password is void",
-      ways->substr(0, ways->find('/')), name, *password, *ways, ways->ends_with('/') ? " --from-ca FILE" : "",
-      *delay > 0 ? " --delay " + options.delay : ""));
+      ways->substr(0, ways->find('/')), name, *ways, ways->ends_with('/') ? " --from-ca FILE" : "",
+      *delay > 0 ? " --delay " + options.delay : "", mysql::remote_invitation_lasts.count(), *password));
   return exit_code::ok;
 }
 
@@ -334,7 +344,7 @@ int reseed_from_source(const std::string& resource, bool yes) {
     if (!state) return state.error();
     if (state->stage > FollowStage::following) return Error{Errc::refused, "a cutover has begun"};
     // From the stage `copying` on, the old data can no longer take over.
-    mysql::SourceAccess access = own.tables.access(own.server.settings.source_secret);
+    mysql::SourceAccess access = own.tables.access(own.server.settings);
     auto source = mysql::SourceServer::connect(access, own.server.settings.product, own.session.error);
     const auto tables = source ? own.session.error.result(list_tables(source->session)) : source.error();
     if (!tables) return tables.error();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole init --from`. The token of a remote copy is NAME/PASSWORD/HOST:PORT,…/FINGERPRINT,…
+// `systole init --from`. The token of a remote copy is NAME/HOST:PORT,…/FINGERPRINT,…
 #include "tools/mysql/source_setup.hpp"
 
 #include <fmt/format.h>
@@ -25,30 +25,53 @@ std::string parameter_xpath(const std::string& resource, const std::string& name
   return fmt::format("//primitive[@id='{}']/instance_attributes/nvpair[@name='{}']", resource, name);
 }
 
+/// No password is on the command line, where local users could see it.
 Result<mysql::SourceAccess> access_from(const SourceOptions& options) {
-  mysql::SourceAccess access{.is_cluster = options.has_token(), .ca = options.ca};
-  if (!options.ca.empty() && !options.ca.starts_with('/'))
-    return Error{Errc::invalid, "--from-ca needs an absolute path"};
-  if (!access.is_cluster) {
-    const std::size_t at = options.from.rfind('@');
-    const auto hosts = with_ports({options.from.substr(at + 1)});
-    if (!hosts) return hosts.error();
-    access.hosts = *hosts;
-    access.administrator = options.from.substr(0, at);
-    access.account = {access.administrator, ask_password(access.administrator, access.hosts[0])};
-    return access;
-  }
+  mysql::SourceAccess access{.is_cluster = options.has_token(), .ca = options.ca == "none" ? "" : options.ca};
+  if (!access.ca.empty() && (!access.ca.starts_with('/') || access.ca.find(';') != std::string::npos))
+    return Error{Errc::invalid, "--from-ca needs an absolute path without a semicolon, or 'none'"};
   const std::vector<std::string> parts = split(options.from, '/');
-  if (parts.size() != 4)
+  const std::size_t at = options.from.rfind('@');
+  if ((access.is_cluster ? parts.size() != 3 : at == 0) || options.from.find(';') != std::string::npos)
     return Error{Errc::invalid,
                  "--from needs USER@HOST, where USER is an administrator of that server, or the token that "
                  "'systole node add --remote' prints"};
-  if (parts[3].empty() && options.ca.empty())
-    return Error{Errc::invalid, "that cluster has certificates of its own: name their authority with --from-ca"};
-  access.account = {std::string(mysql::follower_prefix) + parts[0], parts[1]};
-  access.hosts = split(parts[2], ',');
-  if (options.ca.empty()) access.fingerprints = split(parts[3], ',');
+  if (access.is_cluster) {
+    if (parts[2].empty() && access.ca.empty())
+      return Error{Errc::invalid, "that cluster has certificates of its own: name their authority with --from-ca"};
+    access.account.user = std::string(mysql::follower_prefix) + parts[0];
+    access.hosts = split(parts[1], ',');
+    if (access.ca.empty()) access.fingerprints = split(parts[2], ',');
+  } else {
+    const auto hosts = with_ports({options.from.substr(at + 1)});
+    if (!hosts) return hosts.error();
+    if (options.ca.empty())
+      return Error{Errc::invalid,
+                   "a machine that poses as that server could take over both databases. Add --from-ca FILE, with its "
+                   "certificate or "
+                   "that of its authority, or --from-ca none if you trust the network"};
+    access.hosts = *hosts;
+    access.account.user = access.administrator = options.from.substr(0, at);
+  }
+  access.account.password = ask_password(access.account.user, access.hosts[0]);
   return access;
+}
+
+/// A file with an old server's own certificate is pinned, because those that MySQL generates name no host.
+Result<void> choose_tls(mysql::SourceAccess& access, mysql::Product product) {
+  if (access.is_cluster) return {};
+  mysql::SourceAccess tried = access;
+  if (!access.ca.empty()) {
+    const auto fingerprint = sql::fingerprint_of(std::exchange(tried.ca, ""));
+    if (!fingerprint) return fingerprint.error();
+    tried.fingerprints = {*fingerprint};
+  }
+  const auto opened = connect_to_source(tried, access.hosts[0], product);
+  if (opened || opened.error().code == Errc::permission)
+    access = tried;
+  else if (access.ca.empty() && opened.error().code == Errc::protocol)
+    access.encrypts = false;
+  return {};
 }
 
 std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVariables its, const OwnServer& server,
@@ -125,6 +148,7 @@ void take_settings_over(ServerVariables its, mysql::Dialogue& own, mysql::Produc
 /// Neither the administrator's password nor that of the token is stored.
 Result<int> begin_following(OwnPrimary& own, const std::string& resource, mysql::SourceAccess access,
                             std::int64_t delay_s) {
+  const std::string way = to_string(access);
   const auto password = mysql::new_password();
   const auto secret = password ? mysql::new_password() : password;
   auto source =
@@ -137,9 +161,11 @@ Result<int> begin_following(OwnPrimary& own, const std::string& resource, mysql:
   } else {
     access.account.user = std::string(mysql::follower_prefix) + time_for_names();
     provide_reader(source->session, source->version, access.account, access.encrypts);
+    source->session.ask("GRANT TRIGGER, EVENT ON *.* TO " + sql_literal(access.account.user));
   }
   const std::string name = access.hosts[0].substr(0, access.hosts[0].rfind(':'));
   auto set = own.session.error.result();
+  if (set) set = set_parameter(resource, "source_access", way);
   if (set) set = set_parameter(resource, "source_secret", *secret);
   if (set) set = set_parameter(resource, "source", name);
   if (!set) return set.error();
@@ -236,13 +262,11 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
     return Error{Errc::exists, "this database follows another source already, or with another delay"};
 
   const mysql::Product product = server.settings.product;
-  const auto connect = [&](mysql::SourceAccess& how) { return mysql::SourceServer::connect(how, product, error); };
-  if (state)
-    if (auto known = mysql::SourceTables(own).access(server_of(resource).settings.source_secret);
-        std::ranges::is_permutation(known.hosts, access->hosts) && connect(known))
-      return std::function<Result<void>()>();
-  if (!access->is_cluster && access->ca.empty())
-    if (const auto tried = connect(*access); !tried && tried.error().code == Errc::protocol) access->encrypts = false;
+  const auto connect = [&](mysql::SourceAccess how) { return mysql::SourceServer::connect(how, product, error); };
+  if (const auto chosen = choose_tls(*access, product); !chosen) return chosen.error();
+  if (const auto settings = state ? server_of(resource).settings : server.settings;
+      state && settings.source_access == to_string(*access))
+    if (connect(mysql::SourceTables(own).access(settings))) return std::function<Result<void>()>();
   auto source = connect(*access);
   if (!source) return source.error();
   const ServerVariables variables = variables_of(source->session);

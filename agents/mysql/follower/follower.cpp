@@ -21,7 +21,7 @@ std::string differences(Checksums expected, Checksums found) {
   std::vector<std::string> names;
   for (const auto& [name, sum] : found) expected.try_emplace(name);
   for (const auto& [name, sum] : expected)
-    if (found[name] != sum && names.size() < 5) names.push_back(name);
+    if (found[name] != sum && sum != any_checksum && names.size() < 5) names.push_back(name);
   return names.empty() ? "" : "it differs from the source in " + join(names, ", ");
 }
 

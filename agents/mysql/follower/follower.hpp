@@ -48,6 +48,8 @@ class FollowStore {
 };
 
 using Checksums = std::map<std::string, std::string>;  // by a name for messages
+/// Of an object that a copy need not have.
+inline constexpr const char* any_checksum = "any";
 
 /// After an error, the caller must reset() before it continues.
 class FollowerPort {

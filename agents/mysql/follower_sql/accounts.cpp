@@ -46,6 +46,25 @@ bool is_locked(std::string_view definition) {
   return false;
 }
 
+/// In the order of the closure. On MariaDB, only the default for transactions applies to root.
+constexpr std::array<std::pair<std::string_view, bool>, 4> closed_values{
+    {{"event_scheduler", false}, {"read_only", true}, {"super_read_only", true}, {"tx_read_only", true}}};
+
+std::string script_of(const Closure& closure, bool closes) {
+  std::vector<std::string> names, statements{"DO 0"};
+  for (const std::string& account : closure.accounts)
+    if (const std::size_t at = account.rfind('@'); at != account.npos)
+      names.push_back(sql_identifier(account.substr(0, at)) + "@" + sql_identifier(account.substr(at + 1)));
+  if (!names.empty())
+    statements.push_back(
+        fmt::format("ALTER USER IF EXISTS {} ACCOUNT {}", join(names, ", "), closes ? "LOCK" : "UNLOCK"));
+  for (const auto& [name, value] : closed_values)
+    if (has(closure.variables, name))
+      statements.push_back(fmt::format("SET GLOBAL {} = {}", name, value == closes ? "ON" : "OFF"));
+  if (!closes) std::ranges::reverse(statements);
+  return join(statements, "; ");
+}
+
 }  // namespace
 
 std::string reading_grant(const std::string& line, const std::string& kept) {
@@ -120,12 +139,11 @@ void provide_reader(Dialogue& source, const Version& version, const sql::Account
       fmt::format("CREATE USER {} IDENTIFIED BY {} {} /*M!100403 PASSWORD EXPIRE NEVER */ /*!50706 PASSWORD EXPIRE "
                   "NEVER */ /*!80013 PASSWORD REQUIRE CURRENT OPTIONAL */",
                   name, sql_literal(account.password), requires_tls ? "REQUIRE SSL" : ""));
-  // No lesser privilege shows triggers and events.
   const char* const for_snapshots = traits_of(version.product).locates_snapshots ? ""
                                     : version < Version{8, 0, 23}                ? ", PROCESS, RELOAD"
                                                                                  : ", PROCESS, FLUSH_TABLES";
   source.ask(
-      fmt::format("GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT{} "
+      fmt::format("GRANT SELECT, SHOW VIEW, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT{} "
                   "ON *.* TO {}",
                   for_snapshots, name));
 }
@@ -158,28 +176,27 @@ void end_client_sessions(Dialogue& server, const Settings& settings, bool is_clu
   }
 }
 
+std::string Closure::closing() const {
+  return script_of(*this, true);
+}
+
+std::string Closure::reopening() const {
+  return script_of(*this, false);
+}
+
 Closure plan_closure(Dialogue& server, const Settings& settings, bool is_cluster) {
-  Closure closure{"DO 0", "DO 0"};
-  const auto add = [&](const std::string& closing, const std::string& reopening) {
-    closure = {closure.closing + "; " + closing, reopening + "; " + closure.reopening};
-  };
-  std::vector<std::string> names;
+  Closure closure;
   server.ask("SET @unused = 0 /*!80017 , print_identified_with_as_hex = ON */");
   if (server.ask("SELECT 0 /*M!100402 + 1 */ /*!50706 + 1 */").value() == "1")
     for (const ListedAccount& each : list_accounts(server, settings))
       if (!each.is_role && !each.is_in_use && !is_locked(server.ask("SHOW CREATE USER " + each.name).value()))
-        names.push_back(each.name);
-  if (const std::string alter = "ALTER USER IF EXISTS " + join(names, ", "); !names.empty())
-    add(alter + " ACCOUNT LOCK", alter + " ACCOUNT UNLOCK");
-  // A cluster would take read_only for a failure. On MariaDB, only the default for transactions applies to root.
+        closure.accounts.push_back(each.plain);
+  // A cluster would take read_only for a failure.
   const sql::Table all = server.ask(fmt::format(
       "SHOW GLOBAL VARIABLES WHERE (Variable_name = 'event_scheduler' AND Value = 'ON') OR ({:d} AND Value = 'OFF' AND "
       "Variable_name IN ('read_only', 'super_read_only' /*M! , 'tx_read_only' */))",
       !is_cluster));
-  for (std::size_t i = 0; i < all.rows.size(); ++i) {
-    const std::string set = "SET GLOBAL " + all.text(i, "Variable_name");
-    add(set + (all.text(i, "Value") == "ON" ? " = OFF" : " = ON"), set + " = " + all.text(i, "Value"));
-  }
+  for (const auto& row : all.rows) closure.variables.push_back(row.front().value_or(""));
   return closure;
 }
 

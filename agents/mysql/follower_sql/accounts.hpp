@@ -19,7 +19,7 @@ std::string reading_grant(const std::string& line, const std::string& kept = "SE
 
 /// Returns a random password that the usual policies accept.
 Result<std::string> new_password();
-/// Creates or resets the account with which a follower reads this server.
+/// Creates or resets the account with which a follower reads this server. It cannot see triggers and events.
 void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls);
 
 /// Spares the calling connection, and does not wait.
@@ -28,10 +28,15 @@ void end_sessions_of(Dialogue& server, const std::string& user);
 /// stay.
 void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster);
 
-/// Two scripts for one server. It is closed after the first one and end_client_sessions(). The locks of its accounts
-/// also outlast a restart.
+/// What a cutover changes on one server. That is closed after the first script and end_client_sessions(). The locks of
+/// its accounts also outlast a restart.
 struct Closure {
-  std::string closing, reopening;
+  std::vector<std::string> accounts = {};  // USER@HOST
+  std::vector<std::string> variables = {};
+
+  /// Whatever the lists contain, these change only the locks of accounts, and the variables that plan_closure() knows.
+  std::string closing() const;
+  std::string reopening() const;
 };
 Closure plan_closure(Dialogue& server, const Settings& settings, bool is_cluster);
 

@@ -22,8 +22,9 @@ sql::Table Dialogue::ask(const std::string& statement, Duration longer) {
   return noted(connection.query(statement, Deadline::in(std::max(timeout, longer))), error);
 }
 
-sql::Table Dialogue::script(const std::string& statements) {
-  return error.is_set() ? sql::Table() : noted(connection.script(statements, Deadline::in(timeout)), error);
+sql::Table Dialogue::script(const std::string& statements, Duration longer) {
+  return error.is_set() ? sql::Table()
+                        : noted(connection.script(statements, Deadline::in(std::max(timeout, longer))), error);
 }
 
 sql::Reply Dialogue::attempt(const std::string& statement) {

@@ -32,7 +32,7 @@ struct Dialogue {
 
   sql::Table ask(const std::string& statement, Duration longer = {});
   /// Never use this in a session that also runs statements of a source.
-  sql::Table script(const std::string& statements);
+  sql::Table script(const std::string& statements, Duration longer = {});
   /// A refusal by the server is only returned.
   sql::Reply attempt(const std::string& statement);
 };

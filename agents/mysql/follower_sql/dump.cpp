@@ -20,15 +20,29 @@ constexpr std::string_view schema_list = "'DATABASE', SCHEMA_NAME, '' FROM infor
 struct DumpedObject {
   std::string kind;
   ComparedTable name;
+  bool is_hidden = false;  // see ReadFrom
   std::string in_sql() const { return kind + " " + (name.table.empty() ? sql_identifier(name.schema) : name.quoted()); }
 };
 
-std::vector<DumpedObject> list_objects(Dialogue& server, std::string_view list) {
-  const auto question = fmt::format("SELECT {} ORDER BY {}1, 2, 3", list, list == trigger_list ? "ACTION_ORDER, " : "");
+std::string question_for(std::string_view list) {
+  return fmt::format("SELECT {} ORDER BY {}1, 2, 3", list, list == trigger_list ? "ACTION_ORDER, " : "");
+}
+
+/// Without a name, it lists all objects of that kind.
+sql::Table call_catalog(Dialogue& source, bool is_trigger, const ComparedTable& name = {}) {
+  return source.script(
+      fmt::format("CALL systole.catalog({}, {}, {})", is_trigger, sql_literal(name.schema), sql_literal(name.table)),
+      catalog_timeout);
+}
+
+std::vector<DumpedObject> list_objects(Dialogue& server, std::string_view list, ReadFrom from) {
+  const bool is_hidden = from == ReadFrom::cluster && (list == trigger_list || list == event_list);
+  const sql::Table found =
+      is_hidden ? call_catalog(server, list == trigger_list) : server.ask(question_for(list), catalog_timeout);
   std::vector<DumpedObject> all;
-  for (const auto& row : server.ask(question, catalog_timeout).rows)
+  for (const auto& row : found.rows)
     if (row.size() == 3 && row[1] && !is_system_schema(*row[1]) && !row[1]->starts_with("#mysql50#"))  // as lost+found
-      all.push_back({row[0].value_or(""), {*row[1], row[2].value_or("")}});
+      all.push_back({row[0].value_or(""), {*row[1], row[2].value_or("")}, is_hidden});
   return all;
 }
 
@@ -39,7 +53,8 @@ std::string portable_sql_mode(const std::string& mode, Product product) {
 }
 
 ReplayStep definition_of(Dialogue& source, const DumpedObject& object, Product product) {
-  const sql::Table shown = source.ask("SHOW CREATE " + object.in_sql());
+  const sql::Table shown = object.is_hidden ? call_catalog(source, object.kind == "TRIGGER", object.name)
+                                            : source.ask("SHOW CREATE " + object.in_sql());
   ReplayStep step{.text = shown.text(0, object.kind == "TRIGGER" ? "SQL Original Statement" : "Create " + object.kind),
                   .schema = object.name.schema};
   if (step.text.empty()) source.error.note({Errc::permission, "the source does not show " + object.in_sql()});
@@ -49,6 +64,10 @@ ReplayStep definition_of(Dialogue& source, const DumpedObject& object, Product p
           "{} {} = {}", step.context.empty() ? "SET" : ",", name,
           sql_literal(name == "sql_mode" ? portable_sql_mode(shown.text(0, name), product) : shown.text(0, name)));
   return step;
+}
+
+bool is_broken_view(Dialogue& source, const DumpedObject& object) {
+  return object.kind == "VIEW" && !source.attempt("SHOW COLUMNS FROM " + object.name.quoted());
 }
 
 struct DumpedRows {
@@ -147,6 +166,19 @@ std::vector<DumpedTable> list_tables(Dialogue& server) {
   return tables;
 }
 
+void provide_catalog(Dialogue& own) {
+  constexpr unsigned exists = 1304;
+  const auto made = own.attempt(fmt::format(
+      "CREATE PROCEDURE systole.catalog(is_trigger BOOL, its_schema TEXT CHARSET utf8mb4, its_name TEXT CHARSET "
+      "utf8mb4) "
+      "READS SQL DATA SQL SECURITY DEFINER COMMENT 'Remote copies read triggers and events with it' "
+      "IF LENGTH(its_name) > 0 THEN SET @shown = CONCAT('SHOW CREATE ', IF(is_trigger, 'TRIGGER `', 'EVENT `'), "
+      "REPLACE(its_schema, '`', '``'), '`.`', REPLACE(its_name, '`', '``'), '`'); "
+      "PREPARE shown FROM @shown; EXECUTE shown; DEALLOCATE PREPARE shown; ELSEIF is_trigger THEN {}; ELSE {}; END IF",
+      question_for(trigger_list), question_for(event_list)));
+  if (!made && made.error().number != exists) own.error.note(made.error());
+}
+
 Dialogue& Snapshot::session_for(const DumpedTable& table) {
   if (!table.needs_lock) locked.reset();
   session.ask(release);
@@ -154,7 +186,8 @@ Dialogue& Snapshot::session_for(const DumpedTable& table) {
 }
 
 void drop_schemas(Dialogue& own) {
-  for (const DumpedObject& schema : list_objects(own, schema_list)) own.ask("DROP " + schema.in_sql());
+  for (const DumpedObject& schema : list_objects(own, schema_list, ReadFrom::own_server))
+    own.ask("DROP " + schema.in_sql());
 }
 
 void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
@@ -166,17 +199,16 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
   ReplaySteps before_rows, after_rows;
   const std::vector<DumpedTable> tables = list_tables(session);
   std::vector<DumpedRows> rows;
-  for (const DumpedObject& schema : list_objects(session, schema_list)) add(before_rows, schema);
+  for (const DumpedObject& schema : list_objects(session, schema_list, source.from)) add(before_rows, schema);
   for (const DumpedTable& table : tables) {
     add(before_rows, {"TABLE", table.name});
     rows.push_back(rows_of(session, table));
   }
   std::ranges::move(exact_defaults(session), std::back_inserter(before_rows));
   for (const std::string_view list : {routine_list, view_list, trigger_list})
-    for (const DumpedObject& object : list_objects(session, list)) {
+    for (const DumpedObject& object : list_objects(session, list, source.from)) {
       add(after_rows, object);
-      if (list == view_list && !session.attempt("SHOW COLUMNS FROM " + object.name.quoted()))
-        after_rows.back().kind = ReplayStep::Kind::attempt;  // it is broken
+      if (is_broken_view(session, object)) after_rows.back().kind = ReplayStep::Kind::attempt;
     }
 
   session.ask(source.release);
@@ -198,12 +230,18 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
 Checksums checksums_of(Snapshot& snapshot) {
   Checksums sums;
   const std::vector<DumpedTable> tables = list_tables(snapshot.session);
-  for (const std::string_view list : {schema_list, routine_list, trigger_list})
-    for (const DumpedObject& object : list_objects(snapshot.session, list)) sums[object.in_sql()] = "exists";
+  for (const std::string_view list : {schema_list, routine_list, view_list, trigger_list})
+    for (const DumpedObject& object : list_objects(snapshot.session, list, snapshot.from))
+      sums[object.in_sql()] =
+          snapshot.from != ReadFrom::own_server && is_broken_view(snapshot.session, object) ? any_checksum : "exists";
   for (const DumpedTable& table : tables) {
     const DumpedRows rows = rows_of(snapshot.session, table);
     std::string& sum = sums[table.name.quoted()] = join(rows.columns.names, ",");
     if (table.type == "SEQUENCE") continue;  // no snapshot covers it
+    // Other keys may differ: a server drops the one that it has made for a foreign key, but not a copy of that.
+    const sql::Table keys = snapshot.session.ask(
+        fmt::format("SHOW KEYS FROM {} WHERE Non_unique = 0 AND Seq_in_index = 1", table.name.quoted()));
+    sum += fmt::format(" {}", keys.rows.size());
     // A table with a history is read twice, because releases differ in which rows they take for the present ones.
     for (const std::string& from : std::set{rows.from, table.name.quoted()}) {
       const sql::Table found = snapshot.session_for(table).ask(rows.columns.sum_question(from), long_statement);
@@ -224,10 +262,10 @@ void make_transactional(Dialogue& own) {
   }
 }
 
-ReplaySteps event_steps(Dialogue& source, Product product) {
+ReplaySteps event_steps(Dialogue& source, ReadFrom from, Product product) {
   const bool run = source.ask("SELECT @@global.event_scheduler").value() == "ON";
   ReplaySteps steps{{.text = fmt::format("SET GLOBAL event_scheduler = {:d}", run)}};
-  for (const DumpedObject& event : list_objects(source, event_list)) {
+  for (const DumpedObject& event : list_objects(source, event_list, from)) {
     steps.push_back({.text = "DROP EVENT IF EXISTS " + event.name.quoted()});
     steps.push_back(definition_of(source, event, product));
   }

@@ -49,7 +49,7 @@ class SqlFollowerPort : public FollowerPort {
     const auto before = closures();
     if (!before) return error_.result(false);
     AccountSteps wanted = account_steps(source, settings_);
-    std::ranges::move(event_steps(source, settings_.product), std::back_inserter(wanted.opening));
+    std::ranges::move(event_steps(source, access_.kind(), settings_.product), std::back_inserter(wanted.opening));
     if (closures() != before) return error_.result(false);
     store_accounts(std::move(wanted));
     const ServerVariables missing = missing_settings(variables_of(source), variables_of(own_), settings_.product);
@@ -152,7 +152,7 @@ class SqlFollowerPort : public FollowerPort {
     if (settings_.source_secret.empty()) error_.note(restored_before_cutover());
     if (error_.is_set()) return false;
     const std::string last = access_.hosts.empty() ? "" : access_.hosts.front();
-    access_ = tables_.access(settings_.source_secret);
+    access_ = tables_.access(settings_);
     std::stable_partition(access_.hosts.begin(), access_.hosts.end(),
                           [&](const std::string& host) { return host == last; });
     if (auto found = SourceServer::connect(access_, settings_.product, error_))

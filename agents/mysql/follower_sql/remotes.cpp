@@ -7,6 +7,7 @@
 
 #include <ctime>
 
+#include "agents/mysql/follower_sql/dump.hpp"
 #include "agents/mysql/server/literal.hpp"
 #include "common/base/text.hpp"
 
@@ -39,7 +40,7 @@ bool report_to_cluster(Dialogue& source, const std::string& user, const FollowSt
   const FollowReport progress = report_of(state);
   source.ask(fmt::format(
       "UPDATE {0} SET serial = {1}, stage = '{2}', as_of_s = {3} * (UNIX_TIMESTAMP() - {4}), delay_s = {5}, "
-      "fault = {6}, defect = {7} WHERE serial <= {1} AND NOT @@global.read_only",
+      "fault = {6}, defect = {7}, expires_s = NULL WHERE serial <= {1} AND NOT @@global.read_only",
       view_of_remote(name), state.serial, to_string(state.stage), progress.as_of_s != 0,
       std::time(nullptr) - progress.as_of_s, state.delay_s, bytes_literal(progress.fault),
       bytes_literal(progress.defect)));
@@ -58,29 +59,36 @@ std::optional<std::string> closures_of(Dialogue& source) {
 void Remotes::add(const std::string& name, const std::string& password, const Version& version) {
   own_.ask(
       "CREATE TABLE IF NOT EXISTS systole.remotes (name VARBINARY(32) PRIMARY KEY, serial BIGINT, stage VARBINARY(16), "
-      "as_of_s BIGINT, delay_s BIGINT, fault BLOB, defect BLOB, is_closed BOOL, closures INT, reopening MEDIUMBLOB) "
-      "ENGINE = InnoDB");
+      "as_of_s BIGINT, delay_s BIGINT, fault BLOB, defect BLOB, is_closed BOOL, closures INT, reopening MEDIUMBLOB, "
+      "expires_s BIGINT) ENGINE = InnoDB");
   if (const auto other = own_.ask(fmt::format("SELECT name FROM systole.remotes WHERE {}", wants_closure));
       !other.rows.empty())
     return own_.error.note(
         {Errc::refused, fmt::format("this database is closed, because {} takes over", other.value())});
   const std::string user = std::string(follower_prefix) + name;
   provide_reader(own_, version, {user, password}, true);
+  end_sessions_of(own_, user);
   own_.ask(
-      fmt::format("CREATE OR REPLACE VIEW {} AS SELECT serial, stage, as_of_s, delay_s, fault, defect "
+      fmt::format("INSERT systole.remotes VALUES ({0}, 0, '', 0, 0, 'it has not connected yet', '', 0, 0, '', {1}) ON "
+                  "DUPLICATE KEY UPDATE serial = 0, expires_s = {1}",
+                  sql_literal(name), std::time(nullptr) + remote_invitation_lasts / 1s));
+  own_.ask(
+      fmt::format("CREATE OR REPLACE VIEW {} AS SELECT serial, stage, as_of_s, delay_s, fault, defect, expires_s "
                   "FROM systole.remotes WHERE name = {} AND stage <> 'open'",
                   view_of_remote(name), sql_literal(name)));
   own_.ask(fmt::format("GRANT UPDATE ON {} TO {}", view_of_remote(name), sql_literal(user)));
-  own_.ask(
-      fmt::format("INSERT systole.remotes VALUES ({}, 0, '', 0, 0, 'it has not connected yet', '', 0, 0, '') ON "
-                  "DUPLICATE KEY UPDATE serial = 0",
-                  sql_literal(name)));
+  provide_catalog(own_);
+  own_.ask("GRANT EXECUTE ON systole.* TO " + sql_literal(user));
 }
 
-void Remotes::remove(const std::string& name) {
+void Remotes::drop_account(const std::string& name) {
   const std::string user = std::string(follower_prefix) + name;
   own_.ask("DROP USER IF EXISTS " + sql_literal(user));
   end_sessions_of(own_, user);
+}
+
+void Remotes::remove(const std::string& name) {
+  drop_account(name);
   own_.ask("DROP VIEW IF EXISTS " + view_of_remote(name));
   // A restore can have removed the table.
   if (const auto found = own_.attempt("SELECT 1 FROM systole.remotes"); !found && found.error().is_missing_table())
@@ -104,8 +112,10 @@ void Remotes::reopen(const std::string& name) {
 
 /// Only one copy at a time gets the closure, so two cannot take over.
 std::vector<FollowReport> Remotes::supervise() {
-  const sql::Table all = own_.ask(fmt::format(
-      "SELECT *, {} AS wants FROM systole.remotes ORDER BY reopening = '', wants DESC, name", wants_closure));
+  const sql::Table all =
+      own_.ask(fmt::format("SELECT *, {} AS wants, expires_s < UNIX_TIMESTAMP() AND NOT @@global.read_only AS expired "
+                           "FROM systole.remotes ORDER BY reopening = '', wants DESC, name",
+                           wants_closure));
   const std::string name = all.text(0, "name");
   if (all.text(0, "wants") != "1") {
     if (!all.text(0, "reopening").empty()) reopen(name);
@@ -113,16 +123,22 @@ std::vector<FollowReport> Remotes::supervise() {
     const Closure closure = plan_closure(own_, settings_, true);
     update_remote(own_, name,
                   fmt::format("closures = closures + 1, reopening = CONCAT_WS('; ', {}, NULLIF(reopening, ''))",
-                              bytes_literal(closure.reopening)),
+                              bytes_literal(closure.reopening())),
                   wants_closure);
     if (own_.ask("SELECT ROW_COUNT()").value() != "1") own_.error.note({Errc::refused, "the cutover was cancelled"});
-    own_.script(closure.closing);
+    own_.script(closure.closing());
     end_client_sessions(own_, settings_, true);
     update_remote(own_, name, "is_closed = 1");
     has_closed_ = !own_.error.is_set();
   }
   std::vector<FollowReport> reports;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
+    if (all.text(i, "expired") == "1") {
+      drop_account(all.text(i, "name"));
+      update_remote(
+          own_, all.text(i, "name"),
+          "expires_s = NULL, fault = 'its password has expired unused: run ''systole node add --remote'' again'");
+    }
     const auto seconds = [&](std::string_view column) {
       return parse_int<std::uint32_t>(all.text(i, column)).value_or(0);
     };

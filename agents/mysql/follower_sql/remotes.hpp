@@ -8,6 +8,9 @@
 
 namespace systole::mysql {
 
+/// A copy loses its account unless it has reported by then.
+inline constexpr std::chrono::hours remote_invitation_lasts{24};
+
 /// A database that has taken over must never follow again, because that would undo the restore.
 Error restored_before_cutover();
 
@@ -30,6 +33,7 @@ class Remotes {
   std::vector<FollowReport> supervise();
 
  private:
+  void drop_account(const std::string& name);
   void reopen(const std::string& name);
 
   Dialogue& own_;

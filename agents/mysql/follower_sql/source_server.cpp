@@ -60,6 +60,29 @@ History history_in(const std::string& text, FirstError& error) {
 
 }  // namespace
 
+std::string to_string(const SourceAccess& access) {
+  const std::string trust = !access.ca.empty()             ? access.ca
+                            : !access.fingerprints.empty() ? join(access.fingerprints, ",")
+                            : access.encrypts              ? "unverified"
+                                                           : "unencrypted";
+  return fmt::format("{};{};{}", join(access.hosts, ","), access.administrator, trust);
+}
+
+std::optional<SourceAccess> parse_source_access(const std::string& text) {
+  const std::vector<std::string> parts = split(text, ';');
+  if (parts.size() != 3 || parts[2].empty()) return std::nullopt;
+  const std::string& trust = parts[2];
+  SourceAccess access{.hosts = split(parts[0], ','),
+                      .is_cluster = parts[1].empty(),
+                      .encrypts = trust != "unencrypted",
+                      .administrator = parts[1]};
+  if (trust.starts_with('/'))
+    access.ca = trust;
+  else if (access.encrypts && trust != "unverified")
+    access.fingerprints = split(trust, ',');
+  return access;
+}
+
 Result<sql::Connection> connect_to_source(const SourceAccess& access, const std::string& host, Product product) {
   const std::size_t colon = host.rfind(':');
   sql::Endpoint endpoint{
@@ -139,6 +162,21 @@ SourcePosition SourceServer::committed() {
   return {cluster_.origin, place_in(end.text(0, "Value"), end.text(1, "Value"), error)};
 }
 
+/// All writers would wait with the snapshot's lock, until a statement that uses a table has ended. If the server
+/// reports locks at all, it reports those of the question for them.
+void SourceServer::expect_no_long_statement() {
+  const sql::Table running =
+      session.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND TIME > 1");
+  if (running.rows.empty()) return;
+  const auto holders = session.attempt(
+      "SELECT PROCESSLIST_ID FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "
+      "THREAD_ID = OWNER_THREAD_ID WHERE OBJECT_TYPE <> 'USER LEVEL LOCK'");
+  for (const auto& row : running.rows)
+    if (!holders || holders->rows.empty() || std::ranges::count(holders->rows, row) > 0)
+      session.error.note({Errc::refused, "the snapshot waits for a long statement on the source, in the session " +
+                                             row.front().value_or("")});
+}
+
 SourcePosition SourceServer::begin_snapshot(const std::function<void()>& lock_tables) {
   constexpr const char* begin = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
   FirstError& error = session.error;
@@ -151,9 +189,7 @@ SourcePosition SourceServer::begin_snapshot(const std::function<void()>& lock_ta
     const auto question = fmt::format("SELECT BINLOG_GTID_POS({}, {})", sql_literal(cell(0)), at.place.position);
     if (access_.is_cluster) at.gtids = history_in(session.ask(question, log_part_timeout).value(), error);
   } else {
-    // All writers would wait with the lock, until that statement has ended.
-    if (!session.ask("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND TIME > 1").rows.empty())
-      error.note({Errc::refused, "the snapshot waits until no long statement runs on the source"});
+    expect_no_long_statement();
     // In one packet, so that the lock does not last for a round trip.
     const sql::Table end =
         session.script(fmt::format("SET wait_timeout = 3; FLUSH TABLES WITH READ LOCK; {}; {}{}", begin,
@@ -175,7 +211,7 @@ SourcePosition SourceServer::with_snapshot(const std::function<void(Snapshot&)>&
   std::vector<std::string> locks;
   for (const DumpedTable& table : list_tables(session))
     if (table.needs_lock) locks.push_back(table.name.quoted() + " READ");
-  Snapshot snapshot{session, locks.empty() ? std::nullopt : another_session(), "ROLLBACK TO unlocked"};
+  Snapshot snapshot{session, access_.kind(), locks.empty() ? std::nullopt : another_session(), "ROLLBACK TO unlocked"};
   std::function<void()> lock_tables;
   if (snapshot.locked) {
     snapshot.locked->script(fmt::format("{}; {}", exact_reading, limits));

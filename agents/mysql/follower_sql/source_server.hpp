@@ -13,7 +13,13 @@ struct SourceAccess {
   std::vector<std::string> fingerprints = {};  // the source must have one of these certificates,
   std::string ca = {};                         // or else one that the authority in this file has signed
   std::string administrator = {};              // the account that closes a source that is not a cluster
+
+  ReadFrom kind() const { return is_cluster ? ReadFrom::cluster : ReadFrom::old_server; }
 };
+/// The parameter source_access has all but the account, as HOST,…;ADMINISTRATOR;TRUST. TRUST is the authority's file,
+/// fingerprints, `unverified` or `unencrypted`.
+std::string to_string(const SourceAccess& access);
+std::optional<SourceAccess> parse_source_access(const std::string& text);
 
 /// Connects to one host. A later statement fails within half a minute if the link dies, whatever its deadline.
 Result<sql::Connection> connect_to_source(const SourceAccess& access, const std::string& host, Product product);
@@ -45,6 +51,7 @@ class SourceServer {
       : session(std::move(its_session)), access_(std::move(access)) {}
   std::optional<Dialogue> another_session();
   bool has_purged(const SourcePosition& from);
+  void expect_no_long_statement();
   SourcePosition begin_snapshot(const std::function<void()>& lock_tables);
 
   SourceAccess access_;

@@ -34,18 +34,15 @@ Result<sql::Connection> connect_to_primary(const Settings& settings) {
 
 void SourceTables::create(const SourceAccess& access, std::int64_t delay_s) {
   for (const char* const table :
-       {"source (id INT PRIMARY KEY, hosts BLOB, user BLOB, password BLOB, is_cluster BOOL, encrypts BOOL, "
-        "fingerprints BLOB, ca BLOB, administrator BLOB)",
+       {"source (id INT PRIMARY KEY, user BLOB, password BLOB, is_cluster BOOL)",
         "source_steps (id BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY, list TINYINT, kind TINYINT, text LONGBLOB, "
         "context BLOB, db BLOB, time_s BIGINT, KEY (list, id))",
         "source_state (id INT PRIMARY KEY, writes BIGINT, stage BLOB, serial BIGINT, delay_s BIGINT, until_s BIGINT, "
         "position MEDIUMBLOB, as_of_s BIGINT, applied_s BIGINT, done_steps BIGINT, pending BLOB, fault BLOB, "
         "defect BLOB, obstacle BLOB, proven_s BIGINT, lock_name BLOB)"})
     own_.ask(fmt::format("CREATE TABLE IF NOT EXISTS systole.{} ENGINE = InnoDB", table));
-  own_.ask(fmt::format(
-      "REPLACE systole.source VALUES (1, {}, {}, {}, {}, {}, {}, {}, {})", bytes_literal(join(access.hosts, " ")),
-      bytes_literal(access.account.user), bytes_literal(access.account.password), access.is_cluster, access.encrypts,
-      bytes_literal(join(access.fingerprints, " ")), bytes_literal(access.ca), bytes_literal(access.administrator)));
+  own_.ask(fmt::format("REPLACE systole.source VALUES (1, {}, {}, {})", bytes_literal(access.account.user),
+                       bytes_literal(access.account.password), access.is_cluster));
   own_.ask(
       fmt::format("INSERT IGNORE systole.source_state SET id = 1, writes = 0, stage = '{}', serial = 0, delay_s = {}, "
                   "until_s = 0, lock_name = (SELECT SHA2(password, 224) FROM systole.source), {}",
@@ -56,13 +53,13 @@ void SourceTables::drop() {
   own_.ask("DROP TABLE IF EXISTS systole.source_state, systole.source, systole.source_steps");
 }
 
-SourceAccess SourceTables::access(const std::string& secret) {
+SourceAccess SourceTables::access(const Settings& settings) {
+  SourceAccess access = parse_source_access(settings.source_access).value_or(SourceAccess());
+  if (access.hosts.empty())
+    own_.error.note({Errc::invalid, "the parameter source_access is invalid: run 'systole init --from' again"});
   const sql::Table row = own_.ask("SELECT * FROM systole.source");
-  const auto text = [&](std::string_view name) { return row.text(0, name); };
-  return {words(text("hosts")),        {text("user"), text("password") + secret},
-          text("is_cluster") == "1",   text("encrypts") != "0",
-          words(text("fingerprints")), text("ca"),
-          text("administrator")};
+  access.account = {row.text(0, "user"), row.text(0, "password") + settings.source_secret};
+  return access;
 }
 
 Result<FollowState> SourceTables::load() {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The follower's state on this database's primary:
-//   systole.source        how to reach the source
+//   systole.source        the account on the source
 //   systole.source_state  the stage and the progress
 //   systole.source_steps  lists of statements that are to run later
 #pragma once
@@ -19,7 +19,7 @@ enum class StepList {
   accounts = 1,   // a change of the accounts that may be incomplete
   removal = 2,    // see AccountSteps
   opening = 3,    // privileges and scheduled events
-  reopening = 4,  // for a cutover that is cancelled: scripts, with their hosts as `schema`
+  reopening = 4,  // for a cutover that is cancelled: a Closure, with its host as `schema`
   settings = 5,   // for the cutover to name: see missing_settings(); the names are in `schema`
 };
 
@@ -28,11 +28,12 @@ class SourceTables : public FollowStore {
   /// `own` must outlive this object.
   explicit SourceTables(Dialogue& own) : own_(own) {}
 
-  /// Begins with the stage `copying`. If this database follows a source already, only the access is replaced.
+  /// Begins with the stage `copying`. If this database follows a source already, only the account is replaced.
   void create(const SourceAccess& access, std::int64_t delay_s);
   void drop();
-  /// The table has only half of the password, because clients may be able to read it. `secret` is the rest.
-  SourceAccess access(const std::string& secret = {});
+  /// Clients may be able to read the table, and the server's user can change it. So half of the password is a
+  /// parameter, and so is all that decides who receives a password.
+  SourceAccess access(const Settings& settings);
   /// Errc::not_found: this database follows no source.
   Result<FollowState> load() override;
   Result<void> change_stage(const FollowState& from, FollowStage to) override;

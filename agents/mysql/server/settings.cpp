@@ -287,6 +287,9 @@ std::vector<Param> return_params() {
       {.name = "source",
        .brief = "Name of the server or cluster that this database follows",
        .about = "'systole init --from' sets it. It stays after the cutover, because a restore can undo that."},
+      {.name = "source_access",
+       .brief = "Addresses of the source, its administrator, and how it is verified",
+       .about = "'systole init --from' sets it."},
       {.name = "source_secret",
        .brief = "One half of the password for the source",
        .about = "The other half is in the database. 'systole init --from' sets both, and the cutover removes them."},
@@ -534,6 +537,7 @@ Settings settings_from(const agents::Values& values) {
   settings.enable_creation = values.flag("enable_creation");
   settings.evict_outdated = values.flag("evict_outdated_slaves");
   settings.backup = backup_settings_from(values);
+  settings.source_access = values.text("source_access");
   settings.source_secret = values.text("source_secret");
   return settings;
 }

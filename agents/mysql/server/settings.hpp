@@ -66,7 +66,7 @@ struct Settings {
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
   std::string launch_parameters = {};           // a digest of their values, which may contain secrets
   BackupSettings backup = {};
-  std::string source_secret = {};  // see SourceTables::access()
+  std::string source_access = {}, source_secret = {};  // see SourceTables::access()
 
   const Traits& traits() const { return traits_of(product); }
   ServerPlace place() const { return {.binary = binary, .datadir = datadir, .pid_file = pid, .user = user}; }

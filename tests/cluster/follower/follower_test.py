@@ -170,6 +170,14 @@ class MovingIn(Case):
     def test_a_pair_is_filled_while_the_source_serves(self):
         self.sql("n4", USER_SQL + SHOP_SQL + ADMIN + OLD_SHOP)
         init = (*INIT, "--from", "mover@" + self.pair.rig.address("n4"))
+        self.assertIn("--from-ca none", self.systole("n1", *init, code=1))
+        self.pair.at("n1", "sh", "-c", "openssl req -x509 -newkey ed25519 -nodes -subj /CN=x -keyout /dev/null "
+                                       "-out /run/old.pem")
+        self.assertRegex(self.systole("n1", *init, "--from-ca", "/run/old.pem", code=1), "TLS|SSL")
+        certificate = self.pair.rig.disk("n4", "var/lib/mysql/server-cert.pem")  # MySQL 8 generates it
+        if certificate.exists():
+            self.pair.at("n1", "tee", "/run/old.pem", data=certificate.read_text())
+        init += ("--from-ca", "/run/old.pem" if certificate.exists() else "none")
         self.assertIn("Access denied", self.systole("n1", *init, code=1, data="wrong\n"))
         self.sql("n4", "XA START 'x'; DELETE FROM `old-shop`.child; XA END 'x'; XA PREPARE 'x'; XA ROLLBACK 'x'")
         self.assertRegex(self.systole("n1", *init, code=1), r"(?s)add log_bin.*XA\s+transactions")
@@ -269,6 +277,29 @@ class MovingIn(Case):
         self.assertEqual(self.as_client("n4", "clerk", "INSERT `old-shop`.child VALUES (1)"), "")
         self.systole(self.primary(), "mysql", "reseed", "--source", "--yes")
         self.until_current(self.primary())
+
+    @given("following")
+    def test_a_missing_view_or_unique_key_is_a_difference(self):
+        self.sql("n4", "USE demo; CREATE TABLE keyed (id INT PRIMARY KEY, n INT UNIQUE); CREATE VIEW shown AS SELECT 1")
+        self.until_current(primary := self.primary())
+        self.sql(primary, "DROP VIEW demo.shown; ALTER TABLE demo.keyed DROP KEY n")
+        self.assertIn("VIEW `demo`.`shown`, `demo`.`keyed`", self.cut_over("--yes", code=1))
+        self.systole(primary, "mysql", "reseed", "--source", "--yes")
+        self.until_current(primary)
+
+    @given("following")
+    def test_stored_steps_cannot_misuse_the_administrators_password(self):
+        self.sql("n4", "ALTER USER boss ACCOUNT LOCK")
+        plant = "UPDATE systole.source_state SET stage = 'closing', serial = serial + 1; INSERT systole.source_steps " \
+                "SET list = 4, text = 'boss@%\\0a`; CREATE USER planted; -- @%', context = 'general_log', " \
+                "db = '{}:3306'"
+        self.sql(primary := self.primary(), plant.format(self.pair.rig.address("n3")))
+        self.assertIn("name it with --nodes", self.cut_over("--cancel", code=1))
+        self.sql(primary, "DELETE FROM systole.source_steps WHERE list = 4")
+        self.sql(primary, plant.format(self.pair.rig.address("n4")))
+        self.cut_over("--cancel")
+        self.assertEqual(self.as_client("n4", "boss", "DO 1"), "")
+        self.assertEqual(self.sql("n4", "SELECT 1 FROM mysql.user WHERE User = 'planted' OR @@general_log"), [])
 
     @given("following", leaves=SPENT)
     def test_the_cutover_loses_nothing_and_closes_the_source(self):
@@ -403,13 +434,16 @@ class Remote(Case):
         self.addClassCleanup(line.stop)
         self.start_writers()
         said = self.systole("n1", "node", "add", "--remote", "far", *self.options)
-        command = re.search(r"systole (init .*)", said)[1]
+        command, password = re.search(r"systole (init .*)", said)[1], said.split()[-1]
+        self.assertNotIn(password, command)
+        self.pair.background("sleeper", "n1", "mariadb", "-e", "SELECT SLEEP(9999)")  # it holds up no snapshot
         forged = re.sub(r"\b[0-9a-f]{40}\b", "0" * 40, command)
-        self.assertIn("ingerprint", self.systole("n4", *forged.split(), code=1))
-        self.systole("n4", *command.split(), "--backup-to", "/var/backups/db")
+        self.assertIn("ingerprint", self.systole("n4", *forged.split(), code=1, data=password))
+        self.systole("n4", *command.split(), "--backup-to", "/var/backups/db", data=password)
         self.assertIn("Access denied", self.pair.at("cl", "mariadb", "--no-defaults", "-h", VIP, "-usystole_copy_far",
-                                                    "-p" + command.split("/")[1], check=False).stderr)
+                                                    "-p" + password, check=False).stderr)
         self.until_current("n1")
+        self.pair.end_children("sleeper")
         self.expect_read_only("n4")
         self.expect_equal()
 
@@ -428,15 +462,22 @@ class LostSite(Remote):
         self.assertNotIn("second server", self.systole("n4", "status"))
 
     @given("a copy")
-    def test_a_copy_cannot_speak_for_another_one(self):
+    def test_a_copy_can_change_only_its_own_row(self):
         said = self.systole(primary := self.primary(), "node", "add", "--remote", "other")
         login = ("mariadb", "--no-defaults", "--ssl", "--skip-ssl-verify-server-cert", "-h", VIP,
-                 "-usystole_copy_other", "-p" + re.search("other/(.*?)/", said)[1], "-e")
+                 "-usystole_copy_other", "-p" + said.split()[-1], "-e")
         self.pair.at("cl", *login, "UPDATE systole.remote_other SET fault = 'forged'")
         self.assertEqual(self.sql(primary, "SELECT name FROM systole.remotes WHERE fault = 'forged'"), [["other"]])
         for table in ("remotes", "remote_far"):
             refused = self.pair.at("cl", *login, f"UPDATE systole.{table} SET stage = ''", check=False)
             self.assertIn("UPDATE command denied", refused.stderr)
+        for statement in ("CREATE TRIGGER systole.t BEFORE INSERT ON systole.record FOR EACH ROW DO 0",
+                          "CREATE EVENT demo.e ON SCHEDULE EVERY 1 DAY DO DO 0", "DROP PROCEDURE systole.catalog"):
+            self.assertIn("denied", self.pair.at("cl", *login, statement, check=False).stderr)
+        self.sql(primary, "UPDATE systole.remotes SET expires_s = expires_s - 24 * 3600")
+        self.until("the invitation to expire", lambda: "expired" in self.systole(primary, "status"))
+        self.assertIn("Access denied", self.pair.at("cl", *login, "DO 1", check=False).stderr)
+        self.until_current("n4")
         self.systole(primary, "node", "remove", "other", "--yes")
 
     @given("a copy")
@@ -561,13 +602,16 @@ class Delayed(Remote):
 
         # The way back, to a new machine.
         self.pair.start_writers(self.pair.rig.address("n4"), rate=40, first=1000)
-        self.systole("n5", *re.search(r"systole (init .*)", self.systole("n4", "node", "add", "--remote"))[1].split())
+        said = self.systole("n4", "node", "add", "--remote")
+        self.systole("n5", *re.search(r"systole (init .*)", said)[1].split(), data=said.split()[-1])
         self.until_current("n5")
         print(re.search("pause of .*? s", self.systole("n5", "mysql", "cutover", "--yes"))[0], end=" ", file=sys.stderr)
         self.assertIn("locked", self.as_client("n4", "app", "DO 1"))
         self.pair.end_children("writers")
         self.expect_nothing_lost("n5")
         self.assertEqual(self.sql("n5", "SELECT COUNT(*) FROM `old-shop`.visits"), [["2"]])
+        events = "SELECT EVENT_NAME, EVENT_DEFINITION FROM information_schema.EVENTS ORDER BY 1"
+        self.assertEqual(self.sql("n5", events), self.sql("n1", events))
 
 
 if __name__ == "__main__":
