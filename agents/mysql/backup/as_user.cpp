@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"

@@ -85,10 +85,6 @@ class Digest {
   std::unique_ptr<EVP_MD_CTX, systole::Release<EVP_MD_CTX_free>> context_{EVP_MD_CTX_new()};
 };
 
-inline std::string_view chars_of(std::span<const std::byte> bytes) {
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
 /// Writes a new file, within room_in(). After the first error, it writes nothing more.
 class FileWriter {
  public:

@@ -4,6 +4,7 @@
 #include "agents/mysql/binlog/transactions.hpp"
 
 #include <fmt/format.h>
+#include <sodium.h>
 
 #include <algorithm>
 #include <optional>
@@ -142,6 +143,17 @@ std::string event_before_first(const LoggedTransaction& transaction) {
     event.replace(19, std::string::npos, 8, '\0');  // the number of UUIDs
     event[4] = event_previous_gtids;
   });
+}
+
+std::string binlog_statement(std::string events, std::size_t last, bool has_sum) {
+  if (has_sum) {
+    events.resize(events.size() - 4);
+    events += checksum_of(std::string_view(events).substr(last));
+  }
+  std::string text(sodium_base64_encoded_len(events.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
+  return fmt::format("BINLOG '{}'",
+                     sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(events.data()),
+                                       events.size(), sodium_base64_VARIANT_ORIGINAL));
 }
 
 Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) {

@@ -16,6 +16,10 @@ namespace systole::mysql {
 
 inline constexpr std::string_view log_magic = "\376bin";
 
+inline std::string_view chars_of(std::span<const std::byte> bytes) {
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
 struct LoggedTransaction {
   History gtid = {};
   std::int64_t time_s = 0;  // of its GTID event, in seconds since 1970: when its last statement began
@@ -32,6 +36,10 @@ struct LoggedTransaction {
 std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s);
 /// Returns what a relay log needs between its head and this transaction: for MySQL, an empty set of previous GTIDs.
 std::string event_before_first(const LoggedTransaction& transaction);
+
+/// Returns the statement that makes a server apply these events. If they have checksums, it corrects that of the last
+/// one, which begins at `last`.
+std::string binlog_statement(std::string events, std::size_t last, bool has_sum);
 
 struct LogHead {
   std::span<const std::byte> bytes = {};  // the magic number and the format event

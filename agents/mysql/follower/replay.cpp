@@ -4,11 +4,11 @@
 #include "agents/mysql/follower/replay.hpp"
 
 #include <fmt/format.h>
-#include <sodium.h>
 
 #include <map>
 
 #include "agents/mysql/binlog/mysql_log.hpp"
+#include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "common/base/text.hpp"
@@ -54,18 +54,6 @@ Error logged_as_statement() {
 
 Error logged_with_xa() {
   return {errc::diverged, "the source has an XA transaction, and those cannot be followed"};
-}
-
-/// Corrects the checksum of the last event, which begins at `last`.
-std::string binlog_statement(std::string events, std::size_t last, bool has_sum) {
-  if (has_sum) {
-    events.resize(events.size() - sum_bytes);
-    events += checksum_of(std::string_view(events).substr(last));
-  }
-  std::string text(sodium_base64_encoded_len(events.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
-  return fmt::format("BINLOG '{}'",
-                     sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(events.data()),
-                                       events.size(), sodium_base64_VARIANT_ORIGINAL));
 }
 
 enum StatusCode : std::uint8_t {

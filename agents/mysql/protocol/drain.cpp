@@ -45,8 +45,8 @@ Result<GtidList> wait_applied(DrainSteps& steps, const GtidList& wanted) {
 
 std::string forgotten(const GtidList& in_tables, const GtidList& in_log) {
   return fmt::format(
-      "the binary log has transactions up to {}, but the tables only up to {}: the server lost the rest in a crash "
-      "(innodb_flush_log_at_trx_commit must be 1)",
+      "the binary log has transactions up to {}, but the tables only up to {}: the server has crashed during DDL, "
+      "or innodb_flush_log_at_trx_commit is not 1",
       to_string(in_log), in_tables.empty() ? "none" : to_string(in_tables));
 }
 

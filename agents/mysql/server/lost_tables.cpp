@@ -13,6 +13,8 @@
 #include <utility>
 
 #include "agents/mysql/binlog/errant.hpp"
+#include "agents/mysql/policy/judge.hpp"
+#include "agents/mysql/policy/redo.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
@@ -61,6 +63,33 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
   const IncompleteMark mark(settings);
   if (std::ranges::all_of(*logged, agrees) || mark.is_set()) return {};
   return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
+}
+
+/// An applier notes such a statement only after its commit. That of a client here has another server_id.
+Result<void> note_as_replicated(LocalServer& server, const GtidList& gtid, Deadline deadline) {
+  const auto own = server.variables(deadline);
+  if (!own) return own.error();
+  const auto precedes = [&](Gtid last) {
+    ++last.sequence;
+    return GtidList{last} == gtid;
+  };
+  if (std::ranges::none_of(own->replicated, precedes)) return {};
+  const std::string position = server.quoted(to_string(merged(own->replicated, gtid)));
+  return server.run(std::string(server.dialect()[Phrase::set_replicated]) + position, deadline);
+}
+
+Result<void> redo_system_changes(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
+                                 Deadline deadline) {
+  const auto scripts = redo_scripts(logs);
+  if (!scripts) return scripts.error();
+  for (const RedoScript& script : *scripts) {
+    auto own = LocalServer::connect(settings, deadline);
+    if (!own) return own.error();
+    const auto done = own->connection().script(script.text, deadline);
+    if (!done && !says_other_data(done.error().number)) return done.error();  // else it was committed
+    if (const auto noted = note_as_replicated(server, script.gtid, deadline); !noted) return noted;
+  }
+  return {};
 }
 
 /// Returns the files in the folders of the users' databases, as "shop/orders.frm".
@@ -126,7 +155,8 @@ Result<void> check_recovery(LocalServer& server, const Settings& settings, bool 
   const std::size_t before = all.empty() ? 0 : all.size() - 1, checked_at = std::min<std::size_t>(before, 2);
   const auto last = all.subspan(before - checked_at, checked_at);
   if (const auto checked = check_for_lost_xa(server, settings, last, deadline); !checked) return checked;
-  return check_for_lost_tables(server, settings, last, replica, deadline);
+  const auto checked = check_for_lost_tables(server, settings, last, replica, deadline);
+  return checked ? redo_system_changes(server, settings, last, deadline) : checked;
 }
 
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline) {

@@ -29,7 +29,7 @@ Result<void> check_recovery(LocalServer& server, const Settings& settings, bool 
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns the tables whose files no crash recovery makes agree with the binary log, such as MyISAM and Aria tables, by
-/// the names of these files. The server's own tables are left out: Aria flushes each change of an account.
+/// the names of these files. The server's own tables are left out; see policy/redo.hpp.
 Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
 /// Call this before each launch of the server. Marks the database as incomplete if it has such tables and the last
 /// server did not shut down cleanly. Returns the reason; "" if there is none.

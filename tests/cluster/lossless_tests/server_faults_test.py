@@ -19,6 +19,7 @@ from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 180
+XA = ("XA START 'x'", "INSERT INTO demo.t VALUES (100)", "XA END 'x'")
 ROWS = "SELECT id FROM demo.t ORDER BY id"
 
 
@@ -82,7 +83,7 @@ class ServerFaults(unittest.TestCase):
 
     def crash_during(self, step, *before):
         """The primary loses power when the replica has the step, and its acknowledgement has not arrived."""
-        session = self.session(self.primary, "XA START 'x'", "INSERT INTO demo.t VALUES (100)", "XA END 'x'", *before)
+        session = self.session(self.primary, *before)
         position = self.pair.sql(self.primary, "SELECT @@gtid_binlog_pos")
         self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_slave_pos") == position, "the replica")
         self.pair.at(self.primary, "nft", "-f", "-", data=(
@@ -98,10 +99,39 @@ class ServerFaults(unittest.TestCase):
         self.assert_both_have_everything()
 
     def test_the_primary_crashes_during_xa_prepare(self):
-        self.crash_during(b"XA PREPARE 'x'")
+        self.crash_during(b"XA PREPARE 'x'", *XA)
 
     def test_the_primary_crashes_during_xa_commit(self):
-        self.crash_during(b"XA COMMIT 'x'", "XA PREPARE 'x'")
+        self.crash_during(b"XA COMMIT 'x'", *XA, "XA PREPARE 'x'")
+
+    def test_the_primary_crashes_while_it_changes_a_system_table(self):
+        for step, question in ((b"CREATE USER eve IDENTIFIED BY 'x'", "SHOW GRANTS FOR eve"),
+                               (b"CREATE PROCEDURE demo.p() SELECT 1", "CALL demo.p")):
+            self.crash_during(step)
+            self.assertTrue(self.pair.sql(self.replica, question))
+            self.assertEqual(*(self.pair.sql(node, question) for node in self.pair.names))
+            self.primary, self.replica = self.replica, self.primary
+
+    def test_the_replica_crashes_while_it_changes_an_account(self):
+        """Semi-sync keeps its applier between the binary log and the commit."""
+        self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")
+        watcher = self.session(self.replica, "SET GLOBAL rpl_semi_sync_master_timeout = 1000000, "
+                                             "rpl_semi_sync_master_wait_point = AFTER_SYNC")
+        canary = self.session(self.primary, "BEGIN", "SELECT * FROM systole.canary FOR UPDATE")
+        position = self.pair.sql(self.primary, "SELECT @@gtid_binlog_pos")
+        self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_slave_pos") == position, "the replica")
+        watcher.run("SET GLOBAL rpl_semi_sync_master_enabled = ON")
+        self.session(self.primary, "CREATE USER mal")
+        canary.run("ROLLBACK")
+        self.write(self.primary)
+        self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_binlog_pos") != position, "the statement")
+        for node in (self.primary, self.replica):
+            self.pair.rig.poweroff(node)
+        self.pair.rig.poweron(self.replica)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR mal"))
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
 
     def test_a_prepared_transaction_blocks_the_applier(self):
         """Without a key, the applier scans the row that is locked until a later commit."""

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Which statements at the end of a binary log are repeated after a crash.
+#include "agents/mysql/policy/redo.hpp"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/agents/mysql/log_maker.hpp"
+
+namespace systole::mysql {
+namespace {
+
+LogMaker definitions(std::initializer_list<const char*> statements) {
+  LogMaker log;
+  for (const char* const text : statements) log.gtid(7, 1, true).statement(text);
+  return log;
+}
+
+std::size_t repeated(const LogMaker& log) {
+  const LogFile file = log.file("bin.1");
+  return redo_scripts({&file, 1}).value().size();
+}
+
+TEST(Redo, repeats_the_last_change_of_each_kind) {
+  for (const char* const text :
+       {"/* app */ create user a", "REVOKE ALL ON *.* FROM a", "SET PASSWORD FOR a = ''", "RENAME USER a TO b",
+        "CREATE OR REPLACE DEFINER=`a`@`%` FUNCTION f() RETURNS INT RETURN 1",
+        "CREATE DEFINER=`role` PROCEDURE p() DO 1"})
+    EXPECT_EQ(repeated(definitions({text, "DROP TABLE t"}).transaction(7, 2)), 1U) << text;
+  EXPECT_EQ(repeated(definitions({"CREATE USER a", "DROP PROCEDURE p", "DROP USER a"})), 2U);
+}
+
+TEST(Redo, repeats_nothing_that_could_have_another_effect) {
+  for (const char* const text :
+       {"DROP USER current_user", "RENAME USER a TO c, b TO a, c TO b", "ALTER EVENT e DO GRANT ALL ON *.* TO a",
+        "/*!999999 GRANT */ ALTER EVENT e ENABLE", "SET STATEMENT x = 1 FOR DROP USER a", "DROP DATABASE d"})
+    EXPECT_EQ(repeated(definitions({"CREATE USER a", text})), 0U) << text;
+  EXPECT_EQ(repeated(definitions({"CREATE USER a"}).gtid(7, 2).table("mysql", "global_priv").rows().xid()), 0U);
+  EXPECT_EQ(repeated(definitions({"CREATE USER a"}).event(event_stop, 7, "")), 0U);
+}
+
+}  // namespace
+}  // namespace systole::mysql
