@@ -311,19 +311,33 @@ class RepairJob : CopyingJob {
     return is_stopped && instance_.manifest.must_follow() && facts.why_incomplete.empty();
   }
 
-  /// Returns whether the applier has found other data than the primary had, or the primary cannot send what this
-  /// replica needs next. That error also ends a connection when the primary's disk is full, or after its crash, so the
-  /// receiver gets another attempt.
+  /// Returns whether the applier has found other data than the primary had, or keeps failing, or the primary cannot
+  /// send what this replica needs next. That error also ends a connection when the primary's disk is full, or after its
+  /// crash, so the receiver gets another attempt.
   bool cannot_continue(const Facts& facts) {
     if (!facts.replication) return false;
     const Replication& before = *facts.replication;
-    if (says_other_data(before.sql_errno)) return true;
+    if (says_other_data(before.sql_errno) || applier_fails_again(before)) return true;
     if (!cannot_be_served(before) || !before.sql_running || !start_thread(Repair::start_io)) return false;
     for (const Time end = instance_.within(peer_timeout); instance_.host.pause(50ms, end);) {
       const auto now = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
       if (!now || now->all_received() != before.all_received()) return false;
       if (cannot_be_served(*now)) return true;
     }
+    return false;
+  }
+
+  /// Starts an applier that has failed. Its cause may be gone, and a new applier also has the server's present
+  /// settings.
+  bool applier_fails_again(const Replication& before) {
+    // Without a receiver, that would delete what was received.
+    if (before.sql_errno == 0 || before.sql_running || before.io == IoThread::stopped) return false;
+    if (cause_ != RepairCause::requested || !start_thread(Repair::start_sql) || is_passing(before.sql_errno))
+      return false;
+    for (const Time end = instance_.within(peer_timeout); instance_.host.pause(50ms, end);)
+      if (const auto now = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
+          !now || !now->sql_running)
+        return now && now->sql_errno == before.sql_errno;
     return false;
   }
 

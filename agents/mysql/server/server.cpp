@@ -253,6 +253,13 @@ Result<std::optional<Replication>> LocalServer::replication(Phrase statement, De
   const auto answer = ask(std::string(dialect_[statement]), deadline);
   if (!answer) return answer.error();
   auto found = replication_in(*answer, dialect_);
+  if (found && *found && (*found)->sql_errno != 0 && dialect_.is_mysql())  // its coordinator only refers to the workers
+    if (const auto cause = ask("SELECT SUBSTRING(LAST_ERROR_MESSAGE, LOCATE('; ', LAST_ERROR_MESSAGE) + 1) FROM "
+                               "performance_schema.replication_applier_status_by_worker WHERE LAST_ERROR_NUMBER = " +
+                                   std::to_string((*found)->sql_errno),
+                               deadline);
+        cause && !cause->rows.empty())
+      (*found)->sql_error = trim(cause->value());
   if (!found || !*found || (*found)->host != proxy_host) return found;
   Replication& status = **found;
   if (const auto route = routes_.at(status.port); route && is_alive(route->process))
