@@ -7,11 +7,13 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/manager.hpp"
 #include "common/config/change_lock.hpp"
 #include "common/config/key_transport.hpp"
 #include "common/os/clock.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/requests.hpp"
+#include "tools/mysql/setup_cib.hpp"
 
 namespace systole::tools {
 namespace {
@@ -36,12 +38,18 @@ std::vector<ipc::NodeInfo> in_turn(const ipc::ClusterInfo& cluster, const std::s
   return all;
 }
 
+/// Its server may be stopped, as in standby.
+bool may_have_server(const health::ResourceView& database, const std::string& node) {
+  if (std::ranges::count(database.instances, node, &health::InstanceView::node) > 0) return true;
+  const auto listed = query_cib(fmt::format("//expression[@id='{}']", SetupNames{database.id}.expression(node)));
+  return listed || listed.error().code != Errc::not_found;
+}
+
 /// Says why the member must not be removed now; "" if it may.
 std::string obstacle_to_removal(const health::StatusView& view, const ipc::NodeInfo& member) {
   if (member.name == view.cluster.self) return "run this command on a node that stays";
   for (const health::ResourceView& resource : view.resources)
-    if (resource.agent == "ocf:systole:mysql" && member.up &&
-        std::ranges::count(resource.instances, member.name, &health::InstanceView::node) > 0)
+    if (resource.agent == "ocf:systole:mysql" && member.up && may_have_server(resource, member.name))
       return fmt::format("it has a server of {}: first run 'systole mysql leave --yes' there", resource.id);
   if (!member.witness && view.health() >= health::Health::out_of_service)
     return "it may have data or resources that the others lack: first solve what 'systole status' reports";

@@ -184,14 +184,17 @@ class RequestSteps {
                                                                         : switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
-    if (const std::string why = objection_of_clients(); !why.empty()) return fail(why);
+    if (const std::string why = objection_of_clients(*target); !why.empty()) return fail(why);
     if (const std::string why = objection_of_data(*target); !why.empty()) return fail(why);
     if (*target != record_.in_sync) return enter(Stage::syncing, *target);
     if (const std::string why = request_.yields() ? objection_in_reports(*target) : ""; !why.empty()) return wait(why);
     return enter(request_.skips_checks ? switching() : Stage::checking, *target);
   }
 
-  std::string objection_of_clients() const {
+  std::string objection_of_clients(const std::string& target) const {
+    // A request that yields waits for the port instead.
+    if (const std::string why = objection_of_port(target); !why.empty() && !request_.skips_checks && !request_.yields())
+      return why;
     const std::string why = request_.skips_checks ? "" : why_clients_would_be_stranded(database_);
     return why.empty() ? why : why + how_to_skip();
   }
@@ -209,14 +212,17 @@ class RequestSteps {
     if (is_older(releases_, facts_.self, target))
       return fmt::format("{} could not follow the newer series on {}: see 'systole mysql upgrade'", facts_.self,
                          target);
-    if (is_closed_to_clients(database_, target))
-      return fmt::format("clients could probably not connect to {}: {}", target, how_to_open_port(target));
-    return {};
+    return objection_of_port(target);
+  }
+
+  std::string objection_of_port(const std::string& target) const {
+    if (!is_closed_to_clients(database_, target)) return {};
+    return fmt::format("clients could probably not connect to {}: {}", target, how_to_open_port(target));
   }
 
   AdminRequest continue_restart() {
     if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
-    if (const std::string why = needs_restart(facts_.self) ? objection_of_clients() : ""; !why.empty())
+    if (const std::string why = needs_restart(facts_.self) ? objection_of_clients(record_.in_sync) : ""; !why.empty())
       return fail(why);
     if (const std::string why = needs_restart(facts_.self) ? objection_of_data(record_.in_sync) : ""; !why.empty())
       return fail(why);

@@ -46,6 +46,8 @@ class Leave(PairTest):
 
         self.pair.at("n1", "systole", "standby", "n2")
         self.wait(lambda: self.pair.record("n2")["s"] == "-" and not self.pair.server("n2"), "n2 to be outdated")
+        refused = self.pair.at("n1", "systole", "node", "remove", "n2", "--yes", check=False)
+        self.assertIn("systole mysql leave", refused.stderr)
         self.assert_primary_stays("n1")
         self.pair.rig.poweroff("n1")
         self.wait(lambda: self.pair.at("n2", "systole", "standby", "--off", "n2", check=False).returncode == 0,

@@ -144,6 +144,12 @@ TEST_F(AdminRequests, restart_each_server_once_and_one_at_a_time) {
   EXPECT_EQ(step(after, "replica 4.1 streams pid=4", "primary 4.1 pid=3"), Stage::done);
 }
 
+TEST_F(AdminRequests, for_a_restart_never_switch_to_a_closed_port) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step(before, "primary 3.1 shut=n2 pid=1", "replica 3.1 streams pid=2"), Stage::failed);
+}
+
 TEST_F(AdminRequests, for_a_restart_never_begin_an_upgrade) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
