@@ -9,6 +9,7 @@
 #include "agents/mysql/protocol/records.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -91,6 +92,20 @@ Result<std::string> find_plan(const MysqlView& view, const mysql::Manager& manag
   return Error{Errc::not_found, faults.empty() ? "no database reports from that node" : faults.back()};
 }
 
+/// After the restore, no other node could be the primary.
+Result<void> check_not_banned(const SetupNames& names, const std::string& node) {
+  const auto ban =
+      query_cib(fmt::format("(//rsc_location[@rsc='{1}' or @rsc='{2}'][(@node='{0}' and @score='-INFINITY') or "
+                            "@id=concat('cli-ban-', @rsc, '-on-{0}')])[1]",
+                            node, names.clone(), names.vip()));
+  if (!ban) return ban.error().code == Errc::not_found ? Result<void>() : ban.error();
+  return Error{
+      Errc::refused,
+      fmt::format("the constraint {} keeps {} from serving: remove it, as by 'systole move --clear', or choose "
+                  "another node with --node",
+                  cib::select_first(*ban, "//rsc_location", "id").value_or(""), node)};
+}
+
 int show_answer(const Result<mysql::RestoreOrder>& done) {
   if (done) say(fmt::format("\nThe restore is complete: {}.\n", without_controls(done->answer)));
   if (!done) complain(fmt::format("systole mysql restore: {}\n", done.error().what));
@@ -116,6 +131,8 @@ int mysql_restore(const MysqlOptions& options, const std::string& resource, cons
       .copy = wanted.copy,
       .rewinds = std::to_string(view->record.rewinds)};
   if (!wanted.table.empty()) {
+    if (!options.node.empty() && options.node != view->record.primary)
+      return refuse("restore", {"--table reads the primary's backups: switch to that node, or use --beside there"});
     if (view->record.primary == view->self) return inspect_backups(wanted, resource);
     return show_answer(ask_job(*view, manager, view->record.primary, order, true));
   }
@@ -123,6 +140,7 @@ int mysql_restore(const MysqlOptions& options, const std::string& resource, cons
                                                        boot_time() + tool_timeout, mysql::Asker::command));
   const auto node = known ? find_plan(*view, manager, options, order) : known.error();
   if (!node) return refuse("restore", {node.error().what});
+  if (const auto free = check_not_banned({resource}, *node); !free) return refuse("restore", {free.error().what});
   say("Steps:\n" +
       numbered({*node + " rebuilds the database beside the present one, while clients still work",
                 "all servers are closed to writers",

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "agents/mysql/binlog/transactions.hpp"
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
@@ -30,6 +31,15 @@ Duration exact_time() {
 
 Error log_has_gap() {
   return {errc::archive_ended, "no server had the binary log that followed"};
+}
+
+/// The log has only the statement, and not the file that it imports.
+bool imports_tablespace(const LoggedTransaction& transaction) {
+  std::string_view text = transaction.is_definition ? transaction.statement : std::string_view();
+  if (lower(take_sql_token(text)) != "alter") return false;
+  for (std::string before, token; !(token = lower(take_sql_token(text))).empty(); before = token)
+    if (before == "import" && (token == "tablespace" || token == "partition")) return true;
+  return false;
 }
 
 /// Appends the log of one server to a timeline.
@@ -113,7 +123,7 @@ class Appender {
     head = read_transactions(file, [&](const LoggedTransaction& each) {
       if (contains(position, each.gtid)) return true;
       if (!log_.state.set.contains(each.gtid.set)) return true;  // it has not been committed yet
-      has_loss = each.follows_loss;
+      has_loss = each.follows_loss || imports_tablespace(each);
       if (has_loss) return false;
       position = merged(position, each.gtid);
       add_to_state(longer.state, each.gtid);
@@ -129,7 +139,7 @@ class Appender {
       position_ = position;
     }
     if (head && !has_loss && !head->ends_with_loss) return {};
-    return Error{errc::archive_ended, "the server has noted that its binary log lacks changes"};
+    return Error{errc::archive_ended, "the binary log lacks changes, as after IMPORT TABLESPACE"};
   }
 
   /// In doubt, this is the later second, so that a restore takes nothing that was committed after its time.
@@ -242,7 +252,8 @@ Result<Timeline> continue_archive(const std::string& folder, const Record& recor
     Timeline& last = all->back();
     if (last.span.to_s == 0 && !last.state.empty()) {  // see branch_timeline()
       last.rewinds = record.rewinds;
-      last.span.from_s = last.span.to_s = all->size() > 1 ? all->rbegin()[1].span.to_s : next.span.from_s;
+      last.span.from_s = last.span.to_s =
+          std::max(last.span.from_s, all->size() > 1 ? all->rbegin()[1].span.to_s : next.span.from_s);
     }
     const auto extended = extend(last, *log, record, others);
     if (extended) return last;

@@ -249,10 +249,7 @@ Result<Backup> Backups::copy_database(const Timeline& timeline, const std::strin
   const auto clone = [&](const std::string& folder) -> Result<void> {
     const Environment env = process_environment();
     auto offers = settings_.peers.offers(agents::Attributes(env), boot_time() + question_timeout);
-    const auto outside =
-        offers ? server->ask(std::string(server->dialect()[Phrase::outside_tables]), deadline) : offers.error();
-    if (!outside) return Error(outside.error());
-    if (!outside->rows.empty()) return Error{Errc::refused, "move " + outside->value() + " into the datadir"};
+    if (!offers) return offers.error();
     CopySource source;
     source.donor = node_;
     source.primary = {(*offers)[node_].host, settings_.peer_port()};
@@ -469,7 +466,8 @@ Result<std::string> Backups::fetch_table(const RestorePlan& plan, const std::str
 }
 
 Result<void> Backups::branch(const RestorePlan& plan, const std::string& identity) const {
-  return is_own_ ? as_user(owner_, [&] { return branch_timeline(plan, identity); }) : Result<void>();
+  if (!is_own_) return {};
+  return as_user(owner_, [&] { return branch_timeline(plan, identity, std::time(nullptr)); });
 }
 
 }  // namespace systole::mysql

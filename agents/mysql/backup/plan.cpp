@@ -225,9 +225,10 @@ Result<std::string> name_refused(const RestorePlan& plan, const History& applied
   return read ? Result<std::string>(text) : read.error();
 }
 
-Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity) {
+Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity, std::int64_t now_s) {
   const std::string home = folder_of(folder_of(plan.backup.path)) + "/restored", complete = home + "/" + identity;
   Timeline timeline{.path = complete + ".part", .state = plan.state};
+  timeline.span.from_s = now_s;  // until then, clients have used the other history
   Backup backup = plan.backup;
   backup.path = timeline.path + "/backup-00000001";
   backup.first_log = 1;

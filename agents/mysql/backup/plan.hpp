@@ -41,7 +41,7 @@ Result<void> write_planned_log(const RestorePlan& plan, FileWriter& writer);
 Result<std::string> name_refused(const RestorePlan& plan, const History& applied, const std::string& why);
 /// Prepares a timeline that begins with the plan's result. The archive continues it when the database with this
 /// identity has become the primary.
-Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity);
+Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity, std::int64_t now_s);
 
 /// Returns the spans, the backups, the statements that change definitions, and the largest transactions, as text.
 Result<std::string> list_archive(const std::string& folder);

@@ -22,10 +22,11 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
                                      const std::vector<std::string>& more_options) {
   // Without symbolic links and innodb_directories, no statement can put a table outside of this datadir.
   // It must have no replication filter: with any of them, MariaDB skips ALTER SEQUENCE.
+  // Today's time zone and strictness may not fit what was written earlier.
   std::vector<std::string> options = words(fmt::format(
       "--skip-log-bin --relay-log=systole-restore --relay-log-index={} --replicate-same-server-id --server-id=1 "
       "--skip-symbolic-links --skip-general-log --skip-slow-query-log --init-connect= "
-      "--skip-memlock --skip-large-pages "
+      "--skip-memlock --skip-large-pages --default-time-zone=SYSTEM --innodb-strict-mode=OFF "
       "--innodb-buffer-pool-size=256M --innodb-buffer-pool-load-at-startup=OFF --max-allowed-packet=1G "
       "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
       relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));

@@ -19,6 +19,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
@@ -135,6 +136,10 @@ class RestoreJob {
     if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has no valid primary record"};
     done = renew_account(side->session, !configures_tls(*options));
     if (done) done = side->check_login(settings_);
+    // The real server would not start with a zone that the restored tables lack.
+    const auto zone =
+        option_value(with_variables(*options, usable_variables(settings_.variables)), "default-time-zone");
+    if (done && zone) done = side->session.run("SET time_zone = " + sql_literal(*zone), Deadline::in(1min));
     if (done) done = side->stop();
     if (done) done = keep_persisted(settings_, rebuilt_, [&](const std::string& text) { instance_.warn(text); });
     if (done) done = arrange_copy(settings_, *options, rebuilt_);

@@ -7,6 +7,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 
@@ -53,6 +54,14 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
         fmt::format(
             "MySQL copies only InnoDB tables, so these would be empty: {}. Use ALTER TABLE … ENGINE=InnoDB on {}",
             others, from.donor)};
+  const auto dialect = dialect_of(*donor, deadline);
+  const auto outside =
+      dialect ? donor->query(std::string((*dialect)[Phrase::outside_tables]), deadline) : sql::Failure(dialect.error());
+  if (!outside) return outside.error();
+  if (!outside->rows.empty())
+    return Error{
+        Errc::refused,
+        fmt::format("move {} into the datadir: copy its rows to a new table without DATA DIRECTORY", outside->value())};
   std::vector<std::string> options;
   for (const std::string_view name : {"character-set-server", "collation-server", "character-set-filesystem"})
     options.push_back(fmt::format("--{}={}", name, facts->text(0, name)));

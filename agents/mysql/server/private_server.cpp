@@ -94,6 +94,9 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
                 {"--skip-replica-start", "--super-read-only=OFF", "--loose-mysqlx-socket=" + wanted.folder + "/x"});
   else
     argv.emplace_back("--skip-slave-start");
+  // These decide how the data is stored. Other additional options could name the files of the live server.
+  for (const std::string name : {"lower-case-table-names", "innodb-page-size"})
+    if (const auto value = option_value(settings.additional, name)) argv.push_back("--" + name + "=" + *value);
   argv = with_variables(std::move(argv), usable_variables(settings.variables));
   argv.insert(argv.end(), wanted.options.begin(), wanted.options.end());
   if (!wanted.datadir.empty())

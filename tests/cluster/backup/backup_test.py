@@ -241,6 +241,20 @@ class Defects(Inspected):
         with self.beside(DIR, "--skip", gtid) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "USE afterwards")
 
+    def test_later_settings_do_not_make_a_backup_useless(self):
+        """The replica cannot create that table either, and gets a new copy."""
+        self.back_up()
+        self.sql("n1", "USE mysql; INSERT time_zone VALUES (1, 'N'); INSERT time_zone_name VALUES ('Shop/Town', 1);"
+                       "INSERT time_zone_transition_type VALUES (1, 0, 3600, 0, 'ST'); SET innodb_strict_mode = 0;"
+                       "CREATE TABLE demo.wide (id INT PRIMARY KEY{}) CHARSET utf8mb4".format(
+                           "".join(f", c{i} VARCHAR(20)" for i in range(200))))
+        wait_until(lambda: self.pair.sql("n2", "SHOW TABLES IN demo LIKE 'wide'"), PATIENCE, "a new copy", 0.5,
+                   self.pair.summary)
+        self.await_pair()
+        self.pair.at("n1", "systole", "config", "set", "db.server.time_zone=Shop/Town", "--yes")
+        with self.beside(DIR) as socket:
+            self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.wide")
+
     def test_damaged_files_are_named_and_an_older_backup_helps(self):
         self.start_writers()
         self.back_up()

@@ -120,6 +120,11 @@ class Story(Scenarios, RestoreCase):
         self.assertIn(f"{DIR}/db-n1/", self.systole(node, *words, "--node", "n1", code=107))
         for until in ("2001-01-01 00:00:00", "yesterday"):
             self.systole(node, "restore", "--until", until, "--yes", code=1)
+        self.assertIn("primary's backups", self.systole(node, "restore", "--node", "n2", "--table", "demo.ledger",
+                                                        "--as", "demo.old", code=1))
+        self.pair.at("n1", "crm_resource", "--ban", "--resource", "db-clone", "--promoted", "--node", "n2")
+        self.assertIn("move --clear", self.systole(node, *words, "--node", "n2", "--yes", code=1))
+        self.pair.at("n1", "systole", "move", "--clear")
         self.assertNotIn("the restore", self.events())
 
     @given("dropped")

@@ -471,6 +471,7 @@ class LostSite(Remote):
         for table in ("remotes", "remote_far"):
             refused = self.pair.at("cl", *login, f"UPDATE systole.{table} SET stage = ''", check=False)
             self.assertIn("UPDATE command denied", refused.stderr)
+        self.sql(primary, "SET GLOBAL log_bin_trust_function_creators = ON")
         for statement in ("CREATE TRIGGER systole.t BEFORE INSERT ON systole.record FOR EACH ROW DO 0",
                           "CREATE EVENT demo.e ON SCHEDULE EVERY 1 DAY DO DO 0", "DROP PROCEDURE systole.catalog"):
             self.assertIn("denied", self.pair.at("cl", *login, statement, check=False).stderr)

@@ -6,6 +6,7 @@
 
 #include "agents/mysql/backup/archiver.hpp"
 #include "agents/mysql/backup/plan.hpp"
+#include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/os/files.hpp"
 #include "tests/unit/agents/mysql/log_maker.hpp"
@@ -258,7 +259,7 @@ TEST_F(MysqlArchive, a_damaged_manifest_does_not_hide_the_backups) {
 TEST_F(MysqlArchive, continues_from_a_restored_database_without_a_gap) {
   back_up(1, 100);
   archive_up_to(8, 110);
-  ASSERT_TRUE(branch_timeline(plan({.gtid = at("0-1-4")}).value(), "restored"));
+  ASSERT_TRUE(branch_timeline(plan({.gtid = at("0-1-4")}).value(), "restored", 115));
   archive_up_to(9, 120);
   EXPECT_EQ(all().size(), 1U) << "the restore may still be withdrawn";
   record_ = {.primary_id = "restored", .rewinds = 1};
@@ -267,6 +268,26 @@ TEST_F(MysqlArchive, continues_from_a_restored_database_without_a_gap) {
   EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{101, 130}}));
   EXPECT_EQ(plan().value().state, at("0-1-3,0-7-4"));
   EXPECT_EQ(plan({.gtid = at("0-1-8")}).value().state, at("0-1-7")) << "the dropped writes stay in the archive";
+}
+
+TEST_F(MysqlArchive, a_restore_does_not_cover_what_was_never_archived) {
+  back_up(1, 100);
+  archive_up_to(3, 110);
+  ASSERT_TRUE(branch_timeline(plan().value(), "restored", 500));
+  record_ = {.primary_id = "restored", .rewinds = 1};
+  now_s_ = 530;
+  archive(server({LogMaker().before({{0, 1, 3}}).transaction(7, 4)}, "0-1-3,0-7-4"));
+  EXPECT_EQ(summary().spans.size(), 2U);
+  EXPECT_FALSE(plan({.time_s = 300}));
+  EXPECT_TRUE(plan({.time_s = 520}));
+}
+
+TEST_F(MysqlArchive, an_imported_tablespace_ends_the_timeline) {
+  back_up(1, 50);
+  LogMaker log = log_of(1, 1).gtid(1, 2, true).statement("ALTER TABLE import COMMENT 'IMPORT TABLESPACE'");
+  archive(server({log.gtid(1, 3, true).statement("alter table t import  tablespace")}, "0-1-3"));
+  ASSERT_EQ(all().size(), 2U);
+  EXPECT_EQ(all()[0].state, at("0-1-2"));
 }
 
 TEST_F(MysqlArchive, a_replica_completes_the_history_that_a_restore_drops) {
