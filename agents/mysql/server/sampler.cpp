@@ -43,17 +43,22 @@ void add_counters(Sample& sample, const sql::Table& status, const Dialect& diale
     sample.cells.emplace(column, status.text(0, name));
 }
 
-/// Returns the columns that the helper adds to both a sample and a precheck.
-std::string watched_columns(const Dialect& dialect) {
+/// Returns the columns that the helper adds to both a sample and a precheck. MySQL's table of variables would wait
+/// behind a statement on accounts, so they are named directly.
+Result<std::string> watched_columns(LocalServer& server, Deadline deadline) {
+  constexpr unsigned unknown_variable = 1193;
+  const Dialect& dialect = server.dialect();
+  const auto has_plugins = server.ask("SELECT " + kept_columns(dialect.product(), true), deadline);
+  if (!has_plugins && has_plugins.error().number != unknown_variable) return has_plugins.error();
   return fmt::format(
       "@@global.{}_enabled AS source, @@global.{}_enabled AS may, @@global.sync_relay_log AS flush, {} AS heartbeats, "
       "{} AS sealed, {} AS purged, {}",
       dialect[Phrase::semi_sync_source], dialect[Phrase::semi_sync_replica], dialect[Phrase::heartbeats],
-      dialect[Phrase::is_sealed], dialect[Phrase::purged], kept_columns(dialect.product()));
+      dialect[Phrase::is_sealed], dialect[Phrase::purged], kept_columns(dialect.product(), has_plugins.has_value()));
 }
 
 /// Returns the columns that the helper adds to a sample.
-std::string helper_columns(const Dialect& dialect, unsigned long holder) {
+std::string helper_columns(const Dialect& dialect, const std::string& watched, unsigned long holder) {
   return fmt::format(
       "@@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
       "@@global.max_connections AS connections_max, {} AS origin, threads.*, {} FROM "
@@ -68,21 +73,21 @@ std::string helper_columns(const Dialect& dialect, unsigned long holder) {
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
       "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
       "FROM {}) AS threads",
-      dialect[Phrase::own_origin], watched_columns(dialect), holder, dialect[Phrase::sessions]);
+      dialect[Phrase::own_origin], watched, holder, dialect[Phrase::sessions]);
 }
 
-std::vector<std::string> precheck_statements(const Dialect& dialect, bool is_primary) {
+std::vector<std::string> precheck_statements(const Dialect& dialect, const std::string& watched, bool is_primary) {
   const std::string_view probe = dialect[Phrase::probe_log];
-  return {fmt::format("SELECT {}, {}, {} AS log_is_open", variable_columns(dialect), watched_columns(dialect),
+  return {fmt::format("SELECT {}, {}, {} AS log_is_open", variable_columns(dialect), watched,
                       probe.empty() ? "NULL" : probe),
           is_primary ? fmt::format("{} '{}%'", dialect[Phrase::status_like], dialect[Phrase::semi_sync_source])
                      : std::string(dialect[Phrase::show_connections])};
 }
 
-Sample helper_sample(LocalServer& server, unsigned long holder, Deadline deadline) {
+Sample helper_sample(LocalServer& server, const std::string& watched, unsigned long holder, Deadline deadline) {
   const auto status = ask_status(server.connection(), server.dialect(), server.dialect()[Phrase::counters], deadline);
   if (!status) return {.failure = status.error()};
-  Sample sample = server.sample(deadline, {.columns = helper_columns(server.dialect(), holder)});
+  Sample sample = server.sample(deadline, {.columns = helper_columns(server.dialect(), watched, holder)});
   add_counters(sample, *status, server.dialect());
   return sample;
 }
@@ -174,11 +179,15 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   fault_.reset();
   lag_ = {};
   proxy_.reset();
-  const Sample sample = helper_sample(*own, holder_ ? holder_->session_id() : 0, deadline);
+  const auto watched = watched_.empty() ? watched_columns(*own, deadline) : watched_;
+  if (watched) watched_ = *watched;
+  const Sample sample = watched ? helper_sample(*own, watched_, holder_ ? holder_->session_id() : 0, deadline)
+                                : Sample{.failure = watched.error()};
   auto reported = sample.failure ? *sample.failure : source_facts(*own, sample, seen, deadline);
   if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {
     why_not_ = reported.error().what;
+    watched_.clear();
     if (reported.error().code == Errc::permission) disconnect();  // only a new session gets new privileges
     return {.alive = alive};
   }
@@ -189,7 +198,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   seen.answers = true;
   const bool waits = sample.number("wait") || sample.number("blocked") > 0U || locked_since_ || waits_for_room_ != 0;
   if (!waits && !holder_ && changes_.empty())
-    precheck_ = {.statements = precheck_statements(own->dialect(), seen.writable),
+    precheck_ = {.statements = precheck_statements(own->dialect(), watched_, seen.writable),
                  .expected = std::move(prechecked),
                  .until = seen.writable ? never : progressed_ + receiver_silence_max / 2};
   return seen;

@@ -137,6 +137,7 @@ class Sampler {
 
   const Settings& settings_;
   std::optional<LocalServer> server_, spare_;
+  std::string watched_;   // the columns that both a sample and a precheck have
   bool is_full_ = false;  // at the last sample
   using Answers = decltype(sql::Table::rows);
   struct Precheck {

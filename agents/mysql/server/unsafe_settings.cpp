@@ -65,6 +65,8 @@ constexpr std::array guarded_on_mysql{
     GuardedSetting{"relay-log-recovery", AtStart::overruled, false, "OFF",
                    "a replica's start would delete acknowledged writes"},
     GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
+    GuardedSetting{"offline-mode", AtStart::overruled, true, "0",
+                   "neither clients nor replicas could log in; use 'systole standby' instead"},
     GuardedSetting{"binlog-error-action", AtStart::overruled, true, "ABORT_SERVER", unlogged},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
 
@@ -76,8 +78,7 @@ constexpr std::array guarded_on_mysql{
                    "commits would wait for ever, because only one replica acknowledges"},
     GuardedSetting{"rpl-semi-sync-source-timeout", AtStart::fixed, true, longest_wait, unshared},
     GuardedSetting{"thread-pool-max-transactions-limit", AtStart::overruled, true, "0",
-                   "the agent's statements would queue behind the commits that it must release",
-                   "@@global.thread_handling = 'loaded-dynamically'"},
+                   "the agent's statements would queue behind the commits that it must release", true},
 };
 
 struct Filter {
@@ -106,15 +107,6 @@ std::string variable_of(const GuardedSetting& setting) {
   std::string name(setting.option);
   std::ranges::replace(name, '-', '_');
   return name;
-}
-
-/// The table of variables is slow, but a statement that names a missing variable fails.
-std::string column_of(const GuardedSetting& setting) {
-  if (setting.exists_if.empty()) return fmt::format("@@global.{0} AS {0}", variable_of(setting));
-  return fmt::format(
-      "IF({0}, (SELECT VARIABLE_VALUE FROM performance_schema.global_variables WHERE VARIABLE_NAME = '{1}'), NULL) AS "
-      "{1}",
-      setting.exists_if, variable_of(setting));
 }
 
 bool is_number(std::string_view text) {
@@ -153,8 +145,7 @@ std::vector<std::string> overruling_options(Product product) {
   std::vector<std::string> all;
   for (const GuardedSetting& setting : guarded_settings(product))
     if (setting.at_start == AtStart::overruled)
-      all.push_back(
-          fmt::format("--{}{}={}", setting.exists_if.empty() ? "" : "loose-", setting.option, setting.wanted));
+      all.push_back(fmt::format("--{}{}={}", setting.needs_plugin ? "loose-" : "", setting.option, setting.wanted));
   return all;
 }
 
@@ -170,11 +161,12 @@ std::vector<std::string> overruled_options(const std::vector<std::string>& optio
   return all;
 }
 
-std::string kept_columns(Product product) {
+std::string kept_columns(Product product, bool with_plugins) {
   std::vector<std::string> all;
   if (product == Product::mariadb) all.push_back(fmt::format("@@global.{0} AS {0}", skips_marked));
   for (const GuardedSetting& setting : guarded_settings(product))
-    if (setting.kept) all.push_back(column_of(setting));
+    if (setting.kept && (with_plugins || !setting.needs_plugin))
+      all.push_back(fmt::format("@@global.{0} AS {0}", variable_of(setting)));
   return join(all, ", ");
 }
 

@@ -25,8 +25,7 @@ struct GuardedSetting {
   bool kept;                // the resident helper sets it back to `wanted`
   std::string_view wanted;  // "" if the setting is refused or must be empty
   std::string_view why;     // what happens otherwise, as the end of a sentence
-  /// SQL that is true if the server has the variable; "": it always has.
-  std::string_view exists_if = {};
+  bool needs_plugin = false;
 };
 std::span<const GuardedSetting> guarded_settings(Product product = Product::mariadb);
 /// Returns whether either product has a guarded setting with this variable, such as sync_binlog.
@@ -45,7 +44,8 @@ std::vector<std::string> overruled_options(const std::vector<std::string>& optio
 using Cells = std::function<std::string(std::string_view column)>;
 
 /// Returns a part of a SELECT's list, for changes_in() and gap_in(). Each column is named like its variable.
-std::string kept_columns(Product product = Product::mariadb);
+/// `with_plugins` fails on a server that lacks one of them.
+std::string kept_columns(Product product = Product::mariadb, bool with_plugins = false);
 struct Change {
   std::string variable, found, wanted;
   std::string_view why;

@@ -321,13 +321,16 @@ TEST_F(OnMysql, a_new_password_for_root_changes_no_role) {
 }
 
 TEST_F(OnMysql, persisted_settings_do_not_overrule_the_agent) {
-  for (const char* const setting :
-       {"relay_log_recovery=ON", "super_read_only=OFF", "read_only=OFF", "sync_binlog=0", "max_connections=77"})
+  for (const char* const setting : {"relay_log_recovery=ON", "super_read_only=OFF", "read_only=OFF", "sync_binlog=0",
+                                    "offline_mode=ON", "max_connections=77"})
     run("n2", fmt::format("SET PERSIST_ONLY {}", setting));
   ASSERT_EQ(rig().call("n2", "stop").code, 0);
   ASSERT_EQ(rig().call("n2", "start").code, 0);
   EXPECT_EQ(rig().sql("n2", "SELECT @@relay_log_recovery, @@super_read_only, @@sync_binlog, @@max_connections"),
             "0 1 1 77");
+  EXPECT_EQ(rig().sql("n2", "SELECT @@offline_mode"), "0");
+  run("n1", "SET GLOBAL offline_mode=ON");
+  EXPECT_TRUE(shows("n1", "SELECT @@offline_mode", "0"));
 }
 
 TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
