@@ -63,7 +63,9 @@ class CanaryClient {
       if (!opened) {
         const Errc code = opened.error().code;
         if (code != sql::no_free_connection) connection_.reset();
-        if (code == Errc::not_found) return {unknown, opened.error().what};
+        // A refusal such as that by init_connect may apply to all clients, or only to this account.
+        if (code == Errc::not_found || (code == Errc::invalid && order.needs_writable))
+          return {unknown, opened.error().what};
         if (code == Errc::permission || code == Errc::invalid) return {served};  // the server has answered
         if (code == sql::no_free_connection) return {order.needs_writable ? no_write : served, opened.error().what};
         return failed(no_connection, opened.error(), deadline);
@@ -86,8 +88,13 @@ class CanaryClient {
   }
 
   Result<void> check_writable(Deadline deadline) {
-    const auto read_only = connection_->query("SELECT @@global.read_only + 0", deadline);
+    const auto read_only = connection_->query(
+        "SELECT @@global.read_only + 0, /*M! @@global.tx_read_only + */ "
+        "/*!80000 @@global.transaction_read_only + */ 0 AS by_default",
+        deadline);
     if (!read_only) return concerns_only_canary(read_only.error()) ? Result<void>() : read_only.error();
+    if (read_only->text(0, "by_default") == "1")
+      return Error{Errc::refused, "the global transaction_read_only or tx_read_only is on"};
     return read_only->value() == "0" ? Result<void>() : Error{Errc::refused, "the server is read-only"};
   }
 

@@ -303,6 +303,9 @@ std::vector<std::string> unsafe_options(const std::vector<std::string>& options)
   refuse_if(skips_flushes, "innodb-flush-method", unflushed);
   refuse_if(has_value, "innodb-force-recovery", "the server would run with damaged or incomplete data");
   refuse_if(has_value, "tc-heuristic-recover", "crash recovery would commit or roll back regardless of the binary log");
+  if (lower(option_value(options, "secure-timestamp").value_or("")) == "yes")
+    all.emplace_back(
+        "secure-timestamp=YES makes replicas and restores store other times than the primary; use REPLICATION");
   std::set<const GuardedSetting*> refused;
   for (const std::string& word : options) refused.insert(refused_setting(option_of(word).name));
   for (const GuardedSetting& setting : guarded_settings())

@@ -122,7 +122,9 @@ class Story(Scenarios, RestoreCase):
             self.systole(node, "restore", "--until", until, "--yes", code=1)
         self.assertIn("primary's backups", self.systole(node, "restore", "--node", "n2", "--table", "demo.ledger",
                                                         "--as", "demo.old", code=1))
-        self.pair.at("n1", "crm_resource", "--ban", "--resource", "db-clone", "--promoted", "--node", "n2")
+        self.pair.at("n1", "cibadmin", "--create", "--scope", "constraints", "--xml-text",
+                     '<rsc_location id="cli-ban-db-clone-on-n2" rsc="db-clone" role="Promoted" node="n2" '
+                     'score="-INFINITY"/>')
         self.assertIn("move --clear", self.systole(node, *words, "--node", "n2", "--yes", code=1))
         self.pair.at("n1", "systole", "move", "--clear")
         self.assertNotIn("the restore", self.events())

@@ -117,12 +117,10 @@ class ServerFaults(unittest.TestCase):
         self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")
         watcher = self.session(self.replica, "SET GLOBAL rpl_semi_sync_master_timeout = 1000000, "
                                              "rpl_semi_sync_master_wait_point = AFTER_SYNC")
-        canary = self.session(self.primary, "BEGIN", "SELECT * FROM systole.canary FOR UPDATE")
         position = self.pair.sql(self.primary, "SELECT @@gtid_binlog_pos")
         self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_slave_pos") == position, "the replica")
         watcher.run("SET GLOBAL rpl_semi_sync_master_enabled = ON")
         self.session(self.primary, "CREATE USER mal")
-        canary.run("ROLLBACK")
         self.write(self.primary)
         self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_binlog_pos") != position, "the statement")
         for node in (self.primary, self.replica):

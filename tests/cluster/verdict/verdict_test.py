@@ -104,6 +104,14 @@ class Cases:
             self.without_outage(lambda: self.until("cannot check whether clients can write.*systole.canary"))
         self.until("All is well")
 
+    def test_settings_that_stop_new_clients_are_named(self):
+        for statement, undoing, words in (("TRANSACTION READ ONLY", "TRANSACTION READ WRITE", "tx_read_only is on"),
+                                          ("init_connect = 'DELETE FROM no.t'", "init_connect = ''", "error 1184")):
+            with self.session("SET GLOBAL " + statement) as admin:
+                self.until(words)
+                admin.run("SET GLOBAL " + undoing)
+            self.until("All is well")
+
     def test_an_expired_replication_password_causes_no_outage(self):
         for user, host in self.shop.sql("n1", "SELECT User, Host FROM mysql.user WHERE User LIKE 'systole_repl%'"):
             self.shop.sql("n1", f"ALTER USER '{user}'@'{host}' PASSWORD EXPIRE")

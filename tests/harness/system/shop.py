@@ -40,7 +40,7 @@ from harness.system import boot, shop_ledger
 from harness.system.packages import MARIADB, RELEASES, bare_debian, chosen_release, host_release
 from harness.waiting import Failure, wait_until
 
-CLIENT = ("python3-pymysql", "mariadb-client", "curl", "tcpdump")
+CLIENT = ("python3-pymysql", "python3-cryptography", "mariadb-client", "curl", "tcpdump")
 ROUTER, ADDRESS = "10.20.0.1", "10.20.0.100"
 ROUTER_MAC = "02:00:0a:14:00:01"  # otherwise it changes whenever a machine is plugged in, and neighbours do not know
 DISK_BYTES = 3 << 30

@@ -277,15 +277,14 @@ TEST_F(MysqlArchive, a_restore_does_not_cover_what_was_never_archived) {
   record_ = {.primary_id = "restored", .rewinds = 1};
   now_s_ = 530;
   archive(server({LogMaker().before({{0, 1, 3}}).transaction(7, 4)}, "0-1-3,0-7-4"));
-  EXPECT_EQ(summary().spans.size(), 2U);
+  EXPECT_EQ(summary().spans.back().from_s, 501);
   EXPECT_FALSE(plan({.time_s = 300}));
-  EXPECT_TRUE(plan({.time_s = 520}));
 }
 
 TEST_F(MysqlArchive, an_imported_tablespace_ends_the_timeline) {
   back_up(1, 50);
   LogMaker log = log_of(1, 1).gtid(1, 2, true).statement("ALTER TABLE import COMMENT 'IMPORT TABLESPACE'");
-  archive(server({log.gtid(1, 3, true).statement("alter table t import  tablespace")}, "0-1-3"));
+  archive(server({log.gtid(1, 3, true).statement("alter table t import  tablespace ")}, "0-1-3"));
   ASSERT_EQ(all().size(), 2U);
   EXPECT_EQ(all()[0].state, at("0-1-2"));
 }

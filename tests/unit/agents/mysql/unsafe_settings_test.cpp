@@ -52,6 +52,7 @@ TEST(SameData, names_each_setting_that_voids_the_guarantee) {
   check("wsrep-on", "", "--wsrep_on=OFF");
   check("group-replication-group-name", "=aaaa", "--group_replication_start_on_boot=off");
   check("debug-no-sync", "", "--skip-debug-no-sync");
+  check("secure-timestamp", "=YES", "--secure-timestamp=REPLICATION");
   check("innodb-flush-method", "=NOSYNC", "--innodb_flush_method=O_DIRECT");
   check("innodb-force-recovery", "=1", "--innodb_force_recovery=0");
   check("tc-heuristic-recover", "=ROLLBACK", "--tc-heuristic-recover=OFF");
