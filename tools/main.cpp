@@ -88,7 +88,9 @@ int status(ToolContext& here, bool json, bool watch, bool verbose) {
     } else if (!watch) {
       if (const auto file = read_own_conf(); !file && file.error().code == Errc::invalid)
         here.err += fmt::format("systole: {}\n", file.error().what);
-      return fail(here, "systole", view.error());
+      constexpr int unknown = 3;  // 1 would say that the cluster has a problem
+      code = fail(here, "systole", view.error());
+      return code == exit_code::error ? unknown : code;
     } else {
       text = fmt::format("systole: {}\n", view.error().what);
     }

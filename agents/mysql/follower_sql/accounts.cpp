@@ -134,11 +134,15 @@ Result<std::string> new_password() {
 
 void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls) {
   const std::string name = sql_literal(account.user) + "@'%'";
+  // MariaDB logs the password of CREATE USER as it is.
+  const auto interim = new_password();
+  if (!interim) return source.error.note(interim.error());
   source.ask("DROP USER IF EXISTS " + name);
   source.ask(
       fmt::format("CREATE USER {} IDENTIFIED BY {} {} /*M!100403 PASSWORD EXPIRE NEVER */ /*!50706 PASSWORD EXPIRE "
                   "NEVER */ /*!80013 PASSWORD REQUIRE CURRENT OPTIONAL */",
-                  name, sql_literal(account.password), requires_tls ? "REQUIRE SSL" : ""));
+                  name, sql_literal(*interim), requires_tls ? "REQUIRE SSL" : ""));
+  source.ask(fmt::format("SET PASSWORD FOR {} = /*M! PASSWORD( */ {} /*M! ) */", name, sql_literal(account.password)));
   const char* const for_snapshots = traits_of(version.product).locates_snapshots ? ""
                                     : version < Version{8, 0, 23}                ? ", PROCESS, RELOAD"
                                                                                  : ", PROCESS, FLUSH_TABLES";

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "agents/mysql/follower_sql/dump.hpp"
+#include "agents/mysql/follower_sql/tables.hpp"
 #include "agents/mysql/server/literal.hpp"
 #include "common/base/text.hpp"
 
@@ -83,22 +84,35 @@ void Remotes::add(const std::string& name, const std::string& password, const Ve
 
 void Remotes::drop_account(const std::string& name) {
   const std::string user = std::string(follower_prefix) + name;
-  own_.ask("DROP USER IF EXISTS " + sql_literal(user));
+  // Its sessions can lock the tables of the accounts, and it can open new ones until the end.
+  auto second = own_.error.is_set() ? own_.error.result().error() : connect_to_primary(settings_);
+  if (!second) return own_.error.note(second.error());
+  Dialogue watcher{std::move(*second), own_.error};
+  const auto dropped = own_.connection.query("DROP USER IF EXISTS " + sql_literal(user), Deadline::in(own_.timeout),
+                                             200ms, [&] { end_sessions_of(watcher, user); });
+  if (!dropped) own_.error.note(dropped.error());
   end_sessions_of(own_, user);
 }
 
 void Remotes::remove(const std::string& name) {
   drop_account(name);
-  own_.ask("DROP VIEW IF EXISTS " + view_of_remote(name));
   // A restore can have removed the table.
   if (const auto found = own_.attempt("SELECT 1 FROM systole.remotes"); !found && found.error().is_missing_table())
     return;
-  update_remote(own_, name, "stage = ''");
   const std::string its_row = "FROM systole.remotes WHERE name = " + sql_literal(name);
+  constexpr unsigned lock_wait_timeout = 1205;
+  own_.ask("SET innodb_lock_wait_timeout = 10");
+  if (const auto free = own_.connection.query("SELECT 1 " + its_row + " FOR UPDATE", Deadline::in(own_.timeout));
+      !free && free.error().number == lock_wait_timeout)
+    own_.error.note({Errc::refused,
+                     "a transaction has locked its row in systole.remotes. If XA RECOVER lists one that no application "
+                     "has prepared, end it with XA ROLLBACK, and run this again"});
+  update_remote(own_, name, "stage = ''");
   for (const Deadline deadline = Deadline::in(own_.timeout); !own_.ask("SELECT reopening " + its_row).value().empty();)
     if (!pause_for(100ms, deadline.at()))
       own_.error.note({Errc::timeout, "the database is still closed: see 'systole status', and run this again"});
   own_.ask("DELETE " + its_row);
+  own_.ask("DROP VIEW IF EXISTS " + view_of_remote(name));
 }
 
 void Remotes::reopen(const std::string& name) {
@@ -144,6 +158,7 @@ std::vector<FollowReport> Remotes::supervise() {
     };
     reports.push_back({all.text(i, "name"), true, parse_follow_stage(all.text(i, "stage")), seconds("as_of_s"),
                        seconds("delay_s"), all.text(i, "fault"), all.text(i, "defect")});
+    if (reports.back().stage == FollowStage::done) reports.back().stage.reset();  // it would hide from the status
   }
   return reports;
 }

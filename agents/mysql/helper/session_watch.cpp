@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "common/base/text.hpp"
@@ -76,11 +77,14 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bo
   const auto signs = server.ask(
       fmt::format(
           "SELECT COUNT(*) AS threads, @@global.max_connections AS most, {} AS extra, "
-          "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) AS waits "
-          "FROM {}",
-          dialect[Phrase::extra_connections], dialect[Phrase::sessions]),
+          "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) AS waits, "
+          "GROUP_CONCAT(IF(LOCATE('{}', USER) = 1, ID, NULL) SEPARATOR ' ') AS copies FROM {}",
+          dialect[Phrase::extra_connections], follower_prefix, dialect[Phrase::sessions]),
       deadline);
   if (!signs) return signs.error();
+  // A remote copy reads only the primary. A session here would outlast the removal of its account.
+  for (const std::string& id : words(writable ? "" : signs->text(0, "copies")))
+    static_cast<void>(server.run("KILL CONNECTION " + id, deadline));
   const auto row_waits = writable ? 0U : server.row_lock_waits(deadline);
   if (!row_waits) return row_waits.error();
   const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };

@@ -71,9 +71,11 @@ Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs) {
     const Redefined object = next.table.starts_with("mysql.") ? Redefined::other
                              : next.is_definition             ? object_of(next.statement)
                                                               : Redefined::table;
-    std::erase_if(in_doubt, [&](const auto& each) {
+    const auto settled = std::find_if(in_doubt.rbegin(), in_doubt.rend(), [&](const auto& each) {
       return object == each.first || object == Redefined::other || next.time_s - each.second.time_s > in_doubt_s;
     });
+    // It may have undone an earlier one, as DROP PROCEDURE does to a privilege.
+    in_doubt.erase(in_doubt.begin(), settled.base());
     if (object == Redefined::account || object == Redefined::routine) in_doubt.emplace_back(object, next);
     return true;
   };

@@ -216,7 +216,7 @@ class RequestSteps {
   }
 
   std::string objection_of_port(const std::string& target) const {
-    if (!is_closed_to_clients(database_, target)) return {};
+    if (target.empty() || !is_closed_to_clients(database_, target)) return {};
     return fmt::format("clients could probably not connect to {}: {}", target, how_to_open_port(target));
   }
 

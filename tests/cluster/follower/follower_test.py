@@ -461,11 +461,37 @@ class LostSite(Remote):
         self.until("a backup there", lambda: self.pair.status("n4", PATIENCE)["backups"][0]["spans"])
         self.assertNotIn("second server", self.systole("n4", "status"))
 
+    def invite(self, primary, name):
+        """Returns a command that runs a statement with the new account."""
+        password = self.systole(primary, "node", "add", "--remote", name).split()[-1]
+        self.assertEqual(self.pair.at(primary, "sh", "-c", f"grep -l {password} /var/lib/mysql/*.0*", check=False)
+                         .returncode, 1)
+        return ("mariadb", "--no-defaults", "--ssl", "--skip-ssl-verify-server-cert", "-h", VIP,
+                f"-usystole_copy_{name}", "-p" + password, "-e")
+
+    @given("a copy")
+    def test_a_copy_can_neither_hide_nor_resist_its_removal(self):
+        login = self.invite(primary := self.primary(), "evil")
+        self.pair.at("cl", *login, "UPDATE systole.remote_evil SET stage = 'done', fault = 'hidden'")
+        self.until("the copy", lambda: "hidden" in self.pair.at(primary, "systole", "status", check=False).stdout)
+        on_replica = ("timeout", PATIENCE, *login, "DO SLEEP(9999)",
+                      "-h", self.pair.rig.address(self.pair.other(primary)))
+        self.until("the replica to end its session", lambda: re.search(
+            "ERROR (2013|2006|2026|1927)", self.pair.at("cl", *on_replica, check=False).stderr))
+        self.pair.at("cl", *login, "XA START 'e'; UPDATE systole.remote_evil SET serial = 1;"
+                                   "XA END 'e'; XA PREPARE 'e'")
+        self.pair.background("locker", "cl", *login, "LOCK TABLES mysql.db READ; DO SLEEP(8888)")
+        self.until("the lock", lambda: "8888" in str(self.sql(primary, "SHOW PROCESSLIST")))
+        self.assertIn("XA ROLLBACK", self.systole(primary, "node", "remove", "evil", "--yes", code=1))
+        self.sql(primary, "XA ROLLBACK 'e'")
+        self.systole(primary, "node", "remove", "evil", "--yes")
+        self.pair.end_children("locker")
+        self.systole("n4", "mysql", "reseed", "--source", "--yes")  # it cannot follow XA
+        self.until_current("n4")
+
     @given("a copy")
     def test_a_copy_can_change_only_its_own_row(self):
-        said = self.systole(primary := self.primary(), "node", "add", "--remote", "other")
-        login = ("mariadb", "--no-defaults", "--ssl", "--skip-ssl-verify-server-cert", "-h", VIP,
-                 "-usystole_copy_other", "-p" + said.split()[-1], "-e")
+        login = self.invite(primary := self.primary(), "other")
         self.pair.at("cl", *login, "UPDATE systole.remote_other SET fault = 'forged'")
         self.assertEqual(self.sql(primary, "SELECT name FROM systole.remotes WHERE fault = 'forged'"), [["other"]])
         for table in ("remotes", "remote_far"):
@@ -476,8 +502,10 @@ class LostSite(Remote):
                           "CREATE EVENT demo.e ON SCHEDULE EVERY 1 DAY DO DO 0", "DROP PROCEDURE systole.catalog"):
             self.assertIn("denied", self.pair.at("cl", *login, statement, check=False).stderr)
         self.sql(primary, "UPDATE systole.remotes SET expires_s = expires_s - 24 * 3600")
-        self.until("the invitation to expire", lambda: "expired" in self.systole(primary, "status"))
-        self.assertIn("Access denied", self.pair.at("cl", *login, "DO 1", check=False).stderr)
+        self.until("the invitation to expire", lambda: "expired" in self.pair.at(primary, "systole", "status",
+                                                                                 check=False).stdout)
+        self.assertEqual(self.sql(primary, "SELECT User FROM mysql.user WHERE User LIKE 'systole_copy%'"),
+                         [["systole_copy_far"]])
         self.until_current("n4")
         self.systole(primary, "node", "remove", "other", "--yes")
 

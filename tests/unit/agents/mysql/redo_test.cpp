@@ -27,6 +27,8 @@ TEST(Redo, repeats_the_last_change_of_each_kind) {
         "CREATE DEFINER=`role` PROCEDURE p() DO 1"})
     EXPECT_EQ(repeated(definitions({text, "DROP TABLE t"}).transaction(7, 2)), 1U) << text;
   EXPECT_EQ(repeated(definitions({"CREATE USER a", "DROP PROCEDURE p", "DROP USER a"})), 2U);
+  EXPECT_EQ(repeated(definitions({"GRANT EXECUTE ON PROCEDURE p TO a", "DROP PROCEDURE p", "CREATE PROCEDURE p()"})),
+            1U);
 }
 
 TEST(Redo, repeats_nothing_that_could_have_another_effect) {
