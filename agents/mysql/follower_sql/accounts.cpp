@@ -152,8 +152,10 @@ void provide_reader(Dialogue& source, const Version& version, const sql::Account
                   for_snapshots, name));
 }
 
-void end_sessions_of(Dialogue& server, const std::string& user) {
-  const std::string question = "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER = ";
+void end_sessions_of(Dialogue& server, const std::string& user, Duration least) {
+  const std::string question = fmt::format(
+      "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND ABS(TIME) >= {} AND USER = ",
+      least / 1s);
   for (const auto& row : server.ask(question + sql_literal(user)).rows)
     static_cast<void>(server.attempt("KILL CONNECTION " + row.front().value_or("")));
 }

@@ -22,8 +22,8 @@ Result<std::string> new_password();
 /// Creates or resets the account with which a follower reads this server. It cannot see triggers and events.
 void provide_reader(Dialogue& source, const Version& version, const sql::Account& account, bool requires_tls);
 
-/// Spares the calling connection, and does not wait.
-void end_sessions_of(Dialogue& server, const std::string& user);
+/// Spares the calling connection, and those whose state has lasted for less than `least`. It does not wait.
+void end_sessions_of(Dialogue& server, const std::string& user, Duration least = {});
 /// Ends the sessions of all clients, and waits until they are gone. On a server of a cluster, local administrators
 /// stay.
 void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster);

@@ -159,8 +159,8 @@ class SqlFollowerPort : public FollowerPort {
       source_.emplace(std::move(*found));
     else
       error_.note(found.error());
-    // Those of a node that has lost power may still hold locks.
-    if (source_) end_sessions_of(source_->session, access_.account.user);
+    // Those of a node that has lost power may still hold locks. An active one can be that of a command.
+    if (source_) end_sessions_of(source_->session, access_.account.user, 2s);
     return source_.has_value();
   }
 

@@ -57,8 +57,8 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
   const auto dialect = dialect_of(*donor, deadline);
   const auto outside =
       dialect ? donor->query(std::string((*dialect)[Phrase::outside_tables]), deadline) : sql::Failure(dialect.error());
-  if (!outside) return outside.error();
-  if (!outside->rows.empty())
+  if (!outside && outside.error().code != Errc::permission) return outside.error();  // else the clone fails later
+  if (outside && !outside->rows.empty())
     return Error{
         Errc::refused,
         fmt::format("move {} into the datadir: copy its rows to a new table without DATA DIRECTORY", outside->value())};
@@ -87,6 +87,7 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
   options.insert(options.end(), {"--innodb-directories=", "--loose-innodb-redo-log-capacity=100M"});
   options.emplace_back("--default-time-zone=SYSTEM");  // a new database knows no names of zones
   options.insert(options.end(), donor.options.begin(), donor.options.end());
+  for (std::string& option : storage_options(settings)) options.push_back(std::move(option));
   if (const auto made = install_database(settings, home + "/data", options, deadline); !made) return made.error();
   for (std::string& option : loading_options(donor.plugins)) options.push_back(std::move(option));
   const auto answers = [&](const std::string& socket) {

@@ -31,6 +31,7 @@ Redefined object_of(std::string_view statement) {
   if (noun == "@") skip(2);
   if (noun == "table") return Redefined::table;
   if (mentions("/*!") || mentions("/*m!")) return Redefined::other;
+  if (verb == "create" && noun == "role") return Redefined::other;  // its creator administers it
   const bool defines = has({"create", "alter", "drop"}, verb) || (verb == "rename" && !mentions(","));
   if (defines && has({"procedure", "function", "aggregate", "package"}, noun)) return Redefined::routine;
   const bool is_on_accounts = has({"grant", "revoke"}, verb) || (defines && has({"user", "role"}, noun)) ||
@@ -76,7 +77,7 @@ Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs) {
     });
     // It may have undone an earlier one, as DROP PROCEDURE does to a privilege.
     in_doubt.erase(in_doubt.begin(), settled.base());
-    if (object == Redefined::account || object == Redefined::routine) in_doubt.emplace_back(object, next);
+    if (object != Redefined::table) in_doubt.emplace_back(object, next);
     return true;
   };
   for (const LogFile& log : logs) {
@@ -87,7 +88,7 @@ Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs) {
   }
   std::vector<RedoScript> scripts;
   for (const auto& [object, transaction] : in_doubt)
-    scripts.push_back({transaction.gtid.list, script_for(transaction)});
+    scripts.push_back({transaction.gtid.list, object == Redefined::other ? "" : script_for(transaction)});
   return scripts;
 }
 

@@ -10,7 +10,7 @@ namespace systole::mysql {
 
 struct RedoScript {
   GtidList gtid;
-  std::string text;  // for a new session; it writes no log
+  std::string text;  // for a new session; it writes no log. "": the change cannot be repeated
 };
 /// Returns the changes that are in doubt at the end of these logs. The errors are those of read_events().
 Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs);

@@ -317,7 +317,7 @@ class RepairJob : CopyingJob {
   bool cannot_continue(const Facts& facts) {
     if (!facts.replication) return false;
     const Replication& before = *facts.replication;
-    if (says_other_data(before.sql_errno) || applier_fails_again(before)) return true;
+    if (says_other_data(before.sql_errno) || applier_fails_again(facts)) return true;
     if (!cannot_be_served(before) || !before.sql_running || !start_thread(Repair::start_io)) return false;
     for (const Time end = instance_.within(peer_timeout); instance_.host.pause(50ms, end);) {
       const auto now = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
@@ -329,15 +329,19 @@ class RepairJob : CopyingJob {
 
   /// Starts an applier that has failed. Its cause may be gone, and a new applier also has the server's present
   /// settings.
-  bool applier_fails_again(const Replication& before) {
+  bool applier_fails_again(const Facts& facts) {
+    constexpr Duration longest_statement = 10min;
+    const Replication& before = *facts.replication;
     // Without a receiver, that would delete what was received.
     if (before.sql_errno == 0 || before.sql_running || before.io == IoThread::stopped) return false;
     if (cause_ != RepairCause::requested || !start_thread(Repair::start_sql) || is_passing(before.sql_errno))
       return false;
-    for (const Time end = instance_.within(peer_timeout); instance_.host.pause(50ms, end);)
-      if (const auto now = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
-          !now || !now->sql_running)
-        return now && now->sql_errno == before.sql_errno;
+    for (const Time end = instance_.within(longest_statement); instance_.host.pause(200ms, end);) {
+      const Facts now = port_.facts(primary_, instance_.within(instance_.sql_timeout));
+      if (!now.replication || now.replication->io != IoThread::running) return false;
+      if (!now.replication->sql_running) return now.replication->sql_errno == before.sql_errno;
+      if (now.variables->position() != facts.variables->position()) return false;
+    }
     return false;
   }
 

@@ -65,29 +65,40 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
   return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
 }
 
-/// An applier notes such a statement only after its commit. That of a client here has another server_id.
-Result<void> note_as_replicated(LocalServer& server, const GtidList& gtid, Deadline deadline) {
-  const auto own = server.variables(deadline);
+/// Returns whether the change is in the tables now.
+Result<bool> repeat_change(const Settings& settings, const RedoScript& script, Deadline deadline) {
+  constexpr unsigned role_not_granted = 1962;
+  if (script.text.empty()) return false;
+  auto own = LocalServer::connect(settings, deadline);
   if (!own) return own.error();
-  const auto precedes = [&](Gtid last) {
-    ++last.sequence;
-    return GtidList{last} == gtid;
-  };
-  if (std::ranges::none_of(own->replicated, precedes)) return {};
-  const std::string position = server.quoted(to_string(merged(own->replicated, gtid)));
-  return server.run(std::string(server.dialect()[Phrase::set_replicated]) + position, deadline);
+  const auto done = own->connection().script(script.text, deadline);
+  if (!done && own->connection().is_broken()) return done.error();
+  return done || says_other_data(done.error().number) || done.error().number == role_not_granted;
 }
 
+/// An applier notes such a statement in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
+/// A statement of a client here has another server_id.
 Result<void> redo_system_changes(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
                                  Deadline deadline) {
   const auto scripts = redo_scripts(logs);
   if (!scripts) return scripts.error();
   for (const RedoScript& script : *scripts) {
-    auto own = LocalServer::connect(settings, deadline);
+    const auto own = server.variables(deadline);
     if (!own) return own.error();
-    const auto done = own->connection().script(script.text, deadline);
-    if (!done && !says_other_data(done.error().number)) return done.error();  // else it was committed
-    if (const auto noted = note_as_replicated(server, script.gtid, deadline); !noted) return noted;
+    const auto precedes = [&](Gtid last) {
+      ++last.sequence;
+      return GtidList{last} == script.gtid;
+    };
+    const auto is_done = repeat_change(settings, script, deadline);
+    if (std::ranges::none_of(own->replicated, precedes)) {
+      if (!is_done) return is_done.error();
+      continue;
+    }
+    if (!is_done || !*is_done)
+      return IncompleteMark(settings).set_once("its server crashed while it applied a definition");
+    const std::string position = server.quoted(to_string(merged(own->replicated, script.gtid)));
+    if (const auto set = server.run(std::string(server.dialect()[Phrase::set_replicated]) + position, deadline); !set)
+      return set;
   }
   return {};
 }

@@ -94,9 +94,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
                 {"--skip-replica-start", "--super-read-only=OFF", "--loose-mysqlx-socket=" + wanted.folder + "/x"});
   else
     argv.emplace_back("--skip-slave-start");
-  // These decide how the data is stored. Other additional options could name the files of the live server.
-  for (const std::string name : {"lower-case-table-names", "innodb-page-size"})
-    if (const auto value = option_value(settings.additional, name)) argv.push_back("--" + name + "=" + *value);
+  for (std::string& option : storage_options(settings)) argv.push_back(std::move(option));
   argv = with_variables(std::move(argv), usable_variables(settings.variables));
   argv.insert(argv.end(), wanted.options.begin(), wanted.options.end());
   if (!wanted.datadir.empty())
@@ -146,6 +144,13 @@ void PrivateServer::kill() {
 }
 
 // No option turns the manifest off, but the server looks for it under the name by which it was called.
+std::vector<std::string> storage_options(const Settings& settings) {
+  std::vector<std::string> all;
+  for (const std::string name : {"lower-case-table-names", "innodb-page-size"})
+    if (const auto value = option_value(settings.additional, name)) all.push_back("--" + name + "=" + *value);
+  return all;
+}
+
 Command without_keyring(Command server, const Settings& settings) {
   if (!settings.traits().has_components) return server;
   server.alias = find_in_path(settings.binary, process_environment()).value_or(settings.binary) + "-side";

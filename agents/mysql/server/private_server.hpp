@@ -44,6 +44,9 @@ class PrivateServer {
   Child process_;
 };
 
+/// Returns the additional options that decide how data is stored. The others could name the files of the live server.
+std::vector<std::string> storage_options(const Settings& settings);
+
 /// Keeps the server from loading MySQL's keyring. Each server writes that whole file from its memory, and so would
 /// delete the keys that the live one has added.
 Command without_keyring(Command server, const Settings& settings);

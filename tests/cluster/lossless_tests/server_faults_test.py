@@ -112,7 +112,7 @@ class ServerFaults(unittest.TestCase):
             self.assertEqual(*(self.pair.sql(node, question) for node in self.pair.names))
             self.primary, self.replica = self.replica, self.primary
 
-    def test_the_replica_crashes_while_it_changes_an_account(self):
+    def crash_both_while_the_replica_applies(self, *statements):
         """Semi-sync keeps its applier between the binary log and the commit."""
         self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")
         watcher = self.session(self.replica, "SET GLOBAL rpl_semi_sync_master_timeout = 1000000, "
@@ -120,14 +120,23 @@ class ServerFaults(unittest.TestCase):
         position = self.pair.sql(self.primary, "SELECT @@gtid_binlog_pos")
         self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_slave_pos") == position, "the replica")
         watcher.run("SET GLOBAL rpl_semi_sync_master_enabled = ON")
-        self.session(self.primary, "CREATE USER mal")
-        self.write(self.primary)
+        self.session(self.primary, *statements)
         self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_binlog_pos") != position, "the statement")
         for node in (self.primary, self.replica):
             self.pair.rig.poweroff(node)
         self.pair.rig.poweron(self.replica)
+
+    def test_the_replica_crashes_in_a_change_that_is_unrepeatable(self):
+        self.crash_both_while_the_replica_applies("CREATE ROLE staff")
+        self.wait(lambda: "while it applied a definition" in self.pair.log_of(self.replica), "the finding")
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+        self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR staff"))
+
+    def test_the_replica_crashes_while_it_changes_an_account(self):
+        self.crash_both_while_the_replica_applies("CREATE USER mal", "GRANT SELECT ON demo.* TO mal")
         self.wait(lambda: self.pair.primary() == self.replica, "the failover")
-        self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR mal"))
+        self.assertEqual(len(self.pair.sql(self.replica, "SHOW GRANTS FOR mal")), 2)
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 

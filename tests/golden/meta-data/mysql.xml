@@ -253,6 +253,11 @@
 <shortdesc lang="en">Name of the server or cluster that this database follows</shortdesc>
 <content type="string"/>
 </parameter>
+<parameter name="source_access" unique="0" required="0" reloadable="1">
+<longdesc lang="en">'systole init --from' sets it.</longdesc>
+<shortdesc lang="en">Addresses of the source, its administrator, and how it is verified</shortdesc>
+<content type="string"/>
+</parameter>
 <parameter name="source_secret" unique="0" required="0" reloadable="1">
 <longdesc lang="en">The other half is in the database. 'systole init --from' sets both, and the cutover removes them.</longdesc>
 <shortdesc lang="en">One half of the password for the source</shortdesc>

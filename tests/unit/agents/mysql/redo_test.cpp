@@ -17,7 +17,9 @@ LogMaker definitions(std::initializer_list<const char*> statements) {
 
 std::size_t repeated(const LogMaker& log) {
   const LogFile file = log.file("bin.1");
-  return redo_scripts({&file, 1}).value().size();
+  auto all = redo_scripts({&file, 1}).value();
+  std::erase_if(all, [](const RedoScript& each) { return each.text.empty(); });
+  return all.size();
 }
 
 TEST(Redo, repeats_the_last_change_of_each_kind) {
@@ -32,9 +34,9 @@ TEST(Redo, repeats_the_last_change_of_each_kind) {
 }
 
 TEST(Redo, repeats_nothing_that_could_have_another_effect) {
-  for (const char* const text :
-       {"DROP USER current_user", "RENAME USER a TO c, b TO a, c TO b", "ALTER EVENT e DO GRANT ALL ON *.* TO a",
-        "/*!999999 GRANT */ ALTER EVENT e ENABLE", "SET STATEMENT x = 1 FOR DROP USER a", "DROP DATABASE d"})
+  for (const char* const text : {"DROP USER current_user", "RENAME USER a TO c, b TO a, c TO b",
+                                 "ALTER EVENT e DO GRANT ALL ON *.* TO a", "/*!999999 GRANT */ ALTER EVENT e ENABLE",
+                                 "SET STATEMENT x = 1 FOR DROP USER a", "DROP DATABASE d", "CREATE OR REPLACE ROLE r"})
     EXPECT_EQ(repeated(definitions({"CREATE USER a", text})), 0U) << text;
   EXPECT_EQ(repeated(definitions({"CREATE USER a"}).gtid(7, 2).table("mysql", "global_priv").rows().xid()), 0U);
   EXPECT_EQ(repeated(definitions({"CREATE USER a"}).event(event_stop, 7, "")), 0U);
