@@ -542,9 +542,6 @@ or a machine restarts. Ctrl-C withdraws it, unless the database is being replace
 *--list*
 	Only show what can be restored, with the times of the DDL statements and of the largest transactions.
 
-*--table* _SCHEMA.TABLE_ *--as* _SCHEMA.TABLE_
-	Put one table of that moment beside the live one on the primary, under a new name. Nothing else changes.
-
 *--beside*
 	Leave the cluster as it is, and run a read-only server with the database of that moment until Ctrl-C.
 

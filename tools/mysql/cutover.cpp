@@ -328,7 +328,11 @@ Result<int> dismiss_remote(OwnPrimary& own, const std::string& resource, std::ve
   std::erase(all, name);
   const auto done = own.session.error.is_set() ? own.session.error.result()
                                                : set_parameter(resource, "remote_copies", join(all, " "));
-  if (done) say(fmt::format("{} is removed. Its machine still has the data.\n", name));
+  if (done)
+    say(
+        fmt::format("{} is removed. Its machine still has the data. If you distrust it, run 'systole mysql password', "
+                    "and change the passwords of the applications.\n",
+                    name));
   return done ? Result<int>(exit_code::ok) : done.error();
 }
 

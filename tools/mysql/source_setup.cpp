@@ -134,7 +134,7 @@ void take_settings_over(ServerVariables its, mysql::Dialogue& own, mysql::Produc
   ServerVariables ours = variables_of(own);
   std::vector<std::string> others;
   for (const auto& [name, value] : ours)
-    if (its.contains(name) && its[name] != value && name.find("log") == name.npos &&
+    if (its.contains(name) && its[name] != value && name.find("log") == name.find("login") &&
         mysql::kind_of_variable(name) == mysql::VariableKind::behaviour)
       others.push_back(name);
   if (!others.empty())
@@ -284,6 +284,9 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
                     "source, writes to its {} of other engines wait "
                     "during the copy and the comparisons.\n",
                     plural(static_cast<std::uint64_t>(locked), "table")));
+  if (source->session.attempt("DO MD5('')") && !own.attempt("DO MD5('')"))
+    say("Note: this server lacks MD5() and SHA1(). If applications, triggers or routines use them, run INSTALL "
+        "COMPONENT 'file://component_classic_hashing' here before the second node joins.\n");
   if (!state) copy_time_zones(source->session, own);
   if (!state) take_settings_over(variables, own, product);
   return error.result(std::function([=]() -> Result<void> {

@@ -56,6 +56,15 @@ Error logged_with_xa() {
   return {errc::diverged, "the source has an XA transaction, and those cannot be followed"};
 }
 
+/// MySQL logs CREATE TABLE … SELECT with the table option START TRANSACTION.
+std::string without_transaction(std::string_view text) {
+  constexpr std::string_view option = "START TRANSACTION";
+  for (std::string_view rest = text, token; !(token = take_sql_token(rest)).empty();)
+    if (const std::size_t at = text.size() - rest.size() - token.size(); text.substr(at).starts_with(option))
+      return std::string(text).erase(at, option.size());
+  return std::string(text);
+}
+
 enum StatusCode : std::uint8_t {
   session_flags = 0,
   sql_mode = 1,
@@ -354,9 +363,8 @@ Result<void> Replayer::read_query(const LogEvent& event, ReplaySteps& steps) {
     add({StepKind::change, (is("savepoint") ? "SAVEPOINT " : "ROLLBACK TO ") + name}, steps);
   } else if (is("create alter drop rename truncate") || (is("delete") && tokens.size() == 5 && tokens[3] == ".")) {
     // That DELETE is for a MEMORY table, after a restart.
-    constexpr std::string_view before_rows = " START TRANSACTION";
-    if (is("create") && opening.object == "table" && text.ends_with(before_rows))
-      text.remove_suffix(before_rows.size());
+    const std::string statement =
+        is("create") && opening.object == "table" ? without_transaction(text) : std::string(text);
     // The copy lacks the views that are broken on the source.
     const bool may_fail = error != 0 || (is("drop") && opening.object == "view");
     if (has({"user", "role", "event", "view"}, opening.object) ||
@@ -365,7 +373,7 @@ Result<void> Replayer::read_query(const LogEvent& event, ReplaySteps& steps) {
     if (!has({"user", "role", "event", "instance"}, opening.object) && !opening.is_temporary &&
         is_replayed(opening.schema, opening.name) &&
         (status[alter_phase].number(1) & (alter_begins | alter_fails)) == 0)
-      add({may_fail ? StepKind::attempt : StepKind::definition, std::string(text),
+      add({may_fail ? StepKind::attempt : StepKind::definition, statement,
            context_of(status, event.time_s, has_gtid_sets_), schema},
           steps);
   } else if (is("grant revoke set") || (is("flush") && lower(text).find("privileges") != text.npos)) {

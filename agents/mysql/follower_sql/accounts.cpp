@@ -40,6 +40,21 @@ std::vector<ListedAccount> list_accounts(Dialogue& server, const Settings& setti
   return accounts;
 }
 
+/// MySQL has no statement that shows or sets the hash of a retained password. The keys are USER@HOST.
+std::map<std::string, std::string> second_passwords(Dialogue& source) {
+  const sql::Table all = source.ask(
+      "SELECT CONCAT(User, '@', Host) name, COALESCE(NULL /*!80014 , User_attributes->'$.additional_password' */) hash "
+      "FROM mysql.user HAVING hash IS NOT NULL");
+  std::map<std::string, std::string> statements;
+  for (std::size_t i = 0; i < all.rows.size(); ++i)
+    statements[all.text(i, "name")] = fmt::format(
+        "UPDATE mysql.user SET User_attributes = JSON_SET(IFNULL(User_attributes, JSON_OBJECT()), "
+        "'$.additional_password', "
+        "CAST({} AS JSON)) WHERE CONCAT(User, '@', Host) = {}",
+        sql_literal(all.text(i, "hash")), sql_literal(all.text(i, "name")));
+  return statements;
+}
+
 bool is_locked(std::string_view definition) {
   for (std::string_view token; !(token = take_sql_token(definition)).empty();)
     if (token == "LOCK") return true;
@@ -94,12 +109,17 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
   std::vector<std::string> definers;  // their views cannot be opened unless they may call functions
   for (const auto& row : source.ask("SELECT DISTINCT DEFINER FROM information_schema.VIEWS", 1h).rows)
     definers.push_back(row.front().value_or(""));
+  const auto retained = second_passwords(source);
   for (const ListedAccount& account : list_accounts(source, settings)) {
     const bool is_public = account.name == "`PUBLIC`";
     std::string all =
         account.is_role ? "CREATE ROLE " + account.name : source.ask("SHOW CREATE USER " + account.name).value();
     if (const std::size_t name_at = sizeof "CREATE USER"; !is_public && all.size() > name_at)
       steps.creation.push_back({definition, all.insert(name_at, "IF NOT EXISTS ")});
+    if (const auto found = retained.find(account.plain); found != retained.end()) {
+      steps.creation.insert(steps.creation.end(), {{definition, found->second}, {definition, "FLUSH PRIVILEGES"}});
+      all += found->second;
+    }
     const sql::Table grants = source.ask("SHOW GRANTS FOR " + account.name);
     const bool has_exceptions = std::ranges::any_of(
         grants.rows, [](const auto& row) { return row.front().value_or("").starts_with("REVOKE"); });

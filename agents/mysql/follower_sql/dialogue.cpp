@@ -58,6 +58,7 @@ void prepare_for_copies(Dialogue& own) {
   own.ask("SET /*M! server_id = @@global.server_id */ /*!80000 gtid_next = AUTOMATIC */");
   own.ask(std::string(exact_reading) + exact_writing +
           ", timestamp = DEFAULT, foreign_key_checks = 0, auto_increment_increment = 1, auto_increment_offset = 1, "
+          "innodb_strict_mode = 0, "
           "lc_time_names = en_US /*M! , sql_if_exists = 0, binlog_annotate_row_events = 0, binlog_alter_two_phase = 0, "
           "system_versioning_alter_history = KEEP */ /*M!110201 , character_set_collations = '' */ "
           "/*!80400 , restrict_fk_on_non_standard_key = 0 */");

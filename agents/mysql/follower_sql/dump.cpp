@@ -52,7 +52,8 @@ std::string portable_sql_mode(const std::string& mode, Product product) {
   return join(all, ",");
 }
 
-ReplayStep definition_of(Dialogue& source, const DumpedObject& object, Product product) {
+/// Routines and triggers keep the collation that their schema had when they were created.
+ReplaySteps definition_of(Dialogue& source, const DumpedObject& object, Product product) {
   const sql::Table shown = object.is_hidden ? call_catalog(source, object.kind == "TRIGGER", object.name)
                                             : source.ask("SHOW CREATE " + object.in_sql());
   ReplayStep step{.text = shown.text(0, object.kind == "TRIGGER" ? "SQL Original Statement" : "Create " + object.kind),
@@ -63,7 +64,12 @@ ReplayStep definition_of(Dialogue& source, const DumpedObject& object, Product p
       step.context += fmt::format(
           "{} {} = {}", step.context.empty() ? "SET" : ",", name,
           sql_literal(name == "sql_mode" ? portable_sql_mode(shown.text(0, name), product) : shown.text(0, name)));
-  return step;
+  const std::string former = object.kind == "EVENT" ? "" : shown.text(0, "Database Collation");
+  const std::string question = "SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ";
+  const std::string present = former.empty() ? "" : source.ask(question + sql_literal(step.schema)).value();
+  if (former == present) return {step};
+  const std::string alter = fmt::format("ALTER DATABASE {} COLLATE ", sql_identifier(step.schema));
+  return {{.text = alter + sql_literal(former)}, step, {.text = alter + sql_literal(present)}};
 }
 
 bool is_broken_view(Dialogue& source, const DumpedObject& object) {
@@ -186,15 +192,18 @@ Dialogue& Snapshot::session_for(const DumpedTable& table) {
 }
 
 void drop_schemas(Dialogue& own) {
-  for (const DumpedObject& schema : list_objects(own, schema_list, ReadFrom::own_server))
+  const bool may_be_read_only = own.ask("SELECT 0 /*!80022 + 1 */").value() == "1";
+  for (const DumpedObject& schema : list_objects(own, schema_list, ReadFrom::own_server)) {
+    if (may_be_read_only) own.ask("ALTER " + schema.in_sql() + " READ ONLY = 0");
     own.ask("DROP " + schema.in_sql());
+  }
 }
 
 void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
                    const std::function<void()>& copy_accounts) {
   Dialogue& session = source.session;
   const auto add = [&](ReplaySteps& to, const DumpedObject& object) {
-    to.push_back(definition_of(session, object, version.product));
+    std::ranges::move(definition_of(session, object, version.product), std::back_inserter(to));
   };
   ReplaySteps before_rows, after_rows;
   const std::vector<DumpedTable> tables = list_tables(session);
@@ -267,7 +276,7 @@ ReplaySteps event_steps(Dialogue& source, ReadFrom from, Product product) {
   ReplaySteps steps{{.text = fmt::format("SET GLOBAL event_scheduler = {:d}", run)}};
   for (const DumpedObject& event : list_objects(source, event_list, from)) {
     steps.push_back({.text = "DROP EVENT IF EXISTS " + event.name.quoted()});
-    steps.push_back(definition_of(source, event, product));
+    std::ranges::move(definition_of(source, event, product), std::back_inserter(steps));
   }
   return steps.size() > 1 ? steps : ReplaySteps();
 }
@@ -296,7 +305,8 @@ ServerVariables missing_settings(ServerVariables its, ServerVariables ours, Prod
   for (const std::string& name :
        words("sql_mode time_zone character_set_server collation_server tx_isolation transaction_isolation autocommit "
              "explicit_defaults_for_timestamp group_concat_max_len max_allowed_packet max_connections wait_timeout "
-             "div_precision_increment default_week_format lc_time_names innodb_strict_mode"))
+             "div_precision_increment default_week_format lc_time_names innodb_strict_mode partial_revokes "
+             "activate_all_roles_on_login"))
     if (its.contains(name) && ours.contains(name) && its[name] != ours[name] &&
         !(name.starts_with("max_") && parse_int<std::uint64_t>(its[name]) < parse_int<std::uint64_t>(ours[name])))
       missing[name] = its[name];

@@ -51,8 +51,10 @@ class SqlFollowerPort : public FollowerPort {
     AccountSteps wanted = account_steps(source, settings_);
     std::ranges::move(event_steps(source, access_.kind(), settings_.product), std::back_inserter(wanted.opening));
     if (closures() != before) return error_.result(false);
-    store_accounts(std::move(wanted));
     const ServerVariables missing = missing_settings(variables_of(source), variables_of(own_), settings_.product);
+    if (missing.contains("partial_revokes"))  // the same grants would give other rights
+      error_.note({Errc::invalid, "set partial_revokes as on the source, with 'systole config set'"});
+    store_accounts(std::move(wanted));
     tables_.remove(StepList::settings);
     for (const auto& [name, value] : missing) tables_.add(StepList::settings, {.text = value, .schema = name});
     for (const RefusedStep& each : run_in_any_order(own_, tables_.read(StepList::accounts)))

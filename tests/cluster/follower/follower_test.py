@@ -34,7 +34,8 @@ ADMIN = "CREATE USER mover IDENTIFIED BY 'it''s me'; GRANT ALL ON *.* TO mover W
 PASSWORD = "it's me\n"
 NOT_FOLLOWED = ("statement format", "XA", "tables without transactions", "compressed events")
 OLD_ROWS = """USE `old-shop`; SELECT id, f * 1e0, d, n, b + 0, e + 0, s, day, at, y, HEX(l), u, COLLATION(u),
-  SHA2(x, 256), HEX(g), twice FROM kinds; SELECT f * 1e0, page FROM visits; SELECT * FROM sessions; SELECT gross(1);
+  SHA2(x, 256), HEX(g), twice FROM kinds; SELECT f * 1e0, page FROM visits; SELECT * FROM sessions;
+  SELECT gross(1), sorted('');
   /*M! SELECT id, n, hidden, row_start, row_end FROM bills FOR SYSTEM_TIME ALL */;
   SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = SCHEMA() ORDER BY ACTION_ORDER"""
 ZONE = """USE mysql; INSERT time_zone VALUES (1, 'N'); INSERT time_zone_name VALUES ('Shop/Town', 1);
@@ -199,6 +200,7 @@ class MovingIn(Case):
     def test_everyday_and_hostile_statements_are_followed(self):
         self.sql("n4", "USE `old-shop`; UPDATE kinds SET x = REVERSE(x); DELETE FROM visits LIMIT 1; DROP VIEW broken;"
                        "INSERT sessions VALUES (2); CREATE TABLE late (id INT PRIMARY KEY) ENGINE = MyISAM;"
+                       "CREATE TABLE saved ENGINE = InnoDB COMMENT 'START TRANSACTION' SELECT id FROM kinds;"
                        "INSERT late VALUES (1); FLUSH BINARY LOGS; CREATE TEMPORARY TABLE x (id INT);"
                        "/*M! RENAME TABLE x TO y */; SET GLOBAL div_precision_increment = 7; FLUSH PRIVILEGES")
         self.run_episodes("n4")
@@ -279,8 +281,22 @@ class MovingIn(Case):
         self.until_current(self.primary())
 
     @given("following")
+    def test_grants_with_another_meaning_prevent_the_cutover(self):
+        if not self.sql("n4", "SHOW VARIABLES LIKE 'partial_revokes'"):
+            return
+        self.sql("n4", "SET PERSIST partial_revokes = ON; REVOKE UPDATE ON mysql.* FROM boss")
+        self.until_said(primary := self.primary(), "partial_revokes")
+        self.assertIn("partial_revokes", self.cut_over("--yes", code=1))
+        self.systole(primary, "config", "set", "db.server.partial_revokes=ON", "--yes")
+        self.until("the accounts", lambda: "partial_revokes" not in self.copy(primary)["summary"])
+        self.sql("n4", "GRANT UPDATE ON mysql.* TO boss")
+        self.until_current(primary)
+
+    @given("following")
     def test_a_missing_view_or_unique_key_is_a_difference(self):
         self.sql("n4", "USE demo; CREATE TABLE keyed (id INT PRIMARY KEY, n INT UNIQUE); CREATE VIEW shown AS SELECT 1")
+        self.sql("n4", "CREATE DATABASE archived; /*!80022 ALTER DATABASE archived READ ONLY = 1 */")
+        self.addCleanup(self.sql, "n4", "/*!80022 ALTER DATABASE archived READ ONLY = 0 */; DROP DATABASE archived")
         self.until_current(primary := self.primary())
         self.sql(primary, "DROP VIEW demo.shown; ALTER TABLE demo.keyed DROP KEY n")
         self.assertIn("VIEW `demo`.`shown`, `demo`.`keyed`", self.cut_over("--yes", code=1))
