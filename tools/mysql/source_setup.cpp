@@ -268,6 +268,10 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
       state && settings.source_access == to_string(*access))
     if (connect(mysql::SourceTables(own).access(settings))) return std::function<Result<void>()>();
   auto source = connect(*access);
+  if (!source && source.error().code == Errc::protocol && !access->is_cluster && !access->ca.empty())
+    return Error{
+        Errc::protocol,
+        source.error().what + ". If its certificate does not name that host, give --from-ca the certificate itself"};
   if (!source) return source.error();
   const ServerVariables variables = variables_of(source->session);
   const std::vector<std::string> faults = faults_of_source(*source, variables, server, own);

@@ -102,8 +102,6 @@ Result<void> Follower::copy() {
 Result<void> Follower::follow() {
   const auto copied = copy_accounts();
   if (!copied && copied.error().code != Errc::invalid) return copied;
-  if (!copied) port_.reset();
-  if (!copied) refused_account_ = "an account cannot be copied: " + copied.error().what;
   if (!copied) std::tie(failed_, pause_) = std::pair(port_.time(), report_every);
   const auto followed = run_round(false);
   return followed && state_.delay_s == 0 ? compare_if_due() : followed;
@@ -127,10 +125,16 @@ Result<void> Follower::prepare_cutover() {
   if (const auto compared = run_round(true); !compared) return compared;
   if (!state_.progress.defect.empty()) return store_.change_stage(state_, FollowStage::following);
   has_accounts_ = false;
+  const auto give_up = [&](const std::string& obstacle) {
+    state_.progress.obstacle = obstacle;
+    const auto stored = commit();
+    return stored ? store_.change_stage(state_, FollowStage::following) : stored;
+  };
   Duration last = Duration::max();
   for (int changes = 0; changes < attempts_max;) {
     const Duration begin = port_.time();
     const auto copied = copy_accounts();
+    if (!copied && copied.error().code == Errc::invalid) return give_up(refused_account_);
     if (copied && !has_accounts_) return Error{Errc::refused, "the source is closed for another cutover"};
     if (const auto followed = copied ? run_round(false) : copied; !followed) return followed;
     const Duration taken = port_.time() - begin;
@@ -139,9 +143,7 @@ Result<void> Follower::prepare_cutover() {
     else if (taken < short_round || std::exchange(last, taken) <= taken)
       return store_.change_stage(state_, FollowStage::closing);
   }
-  state_.progress.obstacle = changed_accounts;
-  const auto stored = commit();
-  return stored ? store_.change_stage(state_, FollowStage::following) : stored;
+  return give_up(std::string(changed_accounts));
 }
 
 Result<void> Follower::open() {
@@ -191,6 +193,10 @@ Result<void> Follower::copy_accounts() {
   const auto copied = port_.copy_accounts();
   if (copied) has_accounts_ = *copied;
   if (copied) refused_account_.clear();
+  if (!copied && copied.error().code == Errc::invalid) {
+    port_.reset();
+    refused_account_ = "an account cannot be copied: " + copied.error().what;
+  }
   return copied ? Result<void>() : copied.error();
 }
 
