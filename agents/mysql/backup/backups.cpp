@@ -414,7 +414,13 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
   if (done) done = may_continue(backup.bytes + plan.log_bytes);
   if (done) done = run_tar(datadir, backup, false);
   if (!done) return done.error();
-  if (plan.transactions == 0) return SideServer::start(settings_, datadir, purpose);
+  const auto start = [&](const std::vector<std::string>& options) {
+    auto started = SideServer::start(settings_, datadir, purpose, options);
+    if (const auto same = started ? started->install_live_plugins(settings_) : Result<void>(); !same)
+      progress_("plugins that were installed after this backup may be missing: " + same.error().what);
+    return started;
+  };
+  if (plan.transactions == 0) return start({});
 
   Fd file;
   if (const auto rights = Owner(settings_).rights()) {
@@ -431,7 +437,7 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
   const char* const lenient =
       settings_.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
   const auto options = words(backup.emptied.empty() ? "" : lenient);
-  auto side = done ? SideServer::start(settings_, datadir, purpose, options) : done.error();
+  auto side = done ? start(options) : done.error();
   if (!side) return side;
   const auto apply = [&] {
     return side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });

@@ -90,6 +90,27 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
   return Applied{to, ""};
 }
 
+Result<void> SideServer::install_live_plugins(const Settings& settings) {
+  const Deadline deadline = Deadline::in(1min);
+  const std::string question =
+      "SELECT name, dl FROM mysql.plugin WHERE name NOT LIKE 'keyring%' "
+      "/*!80000 UNION SELECT component_urn, NULL FROM mysql.component */";
+  auto live = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
+  const auto wanted = live ? live->ask(question, deadline.within(settings.sql_timeout)) : sql::Failure(live.error());
+  const auto present = wanted ? session.ask(question, deadline) : wanted;
+  if (!present) return present.error();
+  Result<void> all;
+  for (const auto& row : wanted->rows) {
+    if (row.size() != 2 || !row[0] || std::ranges::count(present->rows, row) > 0) continue;
+    const auto done = session.run(
+        row[1] ? fmt::format("INSTALL PLUGIN {} SONAME {}", sql_identifier(*row[0]), session.quoted(*row[1]))
+               : "INSTALL COMPONENT " + session.quoted(*row[0]),
+        deadline);
+    if (all) all = done;
+  }
+  return all;
+}
+
 Result<void> SideServer::check_login(Settings settings) const {
   settings.socket = process.socket();
   auto server = LocalServer::connect(settings, Deadline::in(1min));

@@ -31,6 +31,8 @@ struct SideServer {
 
   /// Fails if the log has changed the agent's own account so that the database could not be promoted.
   Result<void> check_login(Settings settings) const;
+  /// INSTALL is not logged, so a backup lacks the later plugins and components. Keyrings are left out.
+  Result<void> install_live_plugins(const Settings& settings);
 
   /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
   Result<std::map<std::string, std::string>> checksums(const Settings& settings);

@@ -255,6 +255,14 @@ class Defects(Inspected):
         with self.beside(DIR) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.wide")
 
+    def test_a_restore_has_the_plugins_that_were_installed_later(self):
+        self.back_up()
+        self.on_both("INSTALL COMPONENT 'file://component_query_attributes'" if self.pair.is_mysql else
+                     "INSTALL SONAME 'locales'")
+        use = "DO mysql_query_attribute_string('a')" if self.pair.is_mysql else "SHOW LOCALES"
+        with self.beside(DIR) as socket:
+            self.pair.at("n2", *MARIADB, *socket, "-e", use)
+
     def test_damaged_files_are_named_and_an_older_backup_helps(self):
         self.start_writers()
         self.back_up()
