@@ -65,15 +65,15 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
   return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
 }
 
-/// Returns whether the change is in the tables now.
+/// Returns false if there is no way to repeat it.
 Result<bool> repeat_change(const Settings& settings, const RedoScript& script, Deadline deadline) {
-  constexpr unsigned role_not_granted = 1962;
+  constexpr unsigned role_not_granted = 1962, only_rows_allowed = 1730;  // the latter before MariaDB 10.8
   if (script.text.empty()) return false;
   auto own = LocalServer::connect(settings, deadline);
   if (!own) return own.error();
   const auto done = own->connection().script(script.text, deadline);
-  if (!done && own->connection().is_broken()) return done.error();
-  return done || says_other_data(done.error().number) || done.error().number == role_not_granted;
+  if (done || says_other_data(done.error().number) || done.error().number == role_not_granted) return true;
+  return done.error().number == only_rows_allowed ? Result<bool>(false) : Error(done.error());
 }
 
 /// An applier notes such a statement in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
@@ -89,13 +89,11 @@ Result<void> redo_system_changes(LocalServer& server, const Settings& settings, 
       ++last.sequence;
       return GtidList{last} == script.gtid;
     };
-    const auto is_done = repeat_change(settings, script, deadline);
-    if (std::ranges::none_of(own->replicated, precedes)) {
-      if (!is_done) return is_done.error();
-      continue;
-    }
-    if (!is_done || !*is_done)
-      return IncompleteMark(settings).set_once("its server crashed while it applied a definition");
+    if (contains(own->replicated, script.gtid)) continue;
+    const bool was_applying = std::ranges::any_of(own->replicated, precedes);
+    if (const auto is_done = repeat_change(settings, script, deadline); !is_done || (was_applying && !*is_done))
+      return IncompleteMark(settings).set_once("crash recovery may have undone a change of an account or a definition");
+    if (!was_applying) continue;
     const std::string position = server.quoted(to_string(merged(own->replicated, script.gtid)));
     if (const auto set = server.run(std::string(server.dialect()[Phrase::set_replicated]) + position, deadline); !set)
       return set;

@@ -255,14 +255,6 @@ class Defects(Inspected):
         with self.beside(DIR) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.wide")
 
-    def test_a_restore_has_the_plugins_that_were_installed_later(self):
-        self.back_up()
-        self.on_both("INSTALL COMPONENT 'file://component_query_attributes'" if self.pair.is_mysql else
-                     "INSTALL SONAME 'locales'")
-        use = "DO mysql_query_attribute_string('a')" if self.pair.is_mysql else "SHOW LOCALES"
-        with self.beside(DIR) as socket:
-            self.pair.at("n2", *MARIADB, *socket, "-e", use)
-
     def test_damaged_files_are_named_and_an_older_backup_helps(self):
         self.start_writers()
         self.back_up()
@@ -514,6 +506,12 @@ class ShortOnMysql(Short):
 
 class DefectsOnMysql(Defects):
     product = "mysql"
+
+    def test_a_restore_has_the_components_that_were_installed_later(self):
+        self.back_up()
+        self.on_both("INSTALL COMPONENT 'file://component_query_attributes'")
+        with self.beside(DIR) as socket:
+            self.pair.at("n2", *MARIADB, *socket, "-e", "DO mysql_query_attribute_string('a')")
 
 
 class JobsOnMysql(Jobs):

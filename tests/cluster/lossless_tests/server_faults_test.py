@@ -112,6 +112,15 @@ class ServerFaults(unittest.TestCase):
             self.assertEqual(*(self.pair.sql(node, question) for node in self.pair.names))
             self.primary, self.replica = self.replica, self.primary
 
+    def test_the_primary_crashes_while_it_revokes_a_foreign_role(self):
+        """The agent cannot repeat that, because it does not administer the role."""
+        self.session(self.primary, "CREATE USER eve, adm@localhost", "GRANT ALL ON *.* TO adm@localhost",
+                     "CREATE ROLE staff WITH ADMIN adm@localhost",
+                     "CREATE DEFINER = adm@localhost PROCEDURE demo.give() GRANT staff TO eve", "CALL demo.give",
+                     "CREATE DEFINER = adm@localhost PROCEDURE demo.take() REVOKE staff FROM eve")
+        self.crash_during(b"CALL demo.take")
+        self.assertEqual([len(self.pair.sql(node, "SHOW GRANTS FOR eve")) for node in self.pair.names], [1, 1])
+
     def crash_both_while_the_replica_applies(self, *statements):
         """Semi-sync keeps its applier between the binary log and the commit."""
         self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")
@@ -128,7 +137,7 @@ class ServerFaults(unittest.TestCase):
 
     def test_the_replica_crashes_in_a_change_that_is_unrepeatable(self):
         self.crash_both_while_the_replica_applies("CREATE ROLE staff")
-        self.wait(lambda: "while it applied a definition" in self.pair.log_of(self.replica), "the finding")
+        self.wait(lambda: "undone a change of an account" in self.pair.log_of(self.replica), "the finding")
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
         self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR staff"))
