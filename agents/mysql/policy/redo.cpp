@@ -14,7 +14,8 @@ namespace {
 /// No commit waits for so long. After it, a repetition could only undo what was changed without the log.
 constexpr std::int64_t in_doubt_s = 30;
 
-enum class Redefined { table, account, routine, other };
+/// `table` stands for all that writes no system table.
+enum class Redefined { table, account, routine, event, other };
 
 /// `other` is also what must not be repeated as the agent: a statement that depends on who runs it, or swaps names.
 Redefined object_of(std::string_view statement) {
@@ -26,16 +27,22 @@ Redefined object_of(std::string_view statement) {
   const auto skip = [&](int tokens) {
     while (tokens-- > 0) noun = take_sql_token(rest);
   };
+  const bool drops = verb == "drop" || noun == "or";
   if (noun == "or") skip(2);
   if (noun == "definer") skip(3);
   if (noun == "@") skip(2);
-  if (noun == "table") return Redefined::table;
+  const bool is_on_tables =
+      has(words("table tables temporary index unique fulltext spatial view algorithm trigger sequence"), noun) ||
+      (!drops && has({"database", "schema"}, noun));
+  const bool grants = has({"grant", "revoke"}, verb);
+  if (!grants && (is_on_tables || verb == "truncate")) return Redefined::table;
+  if (!grants && noun == "event") return Redefined::event;  // it may have run, and dropped itself
   if (mentions("/*!") || mentions("/*m!")) return Redefined::other;
   if (verb == "create" && noun == "role") return Redefined::other;  // its creator administers it
   const bool defines = has({"create", "alter", "drop"}, verb) || (verb == "rename" && !mentions(","));
   if (defines && has({"procedure", "function", "aggregate", "package"}, noun)) return Redefined::routine;
-  const bool is_on_accounts = has({"grant", "revoke"}, verb) || (defines && has({"user", "role"}, noun)) ||
-                              (verb == "set" && has({"password", "default"}, noun));
+  const bool is_on_accounts =
+      grants || (defines && has({"user", "role"}, noun)) || (verb == "set" && has({"password", "default"}, noun));
   return is_on_accounts && !mentions("current_user") && !mentions("current_role") ? Redefined::account
                                                                                   : Redefined::other;
 }
@@ -88,7 +95,7 @@ Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs) {
   }
   std::vector<RedoScript> scripts;
   for (const auto& [object, transaction] : in_doubt)
-    scripts.push_back({transaction.gtid.list, object == Redefined::other ? "" : script_for(transaction)});
+    scripts.push_back({transaction.gtid.list, object >= Redefined::event ? "" : script_for(transaction)});
   return scripts;
 }
 

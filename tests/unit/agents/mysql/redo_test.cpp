@@ -25,19 +25,24 @@ std::size_t repeated(const LogMaker& log) {
 TEST(Redo, repeats_the_last_change_of_each_kind) {
   for (const char* const text :
        {"/* app */ create user a", "REVOKE ALL ON *.* FROM a", "SET PASSWORD FOR a = ''", "RENAME USER a TO b",
-        "CREATE OR REPLACE DEFINER=`a`@`%` FUNCTION f() RETURNS INT RETURN 1",
+        "REVOKE INDEX ON t FROM a", "CREATE OR REPLACE DEFINER=`a`@`%` FUNCTION f() RETURNS INT RETURN 1",
         "CREATE DEFINER=`role` PROCEDURE p() DO 1"})
-    EXPECT_EQ(repeated(definitions({text, "DROP TABLE t"}).transaction(7, 2)), 1U) << text;
+    EXPECT_EQ(repeated(definitions(
+                           {text, "DROP TABLE t", "CREATE DATABASE d", "CREATE INDEX i", "TRUNCATE t", "DROP EVENT e"})
+                           .transaction(7, 2)),
+              1U)
+        << text;
   EXPECT_EQ(repeated(definitions({"CREATE USER a", "DROP PROCEDURE p", "DROP USER a"})), 2U);
   EXPECT_EQ(repeated(definitions({"GRANT EXECUTE ON PROCEDURE p TO a", "DROP PROCEDURE p", "CREATE PROCEDURE p()"})),
             1U);
 }
 
 TEST(Redo, repeats_nothing_that_could_have_another_effect) {
-  for (const char* const text : {"DROP USER current_user", "RENAME USER a TO c, b TO a, c TO b",
-                                 "ALTER EVENT e DO GRANT ALL ON *.* TO a", "/*!999999 GRANT */ ALTER EVENT e ENABLE",
-                                 "SET STATEMENT x = 1 FOR DROP USER a", "DROP DATABASE d", "CREATE OR REPLACE ROLE r"})
+  for (const char* const text :
+       {"DROP USER current_user", "RENAME USER a TO c, b TO a, c TO b", "/*!999999 GRANT */ ALTER EVENT e ENABLE",
+        "SET STATEMENT x = 1 FOR DROP USER a", "DROP DATABASE d", "CREATE OR REPLACE ROLE r"})
     EXPECT_EQ(repeated(definitions({"CREATE USER a", text})), 0U) << text;
+  EXPECT_EQ(repeated(definitions({"ALTER EVENT e DO GRANT ALL ON *.* TO a"})), 0U);
   EXPECT_EQ(repeated(definitions({"CREATE USER a"}).gtid(7, 2).table("mysql", "global_priv").rows().xid()), 0U);
   EXPECT_EQ(repeated(definitions({"CREATE USER a"}).event(event_stop, 7, "")), 0U);
 }
