@@ -8,6 +8,7 @@
 #include <filesystem>
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"
