@@ -130,6 +130,7 @@ std::optional<std::string> Session::evaluate(Text expression) {
   if (expression == "NULL" || expression.starts_with("COALESCE(@@global.innodb_")) return "";
   if (expression == "BINLOG_GTID_POS('none', 4)") return "";
   if (expression == "1" || expression.starts_with("GET_LOCK(")) return "1";
+  if (mentions(expression, "@@global.tx_read_only")) return "0";
   if (expression == "@@innodb_lock_wait_timeout") return "0";
   if (expression == "@@last_gtid") return to_string(last_commit_);
   if (expression == "UNIX_TIMESTAMP()") return number(process_.now().time_since_epoch() / 1s);
