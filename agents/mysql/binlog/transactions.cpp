@@ -66,6 +66,7 @@ class Splitter {
   bool read_head(const LogEvent& event) {
     if (event.type == event_format) {
       format_ = whole_event(file_, event);
+      head_.begun_s = event.time_s;
       if (head_.bytes.empty()) head_.bytes = file_.bytes.first(event.offset + format_.size());
       has_sums_ = event.body.size() > sum_bytes && event.body[event.body.size() - sum_bytes - 1] != std::byte{0};
     }

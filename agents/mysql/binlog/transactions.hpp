@@ -46,6 +46,7 @@ struct LogHead {
   GtidList before = {};                   // MariaDB: what the earlier files contained
   History first = {};                     // the first transaction, even if it is incomplete
   bool ends_with_loss = false;
+  std::int64_t begun_s = 0;  // the time of its last format event, in seconds since 1970
 };
 
 /// Calls `take` for each complete transaction until it returns false. The errors are those of read_events().

@@ -717,6 +717,14 @@ Result<ComparisonState> ComparedMark::state() const {
   return kept ? parse_comparison(*kept) : ComparisonState{};
 }
 
+Result<void> ComparedMark::add_unproven(const TableSet& tables) const {
+  if (tables.empty()) return {};
+  auto kept = state();
+  if (!kept) return kept.error();
+  add_tables(kept->evidence.unproven, tables);
+  return set(to_text(*kept));
+}
+
 Result<void> handle_comparison(agents::Call& call, const Settings& settings, const ComparisonRole& role,
                                bool is_new_role) {
   const JobRunner jobs(call);

@@ -20,6 +20,8 @@ class ComparedMark : public ManifestEntry {
   explicit ComparedMark(const Settings& settings) : ManifestEntry(settings, "compared") {}
   /// Returns an empty state if there is none.
   Result<ComparisonState> state() const;
+  /// The comparison must not be running.
+  Result<void> add_unproven(const TableSet& tables) const;
 };
 
 struct ComparisonRole {

@@ -8,6 +8,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
+#include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
@@ -320,7 +321,8 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
 
 Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    return flavor_.check_recovery(server, settings_, is_replica, end);
+    const auto unproven = flavor_.check_recovery(server, settings_, is_replica, end);
+    return unproven ? ComparedMark(settings_).add_unproven(*unproven) : unproven.error();
   });
 }
 

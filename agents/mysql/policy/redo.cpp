@@ -73,30 +73,40 @@ std::string script_for(const LoggedTransaction& transaction) {
 
 }  // namespace
 
-Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs) {
+Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs) {
+  CrashDoubts doubts;
+  std::int64_t last_s = 0;
   std::vector<std::pair<Redefined, LoggedTransaction>> in_doubt;
   const auto take = [&](const LoggedTransaction& next) {
     const Redefined object = next.table.starts_with("mysql.") ? Redefined::other
                              : next.is_definition             ? object_of(next.statement)
                                                               : Redefined::table;
+    if (!in_doubt.empty() && in_doubt.back().first == Redefined::table) in_doubt.pop_back();
     const auto settled = std::find_if(in_doubt.rbegin(), in_doubt.rend(), [&](const auto& each) {
       return object == each.first || object == Redefined::other || next.time_s - each.second.time_s > in_doubt_s;
     });
     // It may have undone an earlier one, as DROP PROCEDURE does to a privilege.
     in_doubt.erase(in_doubt.begin(), settled.base());
-    if (object != Redefined::table) in_doubt.emplace_back(object, next);
+    if (object != Redefined::table || (next.is_definition && next.table.empty())) in_doubt.emplace_back(object, next);
+    last_s = next.time_s;
     return true;
   };
   for (const LogFile& log : logs) {
     const bool is_clean = ends_with_shutdown(log);
     const auto head = read_transactions(log, [&](const LoggedTransaction& next) { return !is_clean && take(next); });
     if (!head) return head.error();
-    if (is_clean && !head->first.empty()) in_doubt.clear();  // an empty one may be that of a failed start
+    if (is_clean && !head->first.empty()) {  // an empty one may be that of a failed start
+      in_doubt.clear();
+      doubts = {};
+    }
+    if (!is_clean) doubts.unlogged_after_s = std::min(doubts.unlogged_after_s, head->begun_s);
   }
-  std::vector<RedoScript> scripts;
-  for (const auto& [object, transaction] : in_doubt)
-    scripts.push_back({transaction.gtid.list, object >= Redefined::event ? "" : script_for(transaction)});
-  return scripts;
+  doubts.unlogged_after_s = std::max(doubts.unlogged_after_s, last_s - in_doubt_s);
+  for (const auto& [object, transaction] : in_doubt) {
+    RedoScript& script = doubts.scripts.emplace_back(RedoScript{transaction.gtid.list, std::nullopt});
+    if (object < Redefined::event) script.text = object == Redefined::table ? "" : script_for(transaction);
+  }
+  return doubts;
 }
 
 }  // namespace systole::mysql

@@ -4,15 +4,25 @@
 // that has happened, so the change is made again: if it was committed, that has no effect. Pure.
 #pragma once
 
+#include <optional>
+
 #include "agents/mysql/binlog/log_events.hpp"
 
 namespace systole::mysql {
 
 struct RedoScript {
   GtidList gtid;
-  std::string text;  // for a new session; it writes no log. "": the change cannot be repeated
+  /// For a new session; it writes no log. "": crash recovery has completed the change. nullopt: it cannot be repeated.
+  std::optional<std::string> text;
 };
-/// Returns the changes that are in doubt at the end of these logs. The errors are those of read_events().
-Result<std::vector<RedoScript>> redo_scripts(std::span<const LogFile> logs);
+
+struct CrashDoubts {
+  std::vector<RedoScript> scripts = {};
+  /// TRUNCATE and DROP PARTITION take effect before they are logged. So a table whose files were made after this time,
+  /// in seconds since 1970, may have a change that the log lacks. INT64_MAX: the server has not crashed.
+  std::int64_t unlogged_after_s = INT64_MAX;
+};
+/// Returns what is in doubt at the end of these logs. The errors are those of read_events().
+Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs);
 
 }  // namespace systole::mysql

@@ -205,6 +205,21 @@ std::string table_key(std::string_view schema, std::string_view table) {
   return key_part(schema) + "." + key_part(table);
 }
 
+/// Letters outside ASCII are written as @ and two characters. Other signs have four hexadecimal digits, and a reserved
+/// name ends with @@@.
+std::string key_of_table_file(std::string_view folder, std::string_view stem) {
+  const auto decoded = [](std::string_view rest) {
+    std::string name;
+    while (!rest.empty() && !rest.starts_with('#') && rest != "@@@") {
+      const std::size_t length = rest[0] != '@' ? 1 : rest.find_first_not_of("0123456789abcdef", 1) < 3 ? 3 : 5;
+      name += rest.starts_with("@002d") ? '-' : rest.starts_with("@0024") ? '$' : rest[0];
+      rest.remove_prefix(std::min(length, rest.size()));
+    }
+    return name;
+  };
+  return table_key(decoded(folder), decoded(stem));
+}
+
 bool covers(const TableSet& unproven, const std::string& key) {
   return explains(unproven, key) || unproven.contains(unread_log);
 }

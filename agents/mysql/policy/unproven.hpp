@@ -17,6 +17,8 @@ inline constexpr const char* unread_log = "?";  // it is unknown which statement
 
 /// Returns "schema.table" in a form that depends neither on case nor on a character set. Tables may share a key.
 std::string table_key(std::string_view schema, std::string_view table);
+/// Returns the key for a file of MariaDB, without its extension: "my@002dshop" and "orders#P#old".
+std::string key_of_table_file(std::string_view folder, std::string_view stem);
 /// Returns whether the table must be compared.
 bool covers(const TableSet& unproven, const std::string& key);
 /// Returns whether a statement is known that can have made the table differ.

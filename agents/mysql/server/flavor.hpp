@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/rejoin.hpp"
 
@@ -34,9 +35,9 @@ class Flavor {
   virtual Result<std::uint32_t> take_id_at_start(LocalServer& server, const Settings&, Deadline deadline) const {
     return server.take_fresh_server_id(deadline);
   }
-  /// See Server::check_recovery().
-  virtual Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
-                                      Deadline deadline) const = 0;
+  /// See Server::check_recovery(). Returns the tables that are unproven.
+  virtual Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
+                                          Deadline deadline) const = 0;
   /// Does what makes a clean shutdown of a running server shorter.
   virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const = 0;
   /// Returns whether SIGTERM may acknowledge commits that wait for a replica.

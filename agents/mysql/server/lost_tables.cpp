@@ -68,21 +68,19 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
 /// Returns false if there is no way to repeat it.
 Result<bool> repeat_change(const Settings& settings, const RedoScript& script, Deadline deadline) {
   constexpr unsigned role_not_granted = 1962, only_rows_allowed = 1730;  // the latter before MariaDB 10.8
-  if (script.text.empty()) return false;
+  if (!script.text || script.text->empty()) return script.text.has_value();
   auto own = LocalServer::connect(settings, deadline);
   if (!own) return own.error();
-  const auto done = own->connection().script(script.text, deadline);
+  const auto done = own->connection().script(*script.text, deadline);
   if (done || says_other_data(done.error().number) || done.error().number == role_not_granted) return true;
   return done.error().number == only_rows_allowed ? Result<bool>(false) : Error(done.error());
 }
 
 /// An applier notes such a statement in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
 /// A statement of a client here has another server_id.
-Result<void> redo_system_changes(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
-                                 Deadline deadline) {
-  const auto scripts = redo_scripts(logs);
-  if (!scripts) return scripts.error();
-  for (const RedoScript& script : *scripts) {
+Result<void> complete_changes(LocalServer& server, const Settings& settings, std::span<const RedoScript> scripts,
+                              Deadline deadline) {
+  for (const RedoScript& script : scripts) {
     const auto own = server.variables(deadline);
     if (!own) return own.error();
     const auto precedes = [&](Gtid last) {
@@ -154,18 +152,37 @@ Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
   return all;
 }
 
+/// Returns the tables that have got a new file after this time. Without birth times, the last change of a file counts.
+Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s) {
+  TableSet all;
+  if (time_s == INT64_MAX) return all;
+  const auto files = files_of_databases(settings);
+  const auto rights = files ? Owner(settings).rights() : files.error();
+  if (!rights) return rights.error();
+  for (const std::filesystem::path& file : *files) {
+    if (file.extension() != ".ibd" && file.extension() != ".frm") continue;
+    struct statx about {};
+    const bool is_dated =
+        ::statx(AT_FDCWD, (settings.datadir / file).c_str(), 0, STATX_BTIME | STATX_MTIME, &about) == 0;
+    if (!is_dated || ((about.stx_mask & STATX_BTIME) != 0 ? about.stx_btime : about.stx_mtime).tv_sec > time_s)
+      add_tables(all, {key_of_table_file(file.parent_path().string(), file.stem().string())});
+  }
+  return all;
+}
+
 }  // namespace
 
-Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
-  const auto logs = map_binary_logs(server, settings, deadline);
-  if (!logs) return logs.error();
+Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
   // The newest log belongs to this start, and the one before it may belong to a failed start.
-  const std::span<const LogFile> all(logs->files);
-  const std::size_t before = all.empty() ? 0 : all.size() - 1, checked_at = std::min<std::size_t>(before, 2);
-  const auto last = all.subspan(before - checked_at, checked_at);
-  if (const auto checked = check_for_lost_xa(server, settings, last, deadline); !checked) return checked;
-  const auto checked = check_for_lost_tables(server, settings, last, replica, deadline);
-  return checked ? redo_system_changes(server, settings, last, deadline) : checked;
+  auto logs = map_binary_logs(server, settings, deadline, 3);
+  if (!logs) return logs.error();
+  std::vector<LogFile>& last = logs->files;
+  if (!last.empty()) last.pop_back();
+  const auto doubts = doubts_at_end(last);
+  auto done = doubts ? check_for_lost_xa(server, settings, last, deadline) : doubts.error();
+  if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
+  if (done) done = complete_changes(server, settings, doubts->scripts, deadline);
+  return done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
 }
 
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/settings.hpp"
@@ -23,8 +24,8 @@ class LostTables : public ManifestEntry {
 
 /// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of
 /// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
-/// database must not be promoted.
-Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline);
+/// database must not be promoted. Returns the tables that may have a change which the log lacks.
+Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline);
 /// Call this on a new primary before clients can write.
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 

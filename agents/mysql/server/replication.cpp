@@ -43,12 +43,12 @@ Result<std::vector<std::string>> indexed_logs(const std::string& index_path, con
   return log_files(*index, datadir);
 }
 
-Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings) {
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings, std::size_t newest) {
   const auto paths = indexed_logs(index_path, settings);
   const auto rights = paths ? Owner(settings).rights() : paths.error();
   if (!rights) return rights.error();
   MappedLogs logs;
-  for (const std::string& path : *paths)
+  for (const std::string& path : std::span(*paths).last(std::min(newest, paths->size())))
     if (const auto mapped = map_log(path, logs); !mapped) return Error{Errc::io, mapped.error().what};
   return logs;
 }
@@ -130,10 +130,11 @@ Result<std::vector<ListedEvent>> listed_events(sql::Connection& server, std::str
   return events;
 }
 
-Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline) {
+Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline,
+                                   std::size_t newest) {
   const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
   if (!index) return index.error();
-  return map_logs(index->value(), settings);
+  return map_logs(index->value(), settings, newest);
 }
 
 Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,

@@ -46,11 +46,12 @@ struct MappedLogs {
 };
 /// Returns the paths that the index file lists, oldest first. `index_path` may be relative to the datadir.
 Result<std::vector<std::string>> indexed_logs(const std::string& index_path, const Settings& settings);
-/// Maps all of indexed_logs().
-Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings);
+/// Maps the `newest` of indexed_logs().
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings, std::size_t newest = SIZE_MAX);
 /// Errc::not_found: the server has none.
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
-Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
+Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline,
+                                   std::size_t newest = SIZE_MAX);
 /// Has the server list up to `count` events of one file. `log` is BINLOG or RELAYLOG.
 Result<std::vector<ListedEvent>> listed_events(sql::Connection& server, std::string_view log, const Coordinates& from,
                                                std::size_t count, Deadline deadline);

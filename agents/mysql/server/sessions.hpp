@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Gives the cluster's work precedence over SQL sessions: reads the sessions of this node's server, and ends those that
-// blockers.hpp selects. MariaDB only.
+// blockers.hpp selects.
 #pragma once
 
 #include <optional>

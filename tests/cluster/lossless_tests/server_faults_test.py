@@ -149,6 +149,36 @@ class ServerFaults(unittest.TestCase):
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 
+    def test_the_replica_crashes_while_it_changes_a_table(self):
+        self.crash_both_while_the_replica_applies("ALTER TABLE demo.t ADD KEY (id)", "INSERT demo.t VALUES (100)")
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.assertTrue(self.pair.sql(self.replica, "SELECT 1 FROM demo.t WHERE id = 100"))
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
+    def test_the_primary_crashes_before_it_logs_a_removal_of_rows(self):
+        """First its replica takes over, then it resumes by itself."""
+        table = "demo.`bücher-2`"
+        self.session(self.primary, "SET NAMES utf8mb4", f"CREATE TABLE {table} (id INT PRIMARY KEY) PARTITION BY LIST "
+                     "(id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2)) SELECT 1 id UNION SELECT 2")
+
+        def counts():
+            query = f"SET NAMES utf8mb4; SELECT id FROM {table}"
+            return [len(self.pair.sql(node, query) or ()) for node in self.pair.names]
+        for step, resumes in ((f"TRUNCATE {table}", False), (f"ALTER TABLE {table} DROP PARTITION a", True)):
+            primary = self.wait(self.pair.redundant, "a replica in sync")
+            self.session(primary, "SET NAMES utf8mb4, sql_log_bin = 0", step)
+            nodes = (self.pair.other(primary),) * resumes + (primary,)
+            for node in nodes:
+                self.pair.rig.poweroff(node)
+            if not resumes:
+                self.wait(self.pair.primary, "the failover")
+            for node in reversed(nodes):
+                self.pair.rig.poweron(node)
+                self.wait(self.pair.primary, "a primary")
+            self.wait(lambda: counts() == [2 - resumes] * 2, "equal tables")
+            self.assert_both_have_everything()
+
     def test_a_prepared_transaction_blocks_the_applier(self):
         """Without a key, the applier scans the row that is locked until a later commit."""
         unlocking = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"

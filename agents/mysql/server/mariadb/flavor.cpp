@@ -195,8 +195,8 @@ class MariadbFlavor final : public Flavor {
     return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 
-  Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
-                              Deadline deadline) const override {
+  Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
+                                  Deadline deadline) const override {
     return mysql::check_recovery(server, settings, is_replica, deadline);
   }
 
