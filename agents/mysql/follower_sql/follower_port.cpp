@@ -264,8 +264,8 @@ Error run_follower(const Settings& settings) {
   ::signal(SIGPIPE, SIG_IGN);
   FirstError error;
   Dialogue own{std::move(*connection), error, long_statement};
-  // The session of an earlier process may still be running a statement. Clients cannot guess the name.
-  take_turn(own, own.ask("SELECT SHA2(lock_name, 224) FROM systole.source_state").value());
+  // The session of an earlier process may still be running a statement.
+  take_turn(own, own.ask(follower_lock_question).value());
   prepare_for_copies(own);
   SourceTables tables(own);
   SqlFollowerPort port(own, tables, settings, *dialect);

@@ -4,10 +4,14 @@
 #include "agents/mysql/follower_sql/follower_port.hpp"
 #include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/follower_sql/tables.hpp"
+#include "agents/mysql/server/sessions.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
 namespace {
+
+/// The follower receives nothing while it waits, and those writes would be lost with the source.
+constexpr Duration readers_grace = 30s;
 
 std::vector<FollowReport> unknown_reports(const std::string& source, const std::string& remotes,
                                           const std::string& why) {
@@ -38,6 +42,7 @@ class SourceSurvey {
         own = report_of(*state);
         own.name = name;
         own.as_of_s -= own.as_of_s % 5;  // so that the report changes less often
+        if (const auto cleared = clear_the_way(state->stage); !cleared) own.fault = cleared.error().what;
       } else if (state.error().code == Errc::not_found && settings_.source_secret.empty()) {
         own.stage = FollowStage::done;
       } else {
@@ -48,7 +53,35 @@ class SourceSurvey {
   }
 
  private:
+  /// Ends the sessions that hold up the follower, and names one until then. Only a cutover ends that of a backup.
+  Result<void> clear_the_way(FollowStage stage) {
+    const auto follower = parse_int<SessionId>(
+        own_
+            ->ask(fmt::format(
+                "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Query' AND ID = IS_USED_LOCK(({}))",
+                follower_lock_question))
+            .value());
+    if (!follower) blockers_ = {};
+    if (!follower || !(blockers_.holds_up() || check_.is_due())) return {};
+    const Deadline deadline = Deadline::in(short_statement);
+    auto server = LocalServer::connect(settings_, deadline);
+    auto seen = server ? guard_.read(*server, deadline) : server.error();
+    if (!seen) return seen.error();
+    for (Session& session : seen->all)
+      if (session.id == *follower) session.ours = session.works = true;
+    const bool cuts_over = stage > FollowStage::following;
+    std::vector<Session> ended = blockers_.step(boot_time(), *seen, cuts_over ? rejoin_grace : readers_grace);
+    std::erase_if(ended, [&](const Session& session) { return session.like_ours && !cuts_over; });
+    guard_.end(*server, ended, deadline);
+    if (blockers_.culprit().empty()) return {};
+    return Error{Errc::timeout, blockers_.culprit() + " holds it up"};
+  }
+
   const Settings settings_;
+  Log no_log_;
+  SessionGuard guard_{settings_, no_log_, ""};
+  Blockers blockers_;
+  Interval check_{1s};
   FirstError error_;
   std::optional<Dialogue> own_;
   std::optional<Remotes> remotes_;

@@ -271,6 +271,18 @@ class MovingIn(Case):
         self.assertNotIn("cannot be applied", self.copy(primary)["summary"])
 
     @given("following")
+    def test_a_reader_that_holds_up_the_copy_is_named_and_ended(self):
+        self.sql("n4", "CREATE TABLE demo.held (id INT PRIMARY KEY)")
+        self.until_current(primary := self.primary())
+        reader = threading.Thread(target=self.as_client, daemon=True,
+                                  args=(primary, "boss", "BEGIN; SELECT * FROM demo.held; DO SLEEP(999)"))
+        reader.start()
+        self.until("the reader", lambda: "SLEEP(999)" in str(self.sql(primary, "SHOW PROCESSLIST")))
+        self.sql("n4", "DROP TABLE demo.held")
+        self.until_said(primary, "(boss@")
+        self.until_current(primary)
+
+    @given("following")
     def test_a_copy_that_differs_does_not_take_over(self):
         self.sql("n4", "CREATE TABLE demo.prices (id SERIAL, j JSON); INSERT demo.prices VALUES (1, '[1.05]')")
         self.until_current(self.primary())
