@@ -507,11 +507,13 @@ class ShortOnMysql(Short):
 class DefectsOnMysql(Defects):
     product = "mysql"
 
-    def test_a_restore_has_the_components_that_were_installed_later(self):
+    def test_a_restore_has_the_plugins_that_were_installed_later(self):
         self.back_up()
         self.on_both("INSTALL COMPONENT 'file://component_query_attributes'")
+        self.on_both("INSTALL PLUGIN mysql_no_login SONAME 'mysql_no_login.so'")
         with self.beside(DIR) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "DO mysql_query_attribute_string('a')")
+            self.assertIn("mysql_no_login", self.pair.at("n2", *MARIADB, *socket, "-e", "SHOW PLUGINS").stdout)
 
 
 class JobsOnMysql(Jobs):
