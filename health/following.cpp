@@ -39,6 +39,8 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
     return finding(Kind::copy_behind, fmt::format("add what is missing, and run 'systole node remove {}'", copy.name));
   if (copy.stage == FollowStage::open)
     return finding(Kind::copy_behind, fmt::format("if {0} is gone for good, run 'systole node remove {0}'", copy.name));
+  if (copy.stage == FollowStage::opening)
+    return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover --yes'");
   if (copy.stage >= FollowStage::closing)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover' with --yes or --cancel");
   if (copy.stage >= FollowStage::following && std::abs(now_s - copy.as_of_s) <= copy_lag_max_s && copy.defect.empty())

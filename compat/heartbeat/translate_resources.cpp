@@ -79,7 +79,7 @@ class Resources {
     if (!machine_.databases.empty() && only_addresses)
       result_.notes.push_back(fmt::format(
           "Clients of {} can only read while it is not on the primary's node. To let it follow the database, "
-          "remove it from haresources, and use: systole add address --with {}",
+          "remove it from haresources, and use: systole add address ADDRESS --with {}",
           members.front().id, machine_.databases.front()));
     place(group, members, own_disk);
   }

@@ -278,7 +278,8 @@ void Fencing::on(Now /*now*/, ConfigurationChanged /*changed*/) {
   for (const membership::Member& node : state_.config.membership.nodes)
     if (!node.witness && fencer::levels_for(*state_.configuration, node.name).empty())
       problems_.push_back(fmt::format(
-          "no device can fence {0}, so nothing is taken over if it fails: run 'systole fence add {0}'", node.name));
+          "no device can fence {0}, so nothing is taken over if it fails: run 'systole fence add {0} AGENT'",
+          node.name));
 }
 
 void Fencing::on(Now now, membership::Tick /*tick*/) {

@@ -8,6 +8,7 @@
 #include "agents/mysql/backup/plan.hpp"
 #include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -197,9 +198,13 @@ Result<void> note_differences(OwnPrimary& own, const std::string& resource) {
                       row[1]));
   mysql::ServerVariables its;
   for (const mysql::ReplayStep& each : own.tables.read(mysql::StepList::settings)) its[each.schema] = each.text;
-  for (const auto& [name, value] : missing_settings(its, variables_of(own.session), own.server.settings.product))
-    say(fmt::format("Note: to behave like the source, run: systole config set {}.server.{}={} --yes\n", resource, name,
-                    sql_literal(without_controls(value))));
+  for (const auto& [name, value] : missing_settings(its, variables_of(own.session), own.server.settings.product)) {
+    const std::string setting = name + "=" + sql_literal(without_controls(value));
+    say(fmt::format("Note: to behave like the source, {}\n",
+                    mysql::check_settable(name, value)
+                        ? fmt::format("run: systole config set {}.server.{} --yes", resource, setting)
+                        : "add this to each node's my.cnf, and run 'systole mysql restart': " + setting));
+  }
   return {};
 }
 

@@ -84,8 +84,9 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
                     "standby, or run 'systole mysql create {1} --home none --yes'",
                     from, view.resource)};
   if (!skips_checks && mysql::is_closed_to_clients(facts_of(view), target))
-    return Error{Errc::refused, fmt::format("clients could probably not connect to {}: {} (--yes skips this check)",
-                                            target, mysql::how_to_open_port(target))};
+    return Error{Errc::refused,
+                 fmt::format("clients could probably not connect to {}: {}, or run 'systole mysql switch --yes'",
+                             target, mysql::how_to_open_port(target))};
   if (const std::string why = skips_checks ? "" : mysql::why_clients_would_be_stranded(facts_of(view)); !why.empty())
     return Error{Errc::refused, why + ", or run 'systole mysql switch --yes'"};
   if (!crmd_answers()) return {};
@@ -109,7 +110,7 @@ int check_clients(ToolContext& here, const ViewReader& read_view, const std::str
            });
   });
   if (!fault) return exit_code::ok;
-  here.err += fmt::format("{}: {}\nTo go back to {}, run 'systole mysql switch --yes'. Then {}.\n", switch_tool,
+  here.err += fmt::format("{}: {}\nTo go back, run 'systole mysql switch --to {} --yes'. Then {}.\n", switch_tool,
                           fault->why, from, fault->advice);
   return exit_code::error;
 }

@@ -149,9 +149,9 @@ std::vector<FollowReport> Remotes::supervise() {
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     if (all.text(i, "expired") == "1") {
       drop_account(all.text(i, "name"));
-      update_remote(
-          own_, all.text(i, "name"),
-          "expires_s = NULL, fault = 'its password has expired unused: run ''systole node add --remote'' again'");
+      update_remote(own_, all.text(i, "name"),
+                    "expires_s = NULL, fault = CONCAT('its password has expired unused: run ''systole node add "
+                    "--remote ', name, '''')");
     }
     const auto seconds = [&](std::string_view column) {
       return parse_int<std::uint32_t>(all.text(i, column)).value_or(0);
