@@ -42,7 +42,8 @@ Result<void> fill(const Fd& file, const std::string& name, std::string_view text
 
 }  // namespace
 
-Result<void> change_file(const std::string& path, bool durable, Time deadline, const FileChange& change) {
+Result<void> change_file(const std::string& path, bool durable, Time deadline, const FileChange& change,
+                         FileReaders readers) {
   const std::string next = path + ".new";
   const auto file = lock_next_version(next, deadline);
   if (!file) return file.error();
@@ -59,7 +60,8 @@ Result<void> change_file(const std::string& path, bool durable, Time deadline, c
   if (*after) {
     if (const auto filled = fill(*file, next, **after, durable); !filled) return give_up(filled);
     if (::rename(next.c_str(), path.c_str()) != 0) return give_up(errno_error(fmt::format("replacing '{}'", path)));
-    ::fchmod(file->get(), 0644);  // not earlier: a user who can open the next version can lock it
+    if (readers.group && ::fchown(file->get(), static_cast<uid_t>(-1), *readers.group) == 0) readers.mode |= S_IRGRP;
+    ::fchmod(file->get(), readers.mode);  // not earlier: a user who can open the next version can lock it
   } else {
     if (::unlink(path.c_str()) != 0) return give_up(errno_error(fmt::format("removing '{}'", path)));
     ::unlink(next.c_str());

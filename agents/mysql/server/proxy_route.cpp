@@ -14,6 +14,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::string_view name_begin = "systole-proxy-";
+constexpr agents::FileReaders route_readers{.mode = 0644};  // the proxy runs as the server's user
 constexpr Duration route_lock_timeout = 500ms;
 using Text = std::optional<std::string>;
 
@@ -65,22 +66,26 @@ Result<ProxyRoute> ProxyRoutes::of(const std::string& resource) const {
 
 Result<void> ProxyRoutes::add(const ProxyRoute& route) const {
   return agents::change_file(
-      path_of(route.own_port), false, boot_time() + route_lock_timeout, [&](const Text& text) -> Result<Text> {
+      path_of(route.own_port), false, boot_time() + route_lock_timeout,
+      [&](const Text& text) -> Result<Text> {
         if (const auto known = parse_route(route.own_port, text.value_or(""));
             known && known->resource != route.resource)
           return Error{Errc::exists, fmt::format("port {} belongs to {}", route.own_port, known->resource)};
         return Text(text_of(route));
-      });
+      },
+      route_readers);
 }
 
 Result<void> ProxyRoutes::change(unsigned own_port, const std::function<void(ProxyRoute&)>& change) const {
-  return agents::change_file(path_of(own_port), false, boot_time() + route_lock_timeout,
-                             [&](const Text& text) -> Result<Text> {
-                               auto route = parse_route(own_port, text.value_or(""));
-                               if (!route) return Error{Errc::not_found, "the receiver's proxy has no route"};
-                               change(*route);
-                               return Text(text_of(*route));
-                             });
+  return agents::change_file(
+      path_of(own_port), false, boot_time() + route_lock_timeout,
+      [&](const Text& text) -> Result<Text> {
+        auto route = parse_route(own_port, text.value_or(""));
+        if (!route) return Error{Errc::not_found, "the receiver's proxy has no route"};
+        change(*route);
+        return Text(text_of(*route));
+      },
+      route_readers);
 }
 
 Result<void> ProxyRoutes::remove(unsigned own_port) const {

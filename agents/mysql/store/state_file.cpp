@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <grp.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -95,11 +96,17 @@ State StateFile::read_or_empty() const {
 Result<void> StateFile::change(const std::function<void(State&)>& change) const {
   if (const auto made = is_folder(folder_of(base_)) ? Result<void>() : make_folder(folder_of(base_)); !made)
     return made;
-  return agents::change_file(beside("state"), false, boot_time() + other_writer_timeout, [&](const auto& text) {
+  static const auto administrators = [] {
+    const group* const found = ::getgrnam("haclient");
+    return found != nullptr ? std::optional(found->gr_gid) : std::nullopt;
+  }();
+  const auto change_text = [&](const auto& text) {
     State state = text ? parse_state(*text) : State{};
     change(state);
     return std::optional(to_text(state));
-  });
+  };
+  return agents::change_file(beside("state"), false, boot_time() + other_writer_timeout, change_text,
+                             {.group = administrators});
 }
 
 Result<void> StateFile::remove() const {

@@ -34,7 +34,7 @@ class Requests : public testing::Test {
   /// Takes the writers' lock, or the comparison could bring the old manifest back. nullopt removes it.
   Result<void> replace_manifest(const std::string& node, const std::optional<std::string>& text) const {
     return agents::change_file(rig.folder(node) + "/data/systole_manifest", false, boot_time() + wait_timeout,
-                               [&](const auto&) -> Result<std::optional<std::string>> { return text; });
+                               [&](const auto&) -> Result<std::optional<std::string>> { return text; }, {.mode = 0644});
   }
 
   Rig rig{{"n1", "n2"}};

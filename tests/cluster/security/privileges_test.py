@@ -234,6 +234,14 @@ class Privileges(Scenarios):
             self.assertEqual(old, table)
 
     @given("backups")
+    def test_other_users_cannot_read_state_that_may_quote_data(self):
+        state = "/run/resource-agents/systole-mysql-db.state"
+        for path in (state, "/var/lib/mysql/systole_manifest"):
+            self.assertIn("denied", self.pair.at("n1", "runuser", "-u", "nobody", "cat", path, check=False).stderr)
+        wait_until(lambda: self.pair.at("n1", "runuser", "-u", "ann", "cat", state, check=False).stdout, PATIENCE,
+                   "an administrator to read the state")
+
+    @given("backups")
     def test_an_unknown_address_opens_the_port_with_a_warning(self):
         set_address = ("crm_attribute", "--node", "n2", "--name", "db_mysql_master_IP", "--update")
         self.pair.at("n1", *set_address, "nowhere.invalid")
