@@ -225,6 +225,7 @@ std::string why_unwell(const Situation& now) {
   for (auto& [id, facts] : updated.databases) facts = without_minor_updates(facts);
   StatusView view = make_status(updated);
   view.findings.remove(Kind::copy_behind);
+  view.findings.remove(Kind::backup_gap);  // nothing can close it
   return view.health() == Health::well ? "" : view.findings.of(view.health()).front().text;
 }
 

@@ -38,7 +38,10 @@ bool imports_tablespace(const LoggedTransaction& transaction) {
   std::string_view text = transaction.is_definition ? transaction.statement : std::string_view();
   if (lower(take_sql_token(text)) != "alter") return false;
   for (std::string before, token; !(token = lower(take_sql_token(text))).empty(); before = token)
-    if (before == "import" && (token == "tablespace" || token == "partition")) return true;
+    if (before == "table" || before == "exists" || before == ".")
+      token = "name";
+    else if (before == "import" && (token == "tablespace" || token == "partition"))
+      return true;
   return false;
 }
 

@@ -284,7 +284,9 @@ TEST_F(MysqlArchive, a_restore_does_not_cover_what_was_never_archived) {
 
 TEST_F(MysqlArchive, an_imported_tablespace_ends_the_timeline) {
   back_up(1, 50);
-  LogMaker log = log_of(1, 1).gtid(1, 2, true).statement("ALTER TABLE import COMMENT 'IMPORT TABLESPACE'");
+  LogMaker log = log_of(1, 1)
+                     .gtid(1, 2, true)
+                     .statement("ALTER TABLE import PARTITION BY KEY() (PARTITION p COMMENT 'IMPORT TABLESPACE')");
   archive(server({log.gtid(1, 3, true).statement("alter table t import  tablespace ")}, "0-1-3"));
   ASSERT_EQ(all().size(), 2U);
   EXPECT_EQ(all()[0].state, at("0-1-2"));
