@@ -56,6 +56,8 @@ class Comparer {
         next_definitions_ = std::max(next_definitions_, next_round_);
       }
       keep();
+      if (is_undone_)
+        return report_difference("these definitions differ after a crash: " + evidence_.other_definitions, false);
       // After a change of roles, a copy must wait for the proof that it destroys no rows.
       if (!redefined_.empty() && round_.primary_is_right() && !is_primary_in_doubt())
         return report_difference("these definitions differ: " + redefined_, false);
@@ -103,6 +105,7 @@ class Comparer {
     TableSet tables = tables_in_report(role.unproven);
     if (tables.erase(any_table) > 0)
       tables.insert(unread_log);  // only a named table justifies replacing a former primary
+    if (evidence_.matched_release.empty()) tables.erase(system_tables);  // or a difference could cause copy after copy
     proof_.add(tables);
   }
 
@@ -203,11 +206,11 @@ class Comparer {
     state.evidence.cursor = cursor;
     state.evidence.received = is_concluded ? LogCursor{} : received_.cursor();
     kept_at_ = now();
-    const std::string text = to_text(state);
-    const auto written = mark_.set(text);
+    const auto written = mark_.set(to_text(state));
     if (written) kept_ = state;
     if (std::exchange(is_stored_, written.has_value()) && !written) call_.log().info("{}", written.error().what);
-    change_state(call_, [&](State& all) { all.comparison = text; });
+    state.after.clear();  // it is the users' data
+    change_state(call_, [&](State& all) { all.comparison = to_text(state); });
   }
 
   Result<void> take_step() {
@@ -221,8 +224,10 @@ class Comparer {
     if (done && pass != nullptr) {
       if (boot_time() < next_pass_) return {};
       keep();
-      done = advance(*pass);
+      const bool awaits_definitions = !has_judged_definitions_ && proof_.unproven().contains(system_tables);
+      done = awaits_definitions ? check_definitions() : advance(*pass);
       next_pass_ = boot_time() + (done ? pass->pause() : done.error().code == Errc::timeout ? 1s : quiet_log);
+      if (awaits_definitions && !has_judged_definitions_) next_pass_ = std::max(next_pass_, next_definitions_);
     }
     proof_.attempted(boot_time().time_since_epoch() / 1s, done);
     if (!done || pass != nullptr) return done;
@@ -287,6 +292,7 @@ class Comparer {
     const Time begin = boot_time();
     auto done = run_on_both(time_limit_statement(catalog_limit_s));
     if (done) done = compare_definitions();
+    if (done && !are_definitions_due_) has_judged_definitions_ = true;
     const Duration work = boot_time() - begin;
     next_definitions_ = boot_time() + std::max<Duration>(1s, definitions_.has_suspicion() && done ? work : work * 30);
     definitions_expire_ = boot_time() + std::max<Duration>(25s, work * 99);
@@ -341,6 +347,8 @@ class Comparer {
     doubts_definitions_ = false;
     for (const DefinitionDifference& each : certain) {
       names.push_back(each.words());
+      if (each.object.kind >= DefinedObject::Kind::event && proof_.unproven().contains(system_tables))
+        is_undone_ = true;
       // A power loss can remove a database's collation, which then passes on to its new tables.
       if (each.is_unreadable_there() || (each.object.kind == DefinedObject::Kind::database && !were_equal))
         doubts_definitions_ = true;
@@ -698,6 +706,8 @@ class Comparer {
   std::uint64_t redefinitions_ = 0;  // counts the pages of the log with such a statement
   std::string redefined_;            // the definitions that were equal, and no longer are
   bool doubts_definitions_ = false;  // the primary's may be damaged
+  bool has_judged_definitions_ = false;
+  bool is_undone_ = false;  // a crash explains why they differ
   Time next_reopen_{}, next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{},
       next_applied_{};
   ComparisonState kept_;

@@ -230,7 +230,8 @@ bool explains(const TableSet& unproven, const std::string& key) {
 
 void add_tables(TableSet& to, const TableSet& more) {
   to.insert(more.begin(), more.end());
-  if (to.size() > unproven_max || to.contains(any_table)) to = {any_table};
+  if (to.size() > unproven_max || to.contains(any_table))
+    to = {any_table, to.contains(system_tables) ? system_tables : any_table};
 }
 
 std::string report_of_tables(const TableSet& tables) {

@@ -10,10 +10,11 @@
 
 namespace systole::mysql {
 
-/// Has results of table_key(), and the two words below.
+/// Has results of table_key(), and the three words below.
 using TableSet = std::set<std::string>;
-inline constexpr const char* any_table = "*";   // a statement may have changed tables that it does not name
-inline constexpr const char* unread_log = "?";  // it is unknown which statements have run
+inline constexpr const char* any_table = "*";            // a statement may have changed tables that it does not name
+inline constexpr const char* unread_log = "?";           // it is unknown which statements have run
+inline constexpr const char* system_tables = "mysql.*";  // accounts, routines and events; see crash_doubts.hpp
 
 /// Returns "schema.table" in a form that depends neither on case nor on a character set. Tables may share a key.
 std::string table_key(std::string_view schema, std::string_view table);

@@ -13,8 +13,7 @@
 #include <utility>
 
 #include "agents/mysql/binlog/errant.hpp"
-#include "agents/mysql/policy/judge.hpp"
-#include "agents/mysql/policy/redo.hpp"
+#include "agents/mysql/policy/crash_doubts.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
@@ -65,38 +64,27 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
   return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
 }
 
-/// Returns false if there is no way to repeat it.
-Result<bool> repeat_change(const Settings& settings, const RedoScript& script, Deadline deadline) {
-  constexpr unsigned role_not_granted = 1962, only_rows_allowed = 1730;  // the latter before MariaDB 10.8
-  if (!script.text || script.text->empty()) return script.text.has_value();
-  auto own = LocalServer::connect(settings, deadline);
-  if (!own) return own.error();
-  const auto done = own->connection().script(*script.text, deadline);
-  if (done || says_other_data(done.error().number) || done.error().number == role_not_granted) return true;
-  return done.error().number == only_rows_allowed ? Result<bool>(false) : Error(done.error());
-}
-
-/// An applier notes such a statement in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
+/// An applier notes a definition in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
 /// A statement of a client here has another server_id.
-Result<void> complete_changes(LocalServer& server, const Settings& settings, std::span<const RedoScript> scripts,
-                              Deadline deadline) {
-  for (const RedoScript& script : scripts) {
-    const auto own = server.variables(deadline);
-    if (!own) return own.error();
+Result<void> check_interrupted_applier(LocalServer& server, const Settings& settings,
+                                       std::span<const LastDefinition> definitions, Deadline deadline) {
+  if (definitions.empty()) return {};
+  const auto own = server.variables(deadline);
+  if (!own) return own.error();
+  GtidList applied = own->replicated;
+  for (const LastDefinition& definition : definitions) {
     const auto precedes = [&](Gtid last) {
       ++last.sequence;
-      return GtidList{last} == script.gtid;
+      return GtidList{last} == definition.gtid;
     };
-    if (contains(own->replicated, script.gtid)) continue;
-    const bool was_applying = std::ranges::any_of(own->replicated, precedes);
-    if (const auto is_done = repeat_change(settings, script, deadline); !is_done || (was_applying && !*is_done))
+    if (std::ranges::none_of(applied, precedes)) continue;
+    if (!definition.is_atomic)
       return IncompleteMark(settings).set_once("crash recovery may have undone a change of an account or a definition");
-    if (!was_applying) continue;
-    const std::string position = server.quoted(to_string(merged(own->replicated, script.gtid)));
-    if (const auto set = server.run(std::string(server.dialect()[Phrase::set_replicated]) + position, deadline); !set)
-      return set;
+    applied = merged(applied, definition.gtid);
   }
-  return {};
+  if (applied == own->replicated) return {};
+  return server.run(std::string(server.dialect()[Phrase::set_replicated]) + server.quoted(to_string(applied)),
+                    deadline);
 }
 
 /// Returns the files in the folders of the users' databases, as "shop/orders.frm".
@@ -181,8 +169,11 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
   const auto doubts = doubts_at_end(last);
   auto done = doubts ? check_for_lost_xa(server, settings, last, deadline) : doubts.error();
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
-  if (done) done = complete_changes(server, settings, doubts->scripts, deadline);
-  return done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
+  if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);
+  auto unproven = done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
+  if (unproven && !std::ranges::all_of(doubts->definitions, &LastDefinition::is_atomic))
+    unproven->insert(system_tables);
+  return unproven;
 }
 
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline) {

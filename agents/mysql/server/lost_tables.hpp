@@ -24,13 +24,13 @@ class LostTables : public ManifestEntry {
 
 /// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of
 /// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
-/// database must not be promoted. Returns the tables that may have a change which the log lacks.
+/// database must not be promoted. Returns the tables that may disagree with the log.
 Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline);
 /// Call this on a new primary before clients can write.
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns the tables whose files no crash recovery makes agree with the binary log, such as MyISAM and Aria tables, by
-/// the names of these files. The server's own tables are left out; see policy/redo.hpp.
+/// the names of these files. The server's own tables are left out; see policy/crash_doubts.hpp.
 Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
 /// Call this before each launch of the server. Marks the database as incomplete if it has such tables and the last
 /// server did not shut down cleanly. Returns the reason; "" if there is none.

@@ -104,22 +104,34 @@ class ServerFaults(unittest.TestCase):
     def test_the_primary_crashes_during_xa_commit(self):
         self.crash_during(b"XA COMMIT 'x'", *XA, "XA PREPARE 'x'")
 
+    def allow_comparisons(self):
+        self.session(self.primary, "GRANT SELECT, PROCESS ON *.* TO repl")
+
+    def await_same_answer(self, question):
+        def same():
+            one, other = (self.pair.sql(node, question) for node in self.pair.names)
+            return one == other and one
+        answer = self.wait(same, f"the same answer to {question}")
+        self.assert_both_have_everything()
+        return answer
+
     def test_the_primary_crashes_while_it_changes_a_system_table(self):
+        self.allow_comparisons()
         for step, question in ((b"CREATE USER eve IDENTIFIED BY 'x'", "SHOW GRANTS FOR eve"),
-                               (b"CREATE PROCEDURE demo.p() SELECT 1", "CALL demo.p")):
-            self.crash_during(step)
-            self.assertTrue(self.pair.sql(self.replica, question))
-            self.assertEqual(*(self.pair.sql(node, question) for node in self.pair.names))
+                               (b"CREATE PROCEDURE demo.p() SELECT HEX('M\xfcller')", "CALL demo.p"),
+                               (b"CREATE ROLE staff", "SHOW GRANTS FOR staff")):
+            self.crash_during(step, "SET NAMES latin1")
+            self.await_same_answer(question)
             self.primary, self.replica = self.replica, self.primary
 
     def test_the_primary_crashes_while_it_revokes_a_foreign_role(self):
-        """The agent cannot repeat that, because it does not administer the role."""
+        self.allow_comparisons()
         self.session(self.primary, "CREATE USER eve, adm@localhost", "GRANT ALL ON *.* TO adm@localhost",
                      "CREATE ROLE staff WITH ADMIN adm@localhost",
                      "CREATE DEFINER = adm@localhost PROCEDURE demo.give() GRANT staff TO eve", "CALL demo.give",
                      "CREATE DEFINER = adm@localhost PROCEDURE demo.take() REVOKE staff FROM eve")
         self.crash_during(b"CALL demo.take")
-        self.assertEqual([len(self.pair.sql(node, "SHOW GRANTS FOR eve")) for node in self.pair.names], [1, 1])
+        self.assertEqual(len(self.await_same_answer("SHOW GRANTS FOR eve")), 1)
 
     def crash_both_while_the_replica_applies(self, *statements):
         """Semi-sync keeps its applier between the binary log and the commit."""
@@ -135,19 +147,12 @@ class ServerFaults(unittest.TestCase):
             self.pair.rig.poweroff(node)
         self.pair.rig.poweron(self.replica)
 
-    def test_the_replica_crashes_in_a_change_that_is_unrepeatable(self):
+    def test_the_replica_crashes_while_it_changes_an_account(self):
         self.crash_both_while_the_replica_applies("CREATE ROLE staff")
         self.wait(lambda: "undone a change of an account" in self.pair.log_of(self.replica), "the finding")
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
         self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR staff"))
-
-    def test_the_replica_crashes_while_it_changes_an_account(self):
-        self.crash_both_while_the_replica_applies("CREATE USER mal", "GRANT SELECT ON demo.* TO mal")
-        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
-        self.assertEqual(len(self.pair.sql(self.replica, "SHOW GRANTS FOR mal")), 2)
-        self.pair.rig.poweron(self.primary)
-        self.assert_both_have_everything()
 
     def test_the_replica_crashes_while_it_changes_a_table(self):
         self.crash_both_while_the_replica_applies("ALTER TABLE demo.t ADD KEY (id)", "INSERT demo.t VALUES (100)")
@@ -159,6 +164,7 @@ class ServerFaults(unittest.TestCase):
     def test_the_primary_crashes_before_it_logs_a_removal_of_rows(self):
         """First its replica takes over, then it resumes by itself."""
         table = "demo.`bücher-2`"
+        self.allow_comparisons()
         self.session(self.primary, "SET NAMES utf8mb4", f"CREATE TABLE {table} (id INT PRIMARY KEY) PARTITION BY LIST "
                      "(id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2)) SELECT 1 id UNION SELECT 2")
 

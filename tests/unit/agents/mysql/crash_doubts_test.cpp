@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the end of a binary log leaves in doubt after a crash.
+#include "agents/mysql/policy/crash_doubts.hpp"
+
+#include <gtest/gtest.h>
+
+#include "agents/mysql/policy/unproven.hpp"
+#include "tests/unit/agents/mysql/log_maker.hpp"
+
+namespace systole::mysql {
+namespace {
+
+LogMaker definitions(std::initializer_list<const char*> statements) {
+  LogMaker log;
+  for (const char* const text : statements) log.gtid(7, 1, true).statement(text);
+  return log;
+}
+
+CrashDoubts doubts_of(const LogMaker& log) {
+  const LogFile file = log.file("bin.1");
+  return doubts_at_end({&file, 1}).value();
+}
+
+TEST(CrashDoubts, only_changes_of_tables_are_atomic) {
+  for (const char* const text :
+       {"/* app */ create user a", "SET PASSWORD FOR a = ''", "REVOKE INDEX ON t FROM a", "DROP DATABASE d", "",
+        "CREATE OR REPLACE DEFINER=`a`@`%` FUNCTION f() RETURNS INT RETURN 1", "DROP EVENT e",
+        "SET STATEMENT x = 1 FOR DROP USER a"})
+    EXPECT_FALSE(doubts_of(definitions({text})).definitions.at(0).is_atomic) << text;
+  for (const char* const text : {"DROP TABLE t", "CREATE DATABASE d", "TRUNCATE t ", "CREATE DEFINER=`r` TRIGGER t"})
+    EXPECT_TRUE(doubts_of(definitions({text})).definitions.at(0).is_atomic) << text;
+  EXPECT_FALSE(doubts_of(LogMaker().gtid(7, 2).table("mysql", "db").rows().xid()).definitions.at(0).is_atomic);
+}
+
+TEST(CrashDoubts, a_shutdown_or_a_much_later_write_settles_a_definition) {
+  LogMaker log = definitions({"CREATE USER a"});
+  EXPECT_EQ(doubts_of(log.transaction(7, 2)).definitions.size(), 1U);
+  EXPECT_TRUE(doubts_of(LogMaker(log).event(event_stop, 7, "")).definitions.empty());
+  log.time = 31;
+  EXPECT_TRUE(doubts_of(log.transaction(7, 3)).definitions.empty());
+}
+
+TEST(CrashDoubts, doubts_only_the_files_from_just_before_a_crash) {
+  LogMaker log;
+  log.time = 1000;
+  EXPECT_EQ(doubts_of(log.before({}).transaction(7, 1)).unlogged_after_s, 1000);
+  log.time = 2000;
+  EXPECT_EQ(doubts_of(log.transaction(7, 2)).unlogged_after_s, 1970);
+  EXPECT_EQ(doubts_of(log.event(event_stop, 7, "")).unlogged_after_s, INT64_MAX);
+}
+
+TEST(CrashDoubts, finds_the_table_of_a_file) {
+  EXPECT_EQ(key_of_table_file("my@002dShop", "b@1ocher@0024@0020a#P#p0"), table_key("my-Shop", "bücher$ a"));
+  EXPECT_EQ(key_of_table_file("con@@@", "@8868a@g0b@"), table_key("con", "表aаb@"));
+}
+
+}  // namespace
+}  // namespace systole::mysql
