@@ -565,7 +565,8 @@ int run_systole(int argc, char** argv) {
   own_console().out(here.out);
   own_console().err(here.err);
   const std::string& last_verb = has({"agent", "link", "mysql"}, verb) ? arguments.at(1) : verb;
-  return last_verb == "run" ? code : documented_exit_code(code, has({"status", "check", "wait"}, last_verb));
+  const bool has_own_codes = last_verb == "run" || !command.reboot.task.empty();  // an agent's, or answers for crmd
+  return has_own_codes ? code : documented_exit_code(code, has({"status", "check", "wait"}, last_verb));
 }
 
 }  // namespace

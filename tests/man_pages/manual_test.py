@@ -192,6 +192,10 @@ class Pages(unittest.TestCase):
 
 
 class CommandLine(unittest.TestCase):
+    def test_the_answer_for_crmd_keeps_its_exit_code(self):
+        ran = subprocess.run([program_named("systole"), "reboot", "--task", "examine"], timeout=60, check=False)
+        self.assertIn(ran.returncode, range(32, 64))
+
     def systole(self, line, code):
         ran = subprocess.run([program_named("systole"), *line.split()], capture_output=True, text=True, timeout=60,
                              env={**os.environ, "SYSTOLE_RUNDIR": "/nonexistent"})
