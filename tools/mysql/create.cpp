@@ -181,7 +181,7 @@ void check_names(Creation& it, const MysqlClient& client) {
       fmt::format("SELECT ({}) + (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE HOST LIKE 'localhost:%')",
                   mysql::host_names_question()),
       tool_timeout);
-  it.server.names_needed = !needed || *needed != "0";
+  it.server.names_needed = !needed || *needed != "0" || it.options.has_source;  // its accounts come later
 }
 
 /// Returns the answer to a question on which it depends whether the setup may begin. Without one, it may not.

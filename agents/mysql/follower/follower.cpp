@@ -25,6 +25,16 @@ std::string differences(Checksums expected, Checksums found) {
   return names.empty() ? "" : "it differs from the source in " + join(names, ", ");
 }
 
+/// Returns whether the definition can compute values, or can leave other constraints here than on the source.
+bool may_have_other_result(std::string_view definition) {
+  StatementEffects effects;
+  add_effects(effects, definition, {}, {});
+  const bool alters = lower(take_sql_token(definition)) == "alter";
+  for (std::string token; !(token = lower(take_sql_token(definition))).empty();)
+    if (token == "references" || (alters && token == "unique")) return true;
+  return !effects.tables.empty();
+}
+
 }  // namespace
 
 FollowReport report_of(const FollowState& state) {
@@ -278,9 +288,7 @@ Result<void> Follower::apply(const ReplayStep& step) {
     const auto ready = std::exchange(format_, step.context) != step.context && steps_ == 1 ? commit() : Result<void>();
     return ready ? port_.change(step) : ready;
   }
-  StatementEffects effects;
-  add_effects(effects, step.text, {}, {});
-  if (!effects.tables.empty()) progress.proven_s = 0;
+  if (may_have_other_result(step.text)) progress.proven_s = 0;
   const auto gtid = port_.unused_gtid();
   if (!gtid) return gtid.error();
   progress.done_steps = steps_ - 1;

@@ -112,6 +112,20 @@ void copy_rows(Dialogue& source, const DumpedRows& rows, Dialogue& own, const Co
     own.error.note(sent.error());
 }
 
+/// A server drops the key that it has made for a foreign key, but not a copy of that, so later keys can get other
+/// names. And a table that has become an InnoDB table enforces foreign keys that its original ignores.
+std::string constraints_of(Dialogue& server, const ComparedTable& table) {
+  const sql::Table keys =
+      server.ask(fmt::format("SHOW KEYS FROM {} WHERE Non_unique = 0 AND Seq_in_index = 1", table.quoted()));
+  std::vector<std::string> all;
+  for (std::size_t i = 0; i < keys.rows.size(); ++i) all.push_back(keys.text(i, "Key_name"));
+  const std::string definition = server.ask("SHOW CREATE TABLE " + table.quoted()).text(0, "Create Table");
+  for (std::string_view rest = definition, token; !(token = take_sql_token(rest)).empty();)
+    if (token == "FOREIGN") all.emplace_back(token);
+  std::ranges::sort(all);
+  return " " + join(all, ",");
+}
+
 /// SHOW CREATE TABLE can print a question mark for a character of four bytes.
 ReplaySteps exact_defaults(Dialogue& source) {
   const sql::Table all = source.ask(
@@ -247,10 +261,7 @@ Checksums checksums_of(Snapshot& snapshot) {
     const DumpedRows rows = rows_of(snapshot.session, table);
     std::string& sum = sums[table.name.quoted()] = join(rows.columns.names, ",");
     if (table.type == "SEQUENCE") continue;  // no snapshot covers it
-    // Other keys may differ: a server drops the one that it has made for a foreign key, but not a copy of that.
-    const sql::Table keys = snapshot.session.ask(
-        fmt::format("SHOW KEYS FROM {} WHERE Non_unique = 0 AND Seq_in_index = 1", table.name.quoted()));
-    sum += fmt::format(" {}", keys.rows.size());
+    sum += constraints_of(snapshot.session, table.name);
     // A table with a history is read twice, because releases differ in which rows they take for the present ones.
     for (const std::string& from : std::set{rows.from, table.name.quoted()}) {
       const sql::Table found = snapshot.session_for(table).ask(rows.columns.sum_question(from), long_statement);
@@ -282,8 +293,10 @@ ReplaySteps event_steps(Dialogue& source, ReadFrom from, Product product) {
 }
 
 void copy_time_zones(Dialogue& source, Dialogue& own) {
-  const std::string any = "SELECT 1 FROM mysql.time_zone_name LIMIT 1";
-  if (source.ask(any).rows.empty() || !own.ask(any).rows.empty()) return;
+  const std::string question =
+      "SELECT CONCAT(SUM(CRC32(CONCAT(Name, Time_zone_id))), (SELECT COUNT(*) FROM mysql.time_zone_transition_type), "
+      "(SELECT IFNULL(SUM(Transition_time), 0) FROM mysql.time_zone_transition)) FROM mysql.time_zone_name";
+  if (const std::string sum = source.ask(question).value(); sum.empty() || sum == own.ask(question).value()) return;
   for (const char* const name : {"time_zone", "time_zone_transition", "time_zone_transition_type", "time_zone_name"}) {
     const DumpedTable table{{"mysql", name}};
     own.ask("TRUNCATE " + table.name.quoted());
@@ -306,7 +319,7 @@ ServerVariables missing_settings(ServerVariables its, ServerVariables ours, Prod
        words("sql_mode time_zone character_set_server collation_server tx_isolation transaction_isolation autocommit "
              "explicit_defaults_for_timestamp group_concat_max_len max_allowed_packet max_connections wait_timeout "
              "div_precision_increment default_week_format lc_time_names innodb_strict_mode partial_revokes "
-             "activate_all_roles_on_login"))
+             "activate_all_roles_on_login skip_name_resolve"))
     if (its.contains(name) && ours.contains(name) && its[name] != ours[name] &&
         !(name.starts_with("max_") && parse_int<std::uint64_t>(its[name]) < parse_int<std::uint64_t>(ours[name])))
       missing[name] = its[name];

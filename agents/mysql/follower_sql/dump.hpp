@@ -45,7 +45,7 @@ void make_transactional(Dialogue& own);
 /// Returns repeatable steps that create the source's scheduled events.
 ReplaySteps event_steps(Dialogue& source, ReadFrom from, Product product);
 
-/// Does nothing if this server has named time zones already.
+/// Does nothing if the source has no named time zones, or the same ones.
 void copy_time_zones(Dialogue& source, Dialogue& own);
 using ServerVariables = std::map<std::string, std::string>;
 ServerVariables variables_of(Dialogue& server);

@@ -51,6 +51,7 @@ class SqlFollowerPort : public FollowerPort {
     AccountSteps wanted = account_steps(source, settings_);
     std::ranges::move(event_steps(source, access_.kind(), settings_.product), std::back_inserter(wanted.opening));
     if (closures() != before) return error_.result(false);
+    copy_time_zones(source, own_);  // a change of any system table leads here
     const ServerVariables missing = missing_settings(variables_of(source), variables_of(own_), settings_.product);
     if (missing.contains("partial_revokes"))  // the same grants would give other rights
       error_.note({Errc::invalid, "set partial_revokes as on the source, with 'systole config set'"});

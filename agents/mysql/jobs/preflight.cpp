@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -16,13 +17,16 @@ namespace {
 constexpr int long_transaction_s = 3;
 constexpr Duration apply_timeout = 3s, catch_up_timeout = 10s, close_behind = 200ms;
 
-/// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none.
+/// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none. A remote
+/// copy begins again by itself.
 std::string long_transactions(LocalServer& server, Deadline deadline) {
-  const auto found =
-      server.ask(fmt::format("SELECT COUNT(*) AS n, MAX(TIMESTAMPDIFF(SECOND, trx_started, NOW())) AS age FROM "
-                             "information_schema.INNODB_TRX WHERE trx_started < NOW() - INTERVAL {} SECOND",
-                             long_transaction_s),
-                 deadline);
+  const auto found = server.ask(
+      fmt::format(
+          "SELECT COUNT(*) AS n, MAX(TIMESTAMPDIFF(SECOND, trx_started, NOW())) AS age FROM "
+          "information_schema.INNODB_TRX WHERE trx_started < NOW() - INTERVAL {} SECOND AND trx_mysql_thread_id NOT IN "
+          "(SELECT ID FROM information_schema.PROCESSLIST WHERE LOCATE('{}', USER) = 1)",
+          long_transaction_s, follower_prefix),
+      deadline);
   if (!found) return fmt::format("its transactions cannot be listed: {}", found.error().what);
   if (found->text(0, "n") == "0") return {};
   return fmt::format(

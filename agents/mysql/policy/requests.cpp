@@ -411,7 +411,9 @@ class RequestSteps {
     return lagging.empty() ? enter(Stage::done) : wait(lagging + " still uses the old password");
   }
 
-  const char* how_to_skip() const { return is_upgrade() || request_.yields() ? "" : " (--yes skips this check)"; }
+  const char* how_to_skip() const {
+    return is_upgrade() || request_.yields() ? "" : " (systole mysql switch --yes skips this check)";
+  }
   Stage switching() const { return request_.yields() ? Stage::yielding : Stage::switching; }
   bool is_upgrade() const { return request_.kind == AdminRequest::Kind::upgrade; }
   bool needs_restart(const std::string& node) const { return !has(request_.restarted, node); }

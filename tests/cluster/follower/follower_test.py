@@ -316,6 +316,22 @@ class MovingIn(Case):
         self.until_current(primary)
 
     @given("following")
+    def test_constraints_that_only_the_copy_has_are_noticed(self):
+        self.sql("n4", "USE demo; CREATE TABLE loose (id INT PRIMARY KEY) ENGINE = MyISAM;"
+                       "ALTER TABLE loose ADD FOREIGN KEY (id) REFERENCES `old-shop`.kinds (id) ON DELETE CASCADE")
+        self.until_said(primary := self.primary(), "`demo`.`loose`")
+        self.systole(primary, "mysql", "reseed", "--source", "--yes")
+        self.until_current(primary)
+
+    @given("following")
+    def test_later_time_zones_and_accounts_with_host_names_work(self):
+        for node in ("n1", "n2"):
+            self.assertEqual(self.sql(node, "SELECT @@skip_name_resolve"), [["0"]])
+        self.sql("n4", "INSERT mysql.time_zone_name VALUES ('Shop/Village', 1)")
+        self.until("the zone", lambda: self.sql("n2", "SELECT 1 FROM mysql.time_zone_name WHERE Name LIKE '%Village'"))
+        self.assertEqual(self.sql("n2", "SELECT HOUR(CONVERT_TZ('2020-01-01', '+00:00', 'Shop/Village'))"), [["1"]])
+
+    @given("following")
     def test_stored_steps_cannot_misuse_the_administrators_password(self):
         self.sql("n4", "ALTER USER boss ACCOUNT LOCK")
         plant = "UPDATE systole.source_state SET stage = 'closing', serial = serial + 1; INSERT systole.source_steps " \
