@@ -228,6 +228,8 @@ class TableProof {
   std::string obstacle() const { return !hindrance_.empty() || unread_.empty() ? hindrance_ : unread_.begin()->second; }
   /// Forgets the tables that could not be read and no longer exist. Call this only after all of the log has been added.
   void forget_dropped(const TableSet& existing);
+  /// Forgets a table that could not be read because the primary cannot open it: this server has its only rows.
+  void forget_damaged(const std::string& key) { unread_.erase(key); }
 
   /// Ends a pass that is complete, and begins one that is due. Call this only after all of the log has been added: a
   /// table may have been equal only because it was renamed.
