@@ -39,20 +39,39 @@ std::string is_event(LocalServer& server, const EventState& event) {
   return fmt::format("db = {} AND name = {}", server.quoted(event.schema), server.quoted(event.name));
 }
 
+/// Runs a statement as a client with these settings would. Fails if their character set lacks a character of it.
+Result<void> run_in_character_set(LocalServer& server, const std::string& statement, const std::string& character_set,
+                                  const std::string& collation, Deadline deadline) {
+  const auto encoded = server.ask(
+      fmt::format(
+          "SELECT CAST(CONVERT({0} USING {1}) AS BINARY), CONVERT(CONVERT({0} USING {1}) USING utf8mb4) AS decoded",
+          server.quoted(statement), character_set),
+      deadline);
+  if (!encoded) return encoded.error();
+  if (encoded->text(0, "decoded") != statement) return Error{Errc::invalid, "a name does not fit the character set"};
+  auto done = server.run(
+      fmt::format("SET character_set_client = {}, collation_connection = {}", character_set, collation), deadline);
+  if (done) done = server.run(encoded->value(), deadline);
+  const auto reset = server.run("SET NAMES utf8mb4", deadline);
+  return done ? reset : done;
+}
+
 /// Changes the status on this server only. ALTER EVENT also overwrites the event's version and character sets, so they
-/// are set back. MySQL does not allow that, so there the change is replicated as a new version. `row` is the event's in
-/// `events`.
+/// are set back. MySQL does not allow that, so there the change is replicated as a new version with the same character
+/// sets. `row` is the event's in `events`.
 Result<void> restore_event(LocalServer& server, const EventState& wanted, const sql::Table& events, std::size_t row,
                            Deadline deadline) {
   const auto before = [&](std::string_view column) { return server.quoted(events.text(row, column)); };
-  const auto altered = server.run(
+  const std::string statement =
       fmt::format("/*M! SET STATEMENT sql_log_bin=0 FOR */ ALTER DEFINER={} EVENT {}.{} {}",
                   account(events.text(row, "DEFINER")), sql_identifier(wanted.schema), sql_identifier(wanted.name),
                   wanted.status == "ENABLED"    ? "ENABLE"
                   : wanted.status == "DISABLED" ? "DISABLE"
-                                                : server.dialect()[Phrase::disable_on_replica]),
-      deadline);
-  if (!altered || server.dialect().is_mysql()) return altered;
+                                                : server.dialect()[Phrase::disable_on_replica]);
+  if (server.dialect().is_mysql())
+    return run_in_character_set(server, statement, before("CHARACTER_SET_CLIENT"), before("COLLATION_CONNECTION"),
+                                deadline);
+  if (const auto altered = server.run(statement, deadline); !altered) return altered;
   return server.run(
       fmt::format("SET STATEMENT sql_log_bin=0 FOR UPDATE mysql.event SET modified = FROM_UNIXTIME({}), originator = "
                   "{}, definer = {}, character_set_client = {}, collation_connection = {}, db_collation = {} WHERE {} "

@@ -334,7 +334,9 @@ TEST_F(OnMysql, persisted_settings_do_not_overrule_the_agent) {
 }
 
 TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
-  run("n1", "CREATE EVENT d.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO d.t SELECT IFNULL(MAX(k), 0) + 1 FROM d.t");
+  in_one_session("n1", {"SET NAMES latin1 COLLATE latin1_bin",
+                        "CREATE EVENT d.`z\xe4hle` ON SCHEDULE EVERY 1 SECOND DO INSERT INTO d.t SELECT IFNULL(MAX(k), "
+                        "0) + 1 FROM d.t"});
   ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM systole.events", "1"));
   ASSERT_TRUE(shows("n2", "SELECT COUNT(*) > 0 FROM d.t", "1"));
   ASSERT_NO_FATAL_FAILURE(rig().switch_over("n1", "n2"));
@@ -342,6 +344,8 @@ TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
   ASSERT_TRUE(follows("n1"));
   EXPECT_TRUE(
       monitored_until("n2", [&] { return rig().sql("n1", "SELECT COUNT(*) > 1 + " + before + " FROM d.t") == "1"; }));
+  EXPECT_EQ(rig().sql("n2", "SELECT CHARACTER_SET_CLIENT, COLLATION_CONNECTION FROM information_schema.EVENTS"),
+            "latin1 latin1_bin");
   EXPECT_EQ(rig().sql("n1", "SELECT @@event_scheduler"), "OFF");
   EXPECT_FALSE(was_copied("n1"));
 }
