@@ -317,7 +317,7 @@ class MovingIn(Case):
 
     @given("following")
     def test_constraints_that_only_the_copy_has_are_noticed(self):
-        self.sql("n4", "USE demo; CREATE TABLE loose (id INT PRIMARY KEY) ENGINE = MyISAM;"
+        self.sql("n4", "USE demo; CREATE TABLE loose (id INT PRIMARY KEY) ENGINE = MyISAM; INSERT loose VALUES (0);"
                        "ALTER TABLE loose ADD FOREIGN KEY (id) REFERENCES `old-shop`.kinds (id) ON DELETE CASCADE")
         self.until_said(primary := self.primary(), "`demo`.`loose`")
         self.systole(primary, "mysql", "reseed", "--source", "--yes")
