@@ -109,7 +109,7 @@ enum class Phrase {
   is_open_account,    // condition on mysql.user: anybody can log in
   native_accounts,    // selects those that need the option mysql_native_password; "": the plugin is always on
   replica_rights,     // that the replication account needs beside SELECT, PROCESS and REPLICATION SLAVE
-  lasting_password,   // exempts an account from the policies for people's passwords
+  lasting_password,   // exempts an account from the policies for people's passwords and connections
   // Further statements; "": the server needs none.
   before_snapshot,    // selects the position of a snapshot that begins now, if snapshot_position confirms it
   snapshot_position,  // selects that of the session's snapshot; without before_snapshot, as a file and an offset

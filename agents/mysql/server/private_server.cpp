@@ -39,6 +39,32 @@ Result<Fd> make_private_folder(const std::string& folder, const Owner& owner) {
   return log;
 }
 
+/// Writes the server's configuration to the folder, so that unknown options are ignored: a new or restored database
+/// lacks the plugins and components that know them. Returns the file.
+Result<std::string> write_lenient_configuration(const Settings& settings, const std::string& folder,
+                                                Deadline deadline) {
+  const auto options = configured_options(settings, process_environment(), deadline);
+  if (!options) return options.error();
+  std::string text = "[mysqld]\n";
+  for (const std::string& option : *options) {
+    const std::size_t sign = option.find('=');
+    text += (option.starts_with("--loose") ? "" : "loose-") + option.substr(0, sign).substr(2);
+    if (sign != option.npos) {
+      text += "=\"";
+      for (const char c : option.substr(sign + 1))
+        text += c == '\n' ? "\\n" : std::string(c == '"' || c == '\\', '\\') + c;
+      text += '"';
+    }
+    text += '\n';
+  }
+  const std::string path = folder + "/server.cnf";
+  const auto rights = Owner(settings).rights();
+  const auto written =
+      rights ? write_file(path, text + "log-error-services=log_filter_internal;log_sink_internal\n", false, 0600)
+             : rights.error();
+  return written ? Result<std::string>(path) : written.error();
+}
+
 /// The server wants an empty directory, so it works in one below `datadir`. It loads no plugin meanwhile.
 Result<void> initialize_mysql(const Settings& settings, const ProcessUser& user, const std::string& datadir,
                               const std::vector<std::string>& options, Deadline deadline) {
@@ -51,7 +77,9 @@ Result<void> initialize_mysql(const Settings& settings, const ProcessUser& user,
   } else if (const auto written = write_file(first, root_by_socket, false); !written) {
     return written;
   }
-  Command install{.argv = {settings.binary, "--defaults-file=" + settings.config, "--initialize-insecure",
+  const auto config = write_lenient_configuration(settings, home, deadline);
+  if (!config) return config.error();
+  Command install{.argv = {settings.binary, "--defaults-file=" + *config, "--initialize-insecure",
                            "--datadir=" + home + "/data", "--skip-log-error", "--skip-log-bin", "--read-only=OFF",
                            "--super-read-only=OFF", "--init-file=" + first},
                   .as = user};
@@ -79,8 +107,12 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   auto log = make_private_folder(wanted.folder, owner);
   if (!log) return log.error();
   const std::string& datadir = wanted.datadir.empty() ? settings.datadir : wanted.datadir;
+  const auto config = settings.traits().has_components
+                          ? write_lenient_configuration(settings, wanted.folder, Deadline::in(wanted.timeout))
+                          : settings.config;
+  if (!config) return config.error();
   std::vector<std::string> argv{settings.binary,
-                                "--defaults-file=" + settings.config,
+                                "--defaults-file=" + *config,
                                 "--datadir=" + datadir,
                                 "--tmpdir=" + datadir,  // a start deletes other servers' temporary tables there
                                 "--socket=" + wanted.folder + "/socket",
