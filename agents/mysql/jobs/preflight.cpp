@@ -18,7 +18,7 @@ constexpr int long_transaction_s = 3;
 constexpr Duration apply_timeout = 3s, catch_up_timeout = 10s, close_behind = 200ms;
 
 /// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none. A remote
-/// copy begins again by itself.
+/// copy retries by itself.
 std::string long_transactions(LocalServer& server, Deadline deadline) {
   const auto found = server.ask(
       fmt::format(

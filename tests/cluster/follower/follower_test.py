@@ -271,7 +271,7 @@ class MovingIn(Case):
         self.assertNotIn("cannot be applied", self.copy(primary)["summary"])
 
     @given("following")
-    def test_a_reader_that_holds_up_the_copy_is_named_and_ended(self):
+    def test_a_reader_in_the_way_is_named_and_ended(self):
         self.sql("n4", "CREATE TABLE demo.held (id INT PRIMARY KEY)")
         self.until_current(primary := self.primary())
         reader = threading.Thread(target=self.as_client, daemon=True,
@@ -320,6 +320,7 @@ class MovingIn(Case):
         self.sql("n4", "USE demo; CREATE TABLE loose (id INT PRIMARY KEY) ENGINE = MyISAM; INSERT loose VALUES (0);"
                        "ALTER TABLE loose ADD FOREIGN KEY (id) REFERENCES `old-shop`.kinds (id) ON DELETE CASCADE")
         self.until_said(primary := self.primary(), "`demo`.`loose`")
+        self.sql("n4", "DROP TABLE demo.loose")
         self.systole(primary, "mysql", "reseed", "--source", "--yes")
         self.until_current(primary)
 
