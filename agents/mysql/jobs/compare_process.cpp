@@ -220,7 +220,8 @@ class Comparer {
       next_applied_ = boot_time() + quiet_log;
     }
     if (done) proof_.advance(boot_time().time_since_epoch() / 1s);
-    for (const auto& [table, error] : evidence_.damaged_on_primary) proof_.forget_damaged(table.key());
+    for (const auto& [table, error] : evidence_.damaged_on_primary)
+      if (!evidence_.damaged.contains(table)) proof_.forget_damaged(table.key());
     Comparison* const pass = proof_.pass();
     if (done && pass != nullptr) {
       if (boot_time() < next_pass_) return {};

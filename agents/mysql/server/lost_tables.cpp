@@ -149,6 +149,7 @@ Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s
   if (!rights) return rights.error();
   for (const std::filesystem::path& file : *files) {
     if (file.extension() != ".ibd" && file.extension() != ".frm") continue;
+    if (file.parent_path() == "systole" || file.stem().string().starts_with("FTS_0")) continue;  // no user's table
     struct statx about {};
     const bool is_dated =
         ::statx(AT_FDCWD, (settings.datadir / file).c_str(), 0, STATX_BTIME | STATX_MTIME, &about) == 0;

@@ -276,7 +276,9 @@ TEST_F(MysqlArchive, a_restore_does_not_cover_what_was_never_archived) {
   ASSERT_TRUE(branch_timeline(plan().value(), "restored", 500));
   record_ = {.primary_id = "restored", .rewinds = 1};
   now_s_ = 530;
-  archive(server({LogMaker().before({{0, 1, 3}}).transaction(7, 4)}, "0-1-3,0-7-4"));
+  LogMaker log;
+  log.time = 525;
+  archive(server({log.before({{0, 1, 3}}).transaction(7, 4)}, "0-1-3,0-7-4"));
   EXPECT_EQ(summary().spans.back().from_s, 501);
   EXPECT_TRUE(plan({.time_s = 520}));
   EXPECT_FALSE(plan({.time_s = 300}));
