@@ -20,15 +20,21 @@ bool is_only_on_tables(std::string_view statement) {
     while (--tokens > 0) take_sql_token(statement);
     return lower(take_sql_token(statement));
   };
-  const std::string verb = take(1);
-  std::string noun = take(1);
+  std::string verb = take(1), noun = take(1);
+  if (verb == "set" && noun == "statement") {
+    while (!statement.empty() && take(1) != "for") continue;
+    verb = take(1);
+    noun = take(1);
+  }
   const bool drops = verb == "drop" || noun == "or";
   if (noun == "or") noun = take(2);
   if (noun == "definer") noun = take(3);
   if (noun == "@") noun = take(2);
   if (has({"grant", "revoke"}, verb)) return false;
   return has({"truncate", "flush"}, verb) || (!drops && has({"database", "schema"}, noun)) ||
-         has(words("table tables temporary index unique fulltext spatial view algorithm trigger sequence"), noun);
+         has(words(
+                 "table tables online ignore temporary index unique fulltext spatial view algorithm trigger sequence"),
+             noun);
 }
 
 bool ends_with_shutdown(const LogFile& log) {

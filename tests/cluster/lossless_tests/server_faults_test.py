@@ -154,6 +154,16 @@ class ServerFaults(unittest.TestCase):
         self.assert_both_have_everything()
         self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR staff"))
 
+    def test_the_replica_crashes_just_after_it_changed_an_account(self):
+        self.session(self.primary, "CREATE USER mal")
+        (position,), = self.pair.sql(self.primary, "SELECT @@gtid_binlog_pos")
+        self.pair.sql(self.replica, f"SELECT MASTER_GTID_WAIT('{position}')", PATIENCE)
+        for node in (self.primary, self.replica):
+            self.pair.rig.poweroff(node)
+        self.pair.rig.poweron(self.replica)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.assertTrue(self.pair.sql(self.replica, "SHOW GRANTS FOR mal"))
+
     def test_the_replica_crashes_while_it_changes_a_table(self):
         self.crash_both_while_the_replica_applies("ALTER TABLE demo.t ADD KEY (id)", "INSERT demo.t VALUES (100)")
         self.wait(lambda: self.pair.primary() == self.replica, "the failover")

@@ -27,7 +27,8 @@ TEST(CrashDoubts, only_changes_of_tables_are_atomic) {
         "CREATE OR REPLACE DEFINER=`a`@`%` FUNCTION f() RETURNS INT RETURN 1", "DROP EVENT e",
         "SET STATEMENT x = 1 FOR DROP USER a"})
     EXPECT_FALSE(doubts_of(definitions({text})).definitions.at(0).is_atomic) << text;
-  for (const char* const text : {"DROP TABLE t", "CREATE DATABASE d", "TRUNCATE t ", "CREATE DEFINER=`r` TRIGGER t"})
+  for (const char* const text : {"DROP TABLE t", "CREATE DATABASE d", "TRUNCATE t ",
+                                 "SET STATEMENT x = 1 FOR ALTER ONLINE TABLE t", "CREATE DEFINER=`r` TRIGGER t"})
     EXPECT_TRUE(doubts_of(definitions({text})).definitions.at(0).is_atomic) << text;
   EXPECT_FALSE(doubts_of(LogMaker().gtid(7, 2).table("mysql", "db").rows().xid()).definitions.at(0).is_atomic);
 }
@@ -47,6 +48,14 @@ TEST(CrashDoubts, doubts_only_the_files_from_just_before_a_crash) {
   log.time = 2000;
   EXPECT_EQ(doubts_of(log.transaction(7, 2)).unlogged_after_s, 1970);
   EXPECT_EQ(doubts_of(log.event(event_stop, 7, "")).unlogged_after_s, INT64_MAX);
+}
+
+TEST(CrashDoubts, many_tables_do_not_displace_the_accounts) {
+  TableSet all{system_tables};
+  for (int i = 0; i < 200; ++i) {
+    add_tables(all, {"app.table" + std::to_string(i)});
+    ASSERT_TRUE(tables_in_report(report_of_tables(all)).contains(system_tables)) << i;
+  }
 }
 
 TEST(CrashDoubts, finds_the_table_of_a_file) {
