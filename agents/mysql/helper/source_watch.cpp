@@ -55,12 +55,11 @@ class SourceSurvey {
  private:
   /// Ends the sessions that hold up the follower, and names one until then. Only a cutover ends that of a backup.
   Result<void> clear_the_way(FollowStage stage) {
-    const auto follower = parse_int<SessionId>(
-        own_
-            ->ask(fmt::format(
-                "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Query' AND ID = IS_USED_LOCK(({}))",
-                follower_lock_question))
-            .value());
+    if (stage >= FollowStage::open) return {};  // the applications have precedence now
+    const std::string question =
+        fmt::format("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Query' AND ID = IS_USED_LOCK(({}))",
+                    follower_lock_question);
+    const auto follower = parse_int<SessionId>(own_->ask(question).value());
     if (!follower) blockers_ = {};
     if (!follower || !(blockers_.holds_up() || check_.is_due())) return {};
     const Deadline deadline = Deadline::in(short_statement);
