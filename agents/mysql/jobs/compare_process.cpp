@@ -106,7 +106,10 @@ class Comparer {
     if (tables.erase(any_table) > 0)
       tables.insert(unread_log);  // only a named table justifies replacing a former primary
     if (evidence_.matched_release.empty()) tables.erase(system_tables);  // or a difference could cause copy after copy
-    if (tables.contains(system_tables)) has_judged_definitions_ = false;
+    if (tables.contains(system_tables)) {
+      has_judged_definitions_ = false;
+      are_definitions_due_ = true;
+    }
     proof_.add(tables);
   }
 
