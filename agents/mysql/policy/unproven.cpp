@@ -236,7 +236,7 @@ void add_tables(TableSet& to, const TableSet& more) {
 
 std::string report_of_tables(const TableSet& tables) {
   std::vector<std::string> keys(tables.begin(), tables.end());
-  std::ranges::stable_partition(keys, [](const std::string& key) { return key == system_tables; });
+  std::stable_partition(keys.begin(), keys.end(), [](const std::string& key) { return key == system_tables; });
   const std::string text = join(keys, ",");
   return text.size() <= reported_bytes_max ? text : text.substr(0, text.rfind(',', reported_bytes_max) + 1) + any_table;
 }
