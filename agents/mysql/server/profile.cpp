@@ -76,8 +76,6 @@ Result<Profile> read_profile(const CheckedServer& server) {
       "PLUGIN_NAME NOT RLIKE '^(rpl_semi_sync|clone$|mysqlx)'{}",
       server.dialect.is_mysql() ? " UNION SELECT component_urn, '' FROM mysql.component" : "");
   if (const auto read = read_pairs(server, plugins, profile.plugins); !read) return read.error();
-  if (const auto read = read_pairs(server, "SELECT Server_name, '' FROM mysql.servers", profile.foreign_servers); !read)
-    return read.error();
   const std::string offsets =
       fmt::format("SELECT 'offsets', CONCAT({}, '/', {})", utc_offset_on(15), utc_offset_on(196));
   if (const auto read = read_pairs(server, offsets, answer); !read) return read.error();
@@ -95,8 +93,8 @@ std::vector<Finding> compare_profiles(const Profile& here, const Profile& there,
       Check::settings, Severity::serious,
       fmt::format(
           "this server behaves differently from that on {}, which applications notice after a failover. Make the "
-          "configurations equal, then run 'systole mysql restart'. What SQL has installed or created on the primary "
-          "comes with 'systole mysql reseed':",
+          "configurations equal, then run 'systole mysql restart'. What INSTALL has added on the primary comes with "
+          "'systole mysql reseed':",
           node)};
   Finding tuning{Check::settings, Severity::note,
                  fmt::format("this server is tuned differently from that on {}:", node)};
@@ -108,13 +106,10 @@ std::vector<Finding> compare_profiles(const Profile& here, const Profile& there,
     add(behaviour, "the time zone",
         fmt::format("is {} from UTC here and {} on {}, in January/July (see timedatectl)", here.utc_offsets,
                     there.utc_offsets, node));
-  for (const auto& [one, other, where] :
-       {std::tuple(&there, &here, fmt::format("on {}", node)), {&here, &there, "here"}}) {
-    for (const auto& [name, library] : one->plugins)
-      if (!other->plugins.contains(name)) add(behaviour, "plugin " + name, "is active only " + where);
-    for (const auto& [name, none] : one->foreign_servers)
-      if (!other->foreign_servers.contains(name)) add(behaviour, "SERVER " + name, "exists only " + where);
-  }
+  for (const auto& [name, library] : there.plugins)
+    if (!here.plugins.contains(name)) add(behaviour, "plugin " + name, fmt::format("is active only on {}", node));
+  for (const auto& [name, library] : here.plugins)
+    if (!there.plugins.contains(name)) add(behaviour, "plugin " + name, "is active only here");
   for (const auto& [name, value] : here.variables) {
     const auto other = there.variables.find(name);
     if (other == there.variables.end() || other->second == value) continue;

@@ -17,7 +17,6 @@ struct Profile {
   Values variables = {};
   Values plugins = {};           // the library of each active plugin or component, by its name; "": it has none
   std::string utc_offsets = {};  // of a new session, in January and in July: "01:00/02:00"
-  Values foreign_servers = {};   // only their names; CREATE SERVER is not replicated
 };
 /// Needs SELECT on the schema mysql.
 Result<Profile> read_profile(const CheckedServer& server);

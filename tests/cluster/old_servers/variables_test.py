@@ -100,12 +100,6 @@ class OnMariaDB(Cases, unittest.TestCase):
 class OnMySQL(Cases, unittest.TestCase):
     product = "mysql"
 
-    def test_a_foreign_server_is_named(self):
-        self.cluster.sql(self.primary, "CREATE SERVER far FOREIGN DATA WRAPPER mysql OPTIONS (HOST 'x')", PATIENCE)
-        self.wait_for_status(f"other settings on {self.replica} .*SERVER far")
-        self.cluster.sql(self.primary, "DROP SERVER far", PATIENCE)
-        self.wait_for_status(r"All is well\.")
-
     def test_a_plugin_that_is_installed_later_is_named(self):
         self.cluster.sql(self.primary, "INSTALL PLUGIN CONNECTION_CONTROL SONAME 'connection_control.so'", PATIENCE)
         self.wait_for_status(f"(?i)other settings on {self.replica} .*connection_control")
