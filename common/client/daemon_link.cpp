@@ -3,9 +3,7 @@
 #include "common/client/daemon_link.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <grp.h>
 #include <poll.h>
-#include <pwd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -16,6 +14,7 @@
 #include <memory>
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
+#include "common/os/accounts.hpp"
 #include "common/os/clock.hpp"
 #include "common/wire/ipc.hpp"
 
@@ -31,26 +30,14 @@ bool is_in_no_cluster() {
   return std::getenv("SYSTOLE_RUNDIR") == nullptr && ::access("/etc/systole/cluster.conf", F_OK) != 0;
 }
 
-/// Returns the first entry of an account file that matches. Static programs crash in getpwuid(3) and its relatives if
-/// those load a module of the name service; besides, usermod(8) changes only local accounts.
-template <class Entry>
-const Entry* local_entry(const char* file, Entry* (*next)(std::FILE*), const auto& matches) {
-  const std::unique_ptr<std::FILE, Release<std::fclose>> stream(std::fopen(file, "re"));
-  while (const Entry* const entry = stream ? next(stream.get()) : nullptr)
-    if (matches(*entry)) return entry;
-  return nullptr;
-}
-
 std::string explain_refusal(const std::string& path) {
   if (::access(path.c_str(), F_OK) != 0)
     return fmt::format(
         "cannot connect to crmd at {}: this user has no access to the directory. Use sudo, or let root change its mode "
         "to 0755",
         path);
-  const std::string user = own_user_name();
-  const bool has_group = local_entry("/etc/group", ::fgetgrent, [](const group& each) {
-                           return std::strcmp(each.gr_name, "haclient") == 0;
-                         }) != nullptr;
+  const std::string user = local_user_name(::geteuid());
+  const bool has_group = local_group_id("haclient").has_value();
   return fmt::format(
       "user '{0}' is not allowed to control the cluster: only root and members of the group haclient are. Use sudo, or "
       "let root run: {1}usermod --append --groups haclient {0}{2}, and log in again. Members of this group can run any "
@@ -203,12 +190,6 @@ Result<ipc::Reply> SocketLink::converse(const ipc::Request& request) {
         fmt::format("crmd uses protocol version {}, but this tool uses version {}: they belong to different releases",
                     head->version, ipc::protocol_version)};
   return std::move(*reply);
-}
-
-std::string own_user_name() {
-  const passwd* const account =
-      local_entry("/etc/passwd", ::fgetpwent, [](const passwd& each) { return each.pw_uid == ::geteuid(); });
-  return account != nullptr ? account->pw_name : std::to_string(::geteuid());
 }
 
 Error refusal(const ipc::Reply& reply) {

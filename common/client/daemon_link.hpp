@@ -43,8 +43,6 @@ class SocketLink final : public DaemonLink {
 
 /// Converts a refusal into an error, so that the tool exits with the daemon's code.
 Error refusal(const wire::ipc::Reply& reply);
-/// Returns the name of the user as whom the daemon sees this process, or the uid if that is not a local account.
-std::string own_user_name();
 
 // Sandboxes: CIB_file and CIB_shadow tell Pacemaker's tools, and programs that call them (pcs -f, crm -c), to work on a
 // copy of the CIB. This file decides what they mean for Systole's tools. A tool that does not support them must refuse:

@@ -1,6 +1,6 @@
 systole_library(os KIND outer
-  SOURCES capabilities.cpp cgroup.cpp child.cpp exec_context.cpp files.cpp folders.cpp interrupt.cpp launch.cpp local_time.cpp
-          process.cpp restrictions.cpp staged_files.cpp worker.cpp
+  SOURCES accounts.cpp capabilities.cpp cgroup.cpp child.cpp exec_context.cpp files.cpp folders.cpp interrupt.cpp launch.cpp
+          local_time.cpp process.cpp restrictions.cpp staged_files.cpp worker.cpp
   USES base)
 systole_library(subprocess KIND shell SOURCES subprocess.cpp USES os Boost::headers Threads::Threads)
 if(NOT SYSTOLE_MANAGER)

@@ -17,6 +17,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
+#include "common/os/accounts.hpp"
 #include "common/os/clock.hpp"
 #include "common/wire/ipc.hpp"
 #include "crmd/io/peer_identity.hpp"
@@ -254,7 +255,7 @@ void IpcServer::welcome(stream_protocol::socket socket) {
 const std::string& IpcServer::name_of(std::uint32_t user) {
   if (names_.size() >= names_max) names_.clear();
   const auto known = names_.find(user);
-  return known != names_.end() ? known->second : names_[user] = name_of_user(user);
+  return known != names_.end() ? known->second : names_[user] = local_user_name(user);
 }
 
 /// Returns whether this user's request can begin now. Otherwise it is queued.

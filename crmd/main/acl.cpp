@@ -9,7 +9,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/text.hpp"
-#include "crmd/io/peer_identity.hpp"
+#include "common/os/accounts.hpp"
 
 namespace systole {
 namespace {
@@ -113,7 +113,7 @@ ipc::Reply denial(std::string text) {
 }  // namespace
 
 cib::Caller caller_named(const std::string& user) {
-  return {user, io::groups_of_user(user)};
+  return {user, local_groups_of(user)};
 }
 
 bool may_see_all_resources(const std::string& document, const cib::Caller& caller) {

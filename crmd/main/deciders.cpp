@@ -8,8 +8,8 @@
 
 #include "cib/xml/access.hpp"
 #include "common/base/overloaded.hpp"
+#include "common/os/accounts.hpp"
 #include "common/wire/codec.hpp"
-#include "crmd/io/peer_identity.hpp"
 
 namespace systole {
 namespace {
@@ -101,7 +101,7 @@ void Deciders::ask(const controller::Decide& question) {
 
 void Deciders::ask(const controller::CheckChange& question) {
   TryAs whole{question, cib::may_be_restricted(question.situation.document, question.request.user), {}};
-  if (whole.restricted) whole.groups = io::groups_of_user(question.request.user);
+  if (whole.restricted) whole.groups = local_groups_of(question.request.user);
   const auto answered = [this, number = question.number,
                          user = question.request.user](const Result<std::string>& answer) {
     if (answer) return put_(read<controller::ChangeChecked>(number, answer, {}));

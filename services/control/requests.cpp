@@ -9,6 +9,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/os/accounts.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/subprocess.hpp"
@@ -23,7 +24,7 @@ Error cannot_yield(const std::string& resource, const Error& why) {
 }  // namespace
 
 std::string calling_user() {
-  return std::string(value_or(process_environment(), "SUDO_USER", own_user_name()));
+  return std::string(value_or(process_environment(), "SUDO_USER", local_user_name(::geteuid())));
 }
 
 std::string LocalCommand::signature() {

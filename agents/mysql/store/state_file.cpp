@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <grp.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -15,6 +14,7 @@
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/store/backup_json.hpp"
 #include "common/base/handles.hpp"
+#include "common/os/accounts.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -96,10 +96,7 @@ State StateFile::read_or_empty() const {
 Result<void> StateFile::change(const std::function<void(State&)>& change) const {
   if (const auto made = is_folder(folder_of(base_)) ? Result<void>() : make_folder(folder_of(base_)); !made)
     return made;
-  static const auto administrators = [] {
-    const group* const found = ::getgrnam("haclient");
-    return found != nullptr ? std::optional(found->gr_gid) : std::nullopt;
-  }();
+  static const auto administrators = local_group_id("haclient");
   const auto change_text = [&](const auto& text) {
     State state = text ? parse_state(*text) : State{};
     change(state);

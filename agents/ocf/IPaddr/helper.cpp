@@ -6,7 +6,6 @@
 #include <linux/capability.h>
 #include <linux/netlink.h>
 #include <poll.h>
-#include <pwd.h>
 #include <sched.h>
 #include <unistd.h>
 #include <climits>
@@ -19,6 +18,7 @@
 #include "agents/ocf/IPaddr/rtnl.hpp"
 #include "agents/ocf/IPaddr/tickler.hpp"
 #include "common/base/names.hpp"
+#include "common/os/accounts.hpp"
 #include "common/os/capabilities.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -37,23 +37,14 @@ std::string helper_pid_file(const Place& at) {
   return helper_file(at, "pid");
 }
 
-/// A static program can look accounts up only in the files.
-template <class Entry>
-const Entry* find_account(const char* path, Entry* (*next)(std::FILE*), char* Entry::*field, std::string_view name) {
-  const std::unique_ptr<std::FILE, Release<std::fclose>> file(std::fopen(path, "re"));
-  while (const Entry* const entry = file ? next(file.get()) : nullptr)
-    if (entry->*field == name) return entry;
-  return nullptr;
-}
-
 /// crmd's socket belongs to the group haclient, if that is in the files. Pacemaker gives its shared memory to that
 /// group only for a client whose real user is not root.
 bool join_clients_of(std::string_view manager) {
-  const group* const clients = find_account("/etc/group", ::fgetgrent, &group::gr_name, "haclient");
-  if (clients != nullptr && ::setgroups(1, &clients->gr_gid) != 0) return false;
+  const auto clients = local_group_id("haclient");
+  if (clients && ::setgroups(1, &*clients) != 0) return false;
   if (manager == "crmd") return true;
-  const passwd* const user = find_account("/etc/passwd", ::fgetpwent, &passwd::pw_name, "hacluster");
-  return clients != nullptr && user != nullptr && ::setresuid(user->pw_uid, 0, 0) == 0;
+  const auto user = local_user_id("hacluster");
+  return clients && user && ::setresuid(*user, 0, 0) == 0;
 }
 
 Result<void> drop_rights(const Call& call, const Options& options) {

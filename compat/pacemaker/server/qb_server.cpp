@@ -26,6 +26,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/result.hpp"
+#include "common/os/accounts.hpp"
 #include "crmd/io/peer_identity.hpp"
 #include "crmd/io/service_manager.hpp"
 
@@ -72,10 +73,10 @@ Result<Fd> listen_as(std::string_view name) {
     return socket;
   if (errno != EADDRINUSE) return errno_error(fmt::format("cannot listen on the socket '{}'", name));
   const auto owner = ::connect(socket.get(), at, sizeof address) == 0 ? io::user_of_peer(socket.get()) : std::nullopt;
-  if (owner && cib::is_privileged(io::name_of_user(*owner)))
+  if (owner && cib::is_privileged(local_user_name(*owner)))
     return Error{Errc::exists, fmt::format("the socket '{}' is in use: is Pacemaker running on this machine?", name)};
   return Error{Errc::refused, fmt::format("{} has taken the name of the socket '{}' (see: ss -xap)",
-                                          owner ? "user " + io::name_of_user(*owner) : "another program", name)};
+                                          owner ? "user " + local_user_name(*owner) : "another program", name)};
 }
 
 namespace asio = boost::asio;
@@ -272,8 +273,8 @@ class QbServer::Client : public std::enable_shared_from_this<Client> {
 struct QbServer::Callbacks {
   static int32_t accept(qb_ipcs_connection_t* connection, uid_t user, gid_t group) {
     if (server->clients_.size() >= clients_max) return -EAGAIN;
-    const std::string name = io::name_of_user(user);
-    const std::vector<std::string> groups = io::groups_of_user(name);
+    const std::string name = local_user_name(user);
+    const std::vector<std::string> groups = local_groups_of(name);
     // This process runs in the group haclient. A user whom a directory service puts there is not in the files.
     const bool privileged = user == 0 || name == "hacluster";
     const bool member = group == ::getegid() || std::ranges::find(groups, "haclient") != groups.end();

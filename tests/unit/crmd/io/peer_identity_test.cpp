@@ -2,6 +2,7 @@
 // Tests which users may connect, with real processes of other users, which only root can start. The account files are
 // those of the test.
 #include "crmd/io/peer_identity.hpp"
+#include "common/os/accounts.hpp"
 
 #include <grp.h>
 #include <sys/socket.h>
@@ -50,7 +51,7 @@ struct PeerIdentityTest : test::Scratch {
     if (state != 0) return "";
     const Fd socket(::accept(listener.get(), nullptr, nullptr));
     EXPECT_EQ(user_of_peer(socket.get()), user);
-    return name_of_user(user, files);
+    return local_user_name(user, files);
   }
 
   AccountFiles files;
