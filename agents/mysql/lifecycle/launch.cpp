@@ -320,10 +320,15 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
 }
 
 Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
-  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+  const ComparedMark compared(settings_);
+  const auto checked = with_connection(deadline, [&](LocalServer& server, Deadline end) {
     const auto unproven = flavor_.check_recovery(server, settings_, is_replica, end);
-    return unproven ? ComparedMark(settings_).add_unproven(*unproven) : unproven.error();
+    return unproven ? compared.add_unproven(*unproven) : unproven.error();
   });
+  if (checked) return checked;
+  call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",
+                      checked.error().what);
+  return compared.add_unproven({unread_log, system_tables});
 }
 
 Reply SqlServer::make_ready(const Lock& lock, Time until) {

@@ -11,9 +11,6 @@
 namespace systole::mysql {
 namespace {
 
-/// A statement does not usually take as long between its effect and its entry in the log.
-constexpr std::int64_t in_doubt_s = 30;
-
 /// Returns false if the statement may write a system table.
 bool is_only_on_tables(std::string_view statement) {
   const auto take = [&](int tokens) {
@@ -72,6 +69,21 @@ Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs) {
   for (const LoggedTransaction& each : in_doubt)
     doubts.definitions.push_back({each.gtid.list, each.table.empty() && is_only_on_tables(each.statement)});
   return doubts;
+}
+
+// An applier runs a definition alone, so only the last one can be incomplete. It can commit several XA steps at once.
+LogEnd end_of_listed(std::span<const ListedEvent> events, bool is_whole) {
+  bool has_transaction = !is_whole, has_xa = false, ends_with_statement = !is_whole;
+  for (const ListedEvent& event : events) {
+    if (event.type == "Gtid") {
+      has_transaction = true;
+      has_xa = has_xa || event.info.starts_with("XA ");
+      ends_with_statement = false;
+    }
+    if (event.type.starts_with("Query")) ends_with_statement = true;
+  }
+  if (!events.empty() && events.back().type == "Stop") return has_transaction ? LogEnd::shutdown : LogEnd::unused;
+  return has_xa || ends_with_statement ? LogEnd::statement : LogEnd::rows;
 }
 
 }  // namespace systole::mysql

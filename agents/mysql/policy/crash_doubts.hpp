@@ -5,8 +5,12 @@
 #pragma once
 
 #include "agents/mysql/binlog/log_events.hpp"
+#include "agents/mysql/binlog/relay_log.hpp"
 
 namespace systole::mysql {
+
+/// A statement does not usually take as long between its effect and its entry in the log.
+inline constexpr std::int64_t in_doubt_s = 30;
 
 struct LastDefinition {
   GtidList gtid;
@@ -21,5 +25,15 @@ struct CrashDoubts {
 };
 /// Returns what is in doubt at the end of these logs. The errors are those of read_events().
 Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs);
+
+/// How an encrypted log ends, as far as the server's list of its last events shows.
+enum class LogEnd {
+  unused,     // with a shutdown, and no transaction: it may belong to a failed start, so the log before it counts
+  shutdown,   // with a shutdown after transactions
+  rows,       // with a crash, after which recovery makes the tables agree with the log
+  statement,  // with a crash, and recovery may have undone a logged statement or a step of an XA transaction
+};
+/// `is_whole`: the list begins with the log's first event.
+LogEnd end_of_listed(std::span<const ListedEvent> events, bool is_whole);
 
 }  // namespace systole::mysql

@@ -89,7 +89,8 @@ class Server {
   /// Starts the server read-only and without replication, and waits until it answers. Errc::io: it has exited by
   /// itself, which it also does if it cannot cut its tail.
   virtual Result<void> launch(const Lock& lock, const Launch& launch, Time deadline) = 0;
-  /// Compares the recovered database with its binary log, and marks it if something is missing.
+  /// Compares the recovered database with its binary log, and marks it if something is missing. If that fails, all
+  /// tables become unproven. An error means that this could not be stored either.
   virtual Result<void> check_recovery(bool is_replica, Time deadline) = 0;
   /// Makes a running server fit for replication, also one that another program has started: read-only, and with an
   /// unused server_id.

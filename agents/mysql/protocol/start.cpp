@@ -273,9 +273,9 @@ Reply start_server(const Instance& instance, const Request& request) {
   const auto record = keep_record(instance, plan->record, deadline);
   if (!record) return failure(record.error().what);
   if (!*was_running) {
-    instance.warn_unless(
-        instance.server.check_recovery(record->exists() && record->primary != instance.self(), deadline),
-        "cannot determine whether crash recovery has undone a transaction");
+    const bool is_replica = record->exists() && record->primary != instance.self();
+    if (const auto checked = instance.server.check_recovery(is_replica, deadline); !checked)
+      return failure("cannot determine whether crash recovery has undone a transaction: " + checked.error().what);
     score_damaged_primary(instance, *record, deadline);
   }
   if (Reply ready = instance.server.make_ready(*lock, deadline); !ready.is_ok()) return ready;

@@ -159,6 +159,38 @@ Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s
   return all;
 }
 
+/// The server's list of events lacks their times and most of their details, so a doubt costs a copy.
+Result<TableSet> check_encrypted(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
+                                 Deadline deadline) {
+  constexpr std::size_t listed_max = 500;
+  std::int64_t unlogged_after_s = INT64_MAX;
+  for (auto log = logs.rbegin(); log != logs.rend(); ++log) {
+    const std::vector<std::uint64_t> offsets = event_offsets(*log);
+    const std::size_t complete = offsets.size() - 1, count = std::min(complete, listed_max);
+    if (count == 0) continue;
+    const auto events = listed_events(server.connection(), "BINLOG", {last_part(log->path), offsets[complete - count]},
+                                      count, deadline);
+    if (!events) return events.error();
+    if (events->size() != count) return Error{Errc::io, fmt::format("the server lists only a part of '{}'", log->path)};
+    const LogEnd end = end_of_listed(*events, count == complete);
+    if (end == LogEnd::unused) continue;
+    const bool is_before_shutdown = unlogged_after_s == INT64_MAX && events->back().type == "Rotate";
+    if (end == LogEnd::shutdown || is_before_shutdown) break;
+    const char* const why = "crash recovery may have undone the last statement in its encrypted binary log";
+    if (end == LogEnd::statement)
+      if (const auto marked = IncompleteMark(settings).set_once(why); !marked) return marked.error();
+    const auto rights = Owner(settings).rights();
+    if (!rights) return rights.error();
+    struct stat file {};
+    if (::stat(log->path.c_str(), &file) != 0) return errno_error(fmt::format("examining '{}'", log->path));
+    unlogged_after_s = file.st_mtime - in_doubt_s;
+    if (std::ranges::find(*events, "Gtid", &ListedEvent::type) != events->end()) break;
+  }
+  auto unproven = tables_made_after(settings, unlogged_after_s);
+  if (unproven && unlogged_after_s != INT64_MAX) unproven->insert(system_tables);
+  return unproven;
+}
+
 }  // namespace
 
 Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
@@ -168,6 +200,7 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
   std::vector<LogFile>& last = logs->files;
   if (!last.empty()) last.pop_back();
   const auto doubts = doubts_at_end(last);
+  if (!doubts && doubts.error().code == Errc::invalid) return check_encrypted(server, settings, last, deadline);
   auto done = doubts ? check_for_lost_xa(server, settings, last, deadline) : doubts.error();
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
   if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);

@@ -122,6 +122,23 @@ TEST_F(EncryptedPair, survives_a_restart_of_the_replica_and_a_failover) {
   EXPECT_TRUE(rig.has_in_sync("n1"));
 }
 
+TEST_F(EncryptedPair, gets_a_copy_only_if_a_statement_precedes_the_crash) {
+  const auto crash_after = [&](const std::string& statement) {
+    ASSERT_EQ(rig.sql("n1", statement), "");
+    const std::string position = rig.sql("n1", "SELECT @@gtid_binlog_pos");
+    ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT @@gtid_slave_pos") == position; }));
+    lose_power("n2");
+    ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  };
+  const auto manifest = [&] { return text_of(rig.folder("n2") + "/data/systole_manifest"); };
+  ASSERT_NO_FATAL_FAILURE(crash_after("INSERT INTO d.t VALUES (4)"));
+  EXPECT_EQ(manifest().find("incomplete"), std::string::npos);
+  ASSERT_TRUE(rig.has_in_sync("n2"));
+  ASSERT_NO_FATAL_FAILURE(crash_after("CREATE TABLE d.copied SELECT * FROM d.t"));
+  ASSERT_NE(manifest().find("incomplete"), std::string::npos);
+  expect_a_copy("n2", "n1");
+}
+
 TEST_F(EncryptedPair, gets_a_copy_instead_of_a_rollback) {
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (100)"), "");

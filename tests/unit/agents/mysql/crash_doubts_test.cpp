@@ -50,6 +50,23 @@ TEST(CrashDoubts, doubts_only_the_files_from_just_before_a_crash) {
   EXPECT_EQ(doubts_of(log.event(event_stop, 7, "")).unlogged_after_s, INT64_MAX);
 }
 
+TEST(CrashDoubts, an_encrypted_log_is_doubted_if_a_statement_ends_it) {
+  const ListedEvent head{.type = "Format_desc"}, begin{.type = "Gtid", .info = "BEGIN GTID 0-1-2"},
+      prepare{.type = "Gtid", .info = "XA START X'78',X'',1 GTID 0-1-3"}, text{.type = "Query"},
+      rows{.type = "Write_rows_v1"}, xid{.type = "Xid"}, stop{.type = "Stop"};
+  const auto end = [](const std::vector<ListedEvent>& events) {
+    return end_of_listed(events, events.front().type == "Format_desc");
+  };
+  EXPECT_EQ(end({head}), LogEnd::rows);
+  EXPECT_EQ(end({head, stop}), LogEnd::unused);
+  EXPECT_EQ(end({head, begin, text, stop}), LogEnd::shutdown);
+  EXPECT_EQ(end({rows, xid, stop}), LogEnd::shutdown);
+  EXPECT_EQ(end({head, begin, text, begin, rows, xid}), LogEnd::rows);
+  EXPECT_EQ(end({head, begin, text, rows, xid}), LogEnd::statement);
+  EXPECT_EQ(end({head, prepare, rows, begin, rows, xid}), LogEnd::statement);
+  EXPECT_EQ(end({rows, xid}), LogEnd::statement) << "CREATE TABLE may have begun it";
+}
+
 TEST(CrashDoubts, many_tables_do_not_displace_the_accounts) {
   TableSet all{system_tables};
   for (int i = 0; i < 200; ++i) {
