@@ -134,7 +134,9 @@ bool ProfileWatch::has_signs_of_change(pid_t server) {
   }
   has_news_ = false;
   if (times && (!*times || (*times)->empty())) return true;
-  const std::string signs = heard_ + (times ? **times : "");
+  // Nothing shows that a statement has created an unreplicated object, so each new minute counts as a sign.
+  const std::string signs =
+      fmt::format("{} {} {}", heard_, times ? **times : "", boot_time().time_since_epoch() / 1min);
   return std::exchange(signs_, signs) != signs || dependencies_.empty() || failures_ > 0;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "common/base/text.hpp"
@@ -55,19 +56,23 @@ std::optional<Finding> compare_dependencies(std::string_view of_replica, std::st
     return all.contains(name) ? all.at(name).state : "not set";
   };
   std::vector<std::string> names, clauses;
+  std::set<std::string> advice;
   for (const auto& [name, each] : both) {
     if (!each.is_local && name != further_dependencies && !(here.contains(name) && there.contains(name))) continue;
     if (state_in(here, name) == state_in(there, name)) continue;
     names.push_back(name);
+    advice.insert(each.state == defined_by_sql
+                      ? "Replicas get foreign servers and resource groups only with 'systole mysql reseed'"
+                      : "Copy or install these, and add what is not set to my.cnf. Then run 'systole mysql restart', "
+                        "unless only PAM was concerned");
     clauses.push_back(fmt::format("{}{} is {} on {}, but {} on {}", name,
                                   each.path.empty() ? "" : fmt::format(" ({})", each.path), state_in(there, name),
                                   primary, state_in(here, name), replica));
   }
   if (names.empty()) return std::nullopt;
   return Finding{Check::settings, Severity::serious,
-                 fmt::format("what works on one server can fail on the other: {}. Copy or install these, and add what "
-                             "is not set to my.cnf. Then run 'systole mysql restart', unless only PAM was concerned",
-                             join(clauses, "; ")),
+                 fmt::format("what works on one server can fail on the other: {}. {}", join(clauses, "; "),
+                             join({advice.begin(), advice.end()}, ". ")),
                  names};
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a server depends on outside its data and its settings: files, libraries and Unix users. Each node publishes the
-// state of its own, and they must be equal (ADR 75). Pure.
+// What a server depends on outside its data and its settings: files, libraries, Unix users and unreplicated
+// objects. Each node publishes the state of its own, and they must be equal (ADR 75). Pure.
 #pragma once
 
 #include <map>
@@ -19,6 +19,8 @@ struct Dependency {
   bool is_local = false;
   bool operator==(const Dependency&) const = default;
 };
+/// The state of an object that only the server on which it was created has, such as a resource group.
+inline constexpr const char* defined_by_sql = "defined";
 /// By a name such as "ssl_ca" or "the library udf.so".
 using Dependencies = std::map<std::string, Dependency>;
 

@@ -138,6 +138,15 @@ std::string pam_accounts_question(const Dialect& dialect) {
          "NULL, '$.plugin', '$.auth_or[*].plugin') AS place FROM mysql.global_priv) a WHERE place IS NOT NULL";
 }
 
+std::string unreplicated_question(const Dialect& dialect) {
+  const std::string servers = "SELECT CONCAT('the foreign server ', Server_name) FROM mysql.servers";
+  return !dialect.is_mysql() ? servers
+                             : servers +
+                                   " UNION SELECT CONCAT('the resource group ', RESOURCE_GROUP_NAME) FROM "
+                                   "information_schema.RESOURCE_GROUPS WHERE RESOURCE_GROUP_NAME NOT RLIKE "
+                                   "'^(SYS|USR)_(default|internal)$'";
+}
+
 std::filesystem::path folder_in(const Profile& profile, const std::string& variable) {
   return profile.variables.contains(variable) ? profile.variables.at(variable) : "";
 }
@@ -184,6 +193,10 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
     if (!mapped && mapped.error().code != Errc::permission) return mapped.error();
   }
 
+  const auto objects = server.ask(unreplicated_question(server.dialect), server.deadline);
+  if (!objects) return objects.error();
+  needs.unreplicated = *objects;
+
   const auto is_pam = [](const auto& plugin) { return plugin.first.find("pam") != std::string::npos; };
   if (std::ranges::none_of(profile.plugins, is_pam)) return needs;
   const auto accounts = server.ask(pam_accounts_question(server.dialect), server.deadline);
@@ -209,6 +222,7 @@ Result<Dependencies> examine_needs(const ServerNeeds& needs, const std::string& 
     all[fmt::format("the library {} of LD_PRELOAD", name)] = {!needs.mapped                    ? "unknown"
                                                               : is_mapped(name, *needs.mapped) ? "loaded"
                                                                                                : "not loaded"};
+  for (const auto& row : needs.unreplicated) all[row.front()] = {.state = defined_by_sql, .is_local = true};
   if (const auto added = add_pam_accounts(needs.pam_accounts, pam_folder, all); !added) return added.error();
   return all;
 }

@@ -43,6 +43,12 @@ class Cases:
     def wait_for_status(self, pattern):
         wait_until(lambda: re.search(pattern, self.status()), PATIENCE, f"a status with '{pattern}'", 0.5, self.status)
 
+    def test_a_foreign_server_is_named(self):
+        self.cluster.sql(self.primary, "CREATE SERVER far FOREIGN DATA WRAPPER mysql OPTIONS (HOST 'x')", PATIENCE)
+        self.wait_for_status("the foreign server far")
+        self.cluster.sql(self.primary, "DROP SERVER far", PATIENCE)
+        self.wait_for_status(r"All is well\.")
+
     def variables(self):
         return {row[0]: "".join(row[1:]) for row in self.cluster.sql(
             self.replica, "SET sql_select_limit = 9999, sql_big_selects = 1; SHOW GLOBAL VARIABLES", PATIENCE)}
@@ -99,6 +105,12 @@ class OnMariaDB(Cases, unittest.TestCase):
 
 class OnMySQL(Cases, unittest.TestCase):
     product = "mysql"
+
+    def test_a_resource_group_is_named(self):
+        self.cluster.sql(self.primary, "CREATE RESOURCE GROUP batch TYPE = USER", PATIENCE)
+        self.wait_for_status("the resource group batch")
+        self.cluster.sql(self.primary, "DROP RESOURCE GROUP batch", PATIENCE)
+        self.wait_for_status(r"All is well\.")
 
     def test_a_plugin_that_is_installed_later_is_named(self):
         self.cluster.sql(self.primary, "INSTALL PLUGIN CONNECTION_CONTROL SONAME 'connection_control.so'", PATIENCE)

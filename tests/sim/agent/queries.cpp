@@ -98,7 +98,7 @@ sql::Reply Session::answer(Text query) {
   if (query.starts_with("SELECT kind, owner") || query.starts_with("CALL"))
     return one_row({{"kind", "2"}, {"owner", "shop"}, {"name", "orders"}, {"sum", "1"}, {"engine", "InnoDB"}});
   if (query.starts_with("SHOW RELAYLOG EVENTS") || query.starts_with("SHOW OPEN TABLES") ||
-      query == "SELECT dl FROM mysql.func")
+      query == "SELECT dl FROM mysql.func" || mentions(query, "FROM mysql.servers"))
     return sql::Table{};
   if (query.starts_with("SELECT VARIABLE_VALUE") && mentions(query, "slave_status"))
     return one_value(server_.receiver.acks ? "ON" : "OFF");
