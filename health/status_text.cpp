@@ -360,7 +360,7 @@ Json link_json(const ipc::LinkInfo& link) {
           {"round_trip", trip},
           {"flaps", link.flaps},
           {"carries_messages", link.carries},
-          {"trouble", link.problem}};
+          {"problem", link.problem}};
 }
 
 double loss_percent(const ipc::LinkInfo& link) {

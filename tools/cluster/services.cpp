@@ -36,7 +36,7 @@ int change_alerts(ToolContext& here, cib::Change request) {
 std::string id_for(const std::string& recipient, const std::vector<cib::Recipient>& known) {
   if (const auto same = std::ranges::find(known, recipient, &cib::Recipient::value); same != known.end())
     return same->id;
-  const std::string stem = safe_id("tell-" + cib::webhook_host(recipient).value_or(recipient));
+  const std::string stem = safe_id("notify-" + cib::webhook_host(recipient).value_or(recipient));
   std::string id = stem;
   for (int number = 2; std::ranges::count(known, id, &cib::Recipient::id) > 0; ++number)
     id = fmt::format("{}-{}", stem, number);

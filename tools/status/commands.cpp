@@ -74,11 +74,11 @@ std::string_view name_of(Happened what) {
     case Happened::configured:
       return "configured";
     case Happened::problem:
-      return "trouble";
+      return "problem";
     case Happened::problem_over:
-      return "trouble-over";
+      return "problem-over";
     case Happened::reported:
-      return "told";
+      return "reported";
     case Happened::noted:
       return "noted";
     case Happened::warned:

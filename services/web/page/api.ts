@@ -9,7 +9,7 @@ export interface Link {
   silent_ms: number;
   loss_percent: number;
   round_trip: {avg_us: number} | null;
-  trouble: string;
+  problem: string;
 }
 
 export interface ClusterNode {

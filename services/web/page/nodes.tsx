@@ -22,7 +22,7 @@ function LinkRow({link, index}: {link: Link; index: number}) {
   return (
     <li>
       <span>link {index}</span>
-      <span class={`fact ${!isUp ? "bad" : link.trouble ? "warn" : "good"}`}>{link.state}</span>
+      <span class={`fact ${!isUp ? "bad" : link.problem ? "warn" : "good"}`}>{link.state}</span>
       <span class="quiet">{details}</span>
       <span class="quiet address">{link.address}</span>
     </li>

@@ -63,7 +63,7 @@ class AlertsTest(unittest.TestCase):
 
     def told(self, node, recipients):
         said = json.loads(self.cluster.at(node, "systole", "events", "--json").stdout)
-        return recipients <= {event["resource"] for event in said if event["event"] == "told"}
+        return recipients <= {event["resource"] for event in said if event["event"] == "reported"}
 
     def subjects(self):
         return [json.loads(message)["subject"].partition(": ")[2] for message in self.inbox("webhook")]
@@ -94,7 +94,7 @@ class AlertsTest(unittest.TestCase):
         server = self.cluster.rig.address("cl")
         self.tell(f"http://{server}:8080/hook")
         self.tell("ann@example.org", "--smtp", f"smtp://{server}:1")
-        wait_until(lambda: self.told(self.primary, {f"tell-{server}"}), PATIENCE, "the recipient to be known")
+        wait_until(lambda: self.told(self.primary, {f"notify-{server}"}), PATIENCE, "the recipient to be known")
         for _ in range(3):
             before = len(self.subjects())
             self.cluster.at(self.primary, "systole", "maintenance")
@@ -119,7 +119,7 @@ class AlertsTest(unittest.TestCase):
         self.assertIn("this is a test", json.loads(self.inbox("webhook")[0])["subject"])
         other = self.cluster.other(self.primary)
         # From now on, they know what happened before.
-        people = {"tell-ann.example.org", f"tell-{server}"}
+        people = {"notify-ann.example.org", f"notify-{server}"}
         wait_until(lambda: self.told(other, people), PATIENCE, "systole-alerts to know its recipients")
 
         begun = time.monotonic()

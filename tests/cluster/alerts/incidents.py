@@ -113,7 +113,7 @@ def start(cluster, name):
     primary = cluster.start()
     cluster.start_writers(writers=1, rate=5)
     cluster.at("n1", "systole", "alert", "add", "ann@example.org", "--smtp", f"smtp://{cluster.rig.address('cl')}:2525")
-    wait_until(lambda: all('"told"' in cluster.at(n, "systole", "events", "--json").stdout for n in cluster.names),
+    wait_until(lambda: all('"reported"' in cluster.at(n, "systole", "events", "--json").stdout for n in cluster.names),
                PATIENCE, "systole-alerts to know its recipient", 0.5)
     time.sleep(4)  # a pause separates the incident from the story of the start
     return primary

@@ -174,7 +174,7 @@ class Shop(basic.Shop, BareMachines, PageCluster):
         for old in self.recipients[-3:-2]:
             self.run("n1", f"alert remove {old}")
         self.run("n1", f"alert add {self.recipients[-1]} --smtp smtp://{self.rig.address('cl')}:2525")
-        wait_until(lambda: f'"tell-{name}.' in self.run("n1", "events --json --since 5min"), PATIENCE,
+        wait_until(lambda: f'"notify-{name}.' in self.run("n1", "events --json --since 5min"), PATIENCE,
                    "the recipient to be known", 0.5)
 
     def mails(self):

@@ -161,7 +161,7 @@ TEST_F(StatusTest, link_status_shows_measurements_and_exits_1_on_trouble) {
   EXPECT_EQ(seen["loss_percent"], 1.3);
   EXPECT_EQ(seen["round_trip"]["avg_us"], 350);
   EXPECT_EQ(seen["flaps"], 3);
-  EXPECT_EQ(seen["trouble"], "never heard");
+  EXPECT_EQ(seen["problem"], "never heard");
 }
 
 TEST_F(StatusTest, json_keeps_its_names_and_escapes_what_is_foreign) {

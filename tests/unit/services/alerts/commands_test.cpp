@@ -58,8 +58,8 @@ TEST(AlertCommands, keep_the_secret_of_a_webhook_out_of_its_id) {
   for (const char* const url : {"https://ann:secret@chat:8443/secret", "https://chat/secret2"})
     EXPECT_EQ(add_recipient(shop.here, {url, "", ""}), 0);
   const auto recipients = configured_alerts(shop.daemon).value().at(0).recipients;
-  EXPECT_EQ(recipients.at(0).id, "tell-chat");
-  EXPECT_EQ(recipients.at(1).id, "tell-chat-2");
+  EXPECT_EQ(recipients.at(0).id, "notify-chat");
+  EXPECT_EQ(recipients.at(1).id, "notify-chat-2");
 }
 
 }  // namespace
