@@ -508,6 +508,7 @@ class DefectsOnMysql(Defects):
     product = "mysql"
 
     def test_a_restore_has_the_plugins_that_were_installed_later(self):
+        """The package mariadb-server-core has no plugins, so only MySQL can show this."""
         self.back_up()
         self.on_both("INSTALL COMPONENT 'file://component_query_attributes'")
         self.on_both("INSTALL PLUGIN mysql_no_login SONAME 'mysql_no_login.so'")

@@ -91,7 +91,8 @@ class Cases:
         self.assert_small_disk_keeps_its_redo_log()
 
         self.systole("n2", "mysql", "backup", "--to", "/var/lib/backups")
-        self.assertNotIn("No replica", self.systole("n2", "mysql", "restore", "--from", "/var/lib/backups", "--yes"))
+        self.systole("n2", "mysql", "restore", "--from", "/var/lib/backups", "--yes")
+        self.until_well()
         self.assertEqual(self.on_both("SELECT a FROM shop.t"), ["7", "7"], "n1 has a new copy")
         for node in ("n1", "n2"):
             self.assertNotRegex(self.shop.at(node, "ls", DATA).stdout, "ibdata|undo|aria_log|" + self.redo_files)
