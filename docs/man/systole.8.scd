@@ -199,7 +199,7 @@ No longer tells _RECIPIENT_.
 
 ## systole alert list
 
-Prints who is told.
+Lists the recipients.
 
 ## systole alert test
 
@@ -1038,7 +1038,7 @@ _/run/systole/crmd.sock_
 
 *CIB_file*, *CIB_shadow*
 	These variables make other tools work on a copy of the CIB. *systole* works only on the running cluster. If one of them is set, it does
-	nothing and exits with status 102 or 1. To work on a file, use the option *--cib* of *simulate* and *verify*.
+	nothing and fails. To work on a file, use the option *--cib* of *simulate* and *verify*.
 
 # EXAMPLES
 
