@@ -15,6 +15,12 @@ namespace systole::mysql {
 
 namespace {
 
+constexpr const char* events_question =
+    "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS, UNIX_TIMESTAMP(LAST_ALTERED) AS altered, ORIGINATOR, "
+    "DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION, "
+    "CONVERT_TZ(EXECUTE_AT, TIME_ZONE, '+00:00') <= NOW() AND "
+    "(STATUS <> 'ENABLED' OR @@global.event_scheduler <> 'ON') AS due FROM information_schema.EVENTS";
+
 /// Converts "app@web-1" to `app`@`web-1`. A user's name can contain an @, a host's cannot.
 std::string account(std::string_view definer) {
   const std::size_t at = definer.rfind('@');
@@ -59,26 +65,42 @@ Result<void> run_in_character_set(LocalServer& server, const std::string& statem
 /// Changes the status on this server only. ALTER EVENT also overwrites the event's version and character sets, so they
 /// are set back. MySQL does not allow that, so there the change is replicated as a new version with the same character
 /// sets. `row` is the event's in `events`.
+///
+/// A client may have replaced the event since it was read, and must not get the earlier definer's rights. On MySQL, the
+/// caller's lock prevents that. On MariaDB, the event gets its definer back only if it is still the same.
 Result<void> restore_event(LocalServer& server, const EventState& wanted, const sql::Table& events, std::size_t row,
                            Deadline deadline) {
   const auto before = [&](std::string_view column) { return server.quoted(events.text(row, column)); };
-  const std::string statement =
-      fmt::format("/*M! SET STATEMENT sql_log_bin=0 FOR */ ALTER DEFINER={} EVENT {}.{} {}",
-                  account(events.text(row, "DEFINER")), sql_identifier(wanted.schema), sql_identifier(wanted.name),
-                  wanted.status == "ENABLED"    ? "ENABLE"
-                  : wanted.status == "DISABLED" ? "DISABLE"
-                                                : server.dialect()[Phrase::disable_on_replica]);
+  const auto alter_as = [&](std::string_view definer) {
+    return fmt::format("ALTER DEFINER={} EVENT {}.{} {}", account(definer), sql_identifier(wanted.schema),
+                       sql_identifier(wanted.name),
+                       wanted.status == "ENABLED"    ? "ENABLE"
+                       : wanted.status == "DISABLED" ? "DISABLE"
+                                                     : server.dialect()[Phrase::disable_on_replica]);
+  };
   if (server.dialect().is_mysql())
-    return run_in_character_set(server, statement, before("CHARACTER_SET_CLIENT"), before("COLLATION_CONNECTION"),
-                                deadline);
-  if (const auto altered = server.run(statement, deadline); !altered) return altered;
+    return run_in_character_set(server, alter_as(events.text(row, "DEFINER")), before("CHARACTER_SET_CLIENT"),
+                                before("COLLATION_CONNECTION"), deadline);
+
+  constexpr std::string_view no_account = "systole-nobody@invalid";
+  constexpr std::string_view contents =
+      "SHA2(CONCAT_WS(',', HEX(body), sql_mode, time_zone, QUOTE(execute_at), QUOTE(interval_value), "
+      "QUOTE(interval_field), QUOTE(starts), QUOTE(ends)), 256)";
+  const auto sum = server.ask(fmt::format("SELECT {} FROM mysql.event WHERE {} AND definer = {}", contents,
+                                          is_event(server, wanted), before("DEFINER")),
+                              deadline);
+  if (!sum) return sum.error();
+  if (sum->rows.empty()) return Error{Errc::old_version, "the event has changed"};
+  // One block, which the server completes even if this process is killed.
   return server.run(
-      fmt::format("SET STATEMENT sql_log_bin=0 FOR UPDATE mysql.event SET modified = FROM_UNIXTIME({}), originator = "
-                  "{}, definer = {}, character_set_client = {}, collation_connection = {}, db_collation = {} WHERE {} "
-                  "AND status = {}",
-                  wanted.altered_s, wanted.originator, before("DEFINER"), before("CHARACTER_SET_CLIENT"),
-                  before("COLLATION_CONNECTION"), before("DATABASE_COLLATION"), is_event(server, wanted),
-                  server.quoted(wanted.status)),
+      fmt::format("SET STATEMENT sql_log_bin=0, lock_wait_timeout=5 FOR BEGIN NOT ATOMIC {0}; UPDATE mysql.event SET "
+                  "modified = IF(status = {1}, FROM_UNIXTIME({2}), modified), originator = IF(status = {1}, {3}, "
+                  "originator), definer = {4}, character_set_client = {5}, collation_connection = {6}, db_collation = "
+                  "{7} WHERE {8} AND definer = '{9}' AND {10} = {11}; END",
+                  alter_as(no_account), server.quoted(wanted.status), wanted.altered_s, wanted.originator,
+                  before("DEFINER"), before("CHARACTER_SET_CLIENT"), before("COLLATION_CONNECTION"),
+                  before("DATABASE_COLLATION"), is_event(server, wanted), no_account, contents,
+                  server.quoted(sum->value())),
       deadline);
 }
 
@@ -135,16 +157,17 @@ Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline
   if (!id || !now) return Error{Errc::invalid, "the server did not report its server_id and time"};
   const auto notes = has_table ? server->ask("SELECT * FROM systole.events", deadline) : sql::Table{};
   if (!notes) return notes.error();
-  const auto events = server->ask(
-      "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS, UNIX_TIMESTAMP(LAST_ALTERED) AS altered, ORIGINATOR, "
-      "DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION, "
-      "CONVERT_TZ(EXECUTE_AT, TIME_ZONE, '+00:00') <= NOW() AND "
-      "(STATUS <> 'ENABLED' OR @@global.event_scheduler <> 'ON') AS due FROM information_schema.EVENTS",
-      deadline);
+  auto events = server->ask(events_question, deadline);
+  const auto plan_now = [&] { return plan_events(states_in(*events), states_in(*notes), *id, closed ? 0 : *now); };
+  // Until the end of this session, other ones cannot change events; see restore_event().
+  if (events && server->dialect().is_mysql() && !closed && !plan_now().restore.empty()) {
+    events = server->ask("LOCK INSTANCE FOR BACKUP", deadline);
+    if (events) events = server->ask(events_question, deadline);
+  }
   if (!events) return events.error();
   if (events->rows.empty()) return KeptEvents{};  // they may only be unreadable, so the notes stay
   const std::vector<EventState> states = states_in(*events);
-  EventPlan plan = plan_events(states, states_in(*notes), *id, closed ? 0 : *now);
+  EventPlan plan = plan_now();
   KeptEvents kept{.complete = !plan.unsettled};
   const Deadline budget = deadline.within(deadline.left() / 2);
   for (const EventState& wanted : closed ? std::vector<EventState>{} : plan.restore) {

@@ -363,6 +363,20 @@ class Events(Case):
                 self.assertEqual(self.sql(self.primary, self.STATES), states)
                 self.assertNotIn("ALTER EVENT", self.status())
 
+    def test_a_replaced_event_does_not_get_the_earlier_definer(self):
+        """The owner of a schema tries to run its own text as root, as soon as the first event has been enabled."""
+        names = [f"a{number}" for number in range(8)] + ["z"]
+        self.addCleanup(lambda: [self.cluster.sql(self.cluster.primary(), f"DROP EVENT demo.{each}") for each in names])
+        self.sql(self.primary, "".join(f"CREATE EVENT demo.{each} ON SCHEDULE EVERY 1 HOUR DO DO 1;" for each in names))
+        self.wait_for_notes()
+        self.cluster.background("attack", self.replica, *MARIADB, "-uowner", "-powner", "--delimiter=//", "-e", (
+            "WHILE NOT EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED') DO DO SLEEP(0.001); "
+            "END WHILE// ALTER EVENT demo.z DO DO 2"))
+        self.switch_over()
+        self.assertEqual(self.cluster.children.pop("attack").wait(PATIENCE), 0)
+        self.setUp()
+        self.assertNotIn("root", self.sql(self.primary, "SELECT definer FROM mysql.event WHERE body = 'DO 2'")[0][0])
+
     def test_an_event_whose_time_has_come_is_not_repeated(self):
         self.sql(self.primary, "SET GLOBAL event_scheduler = OFF")  # so that the note stays as it is before a run
         self.session(self.primary, "owner", "SET time_zone = '+13:00'", *(
