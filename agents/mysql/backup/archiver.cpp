@@ -36,13 +36,26 @@ Error log_has_gap() {
 /// The log has only the statement, and not the file that it imports.
 bool imports_tablespace(const LoggedTransaction& transaction) {
   std::string_view text = transaction.is_definition ? transaction.statement : std::string_view();
-  if (lower(take_sql_token(text)) != "alter") return false;
-  for (std::string before, token; !(token = lower(take_sql_token(text))).empty(); before = token)
-    if (before == "table" || before == "exists" || before == ".")
-      token = "name";
-    else if (before == "import" && (token == "tablespace" || token == "partition"))
-      return true;
-  return false;
+  std::string token = lower(take_sql_token(text));
+  const auto take = [&](std::initializer_list<std::string_view> words) {
+    const bool matches = std::ranges::find(words, token) != words.end();
+    if (matches || words.size() == 0) token = lower(take_sql_token(text));
+    return matches;
+  };
+  if (take({"set"}))  // SET STATEMENT … FOR
+    while (!token.empty() && !take({"for"})) take({});
+  if (!take({"alter"})) return false;
+  while (take({"online", "ignore"})) continue;
+  if (!take({"table"})) return false;
+  while (take({"if", "exists", "."})) continue;
+  do take({});
+  while (take({"."}));
+  // These may precede it. MariaDB has the first two.
+  if (take({"wait"})) take({});
+  take({"nowait"});
+  while (take({"algorithm", "lock", "with", "without"}))
+    while (!token.empty() && !take({","})) take({});
+  return take({"import"}) && take({"tablespace", "partition"});
 }
 
 /// Appends the log of one server to a timeline.

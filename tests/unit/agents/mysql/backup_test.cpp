@@ -286,12 +286,16 @@ TEST_F(MysqlArchive, a_restore_does_not_cover_what_was_never_archived) {
 
 TEST_F(MysqlArchive, an_imported_tablespace_ends_the_timeline) {
   back_up(1, 50);
-  LogMaker log = log_of(1, 1)
-                     .gtid(1, 2, true)
-                     .statement("ALTER TABLE import PARTITION BY KEY() (PARTITION p COMMENT 'IMPORT TABLESPACE')");
-  archive(server({log.gtid(1, 3, true).statement("alter table t import  tablespace ")}, "0-1-3"));
+  LogMaker log = log_of(1, 1);
+  std::uint64_t sequence = 1;
+  for (const char* const text :
+       {"ALTER TABLE import PARTITION BY KEY() (PARTITION p COMMENT 'IMPORT TABLESPACE')",
+        "ALTER EVENT e DO ALTER TABLE t IMPORT TABLESPACE", "ALTER TABLE t CHANGE import tablespace INT",
+        "alter table if exists d.t ALGORITHM = COPY, import  tablespace "})
+    log.gtid(1, ++sequence, true).statement(text);
+  archive(server({log}, "0-1-5"));
   ASSERT_EQ(all().size(), 2U);
-  EXPECT_EQ(all()[0].state, at("0-1-2"));
+  EXPECT_EQ(all()[0].state, at("0-1-4"));
 }
 
 TEST_F(MysqlArchive, a_replica_completes_the_history_that_a_restore_drops) {
