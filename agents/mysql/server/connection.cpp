@@ -389,8 +389,8 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
                  fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
   }
   if (connected != nullptr) {
-    // MariaDB would demand SUPER of the replication account.
-    if (local || endpoint.product == mysql::Product::mysql)
+    // With the right to set this, the replication account could also make a replica skip transactions.
+    if (local)
       if (const auto quiet = made.query("SET sql_log_off = 1, min_examined_row_limit = 4294967295", deadline);
           !quiet && made.is_broken())
         return quiet.error();

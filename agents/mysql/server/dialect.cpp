@@ -118,8 +118,7 @@ constexpr std::array dialects{
          "SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE plugin = 'mysql_native_password' AND account_locked = "
          "'N'"},
     Line{Phrase::replica_rights, a, any, "BINLOG MONITOR"},
-    Line{Phrase::replica_rights, y, any,
-         "REPLICATION CLIENT, BACKUP_ADMIN, APPLICATION_PASSWORD_ADMIN, SESSION_VARIABLES_ADMIN"},
+    Line{Phrase::replica_rights, y, any, "REPLICATION CLIENT, BACKUP_ADMIN, APPLICATION_PASSWORD_ADMIN"},
     Line{Phrase::lasting_password, a, any, "WITH MAX_USER_CONNECTIONS 1000 PASSWORD EXPIRE NEVER"},
     Line{Phrase::lasting_password, y, any,
          "WITH MAX_USER_CONNECTIONS 1000 PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY"},
