@@ -18,6 +18,8 @@ namespace {
 
 /// The share of the buffer pool that counts as the working set, for the replica and for the next start.
 constexpr const char* dump_share = "--innodb-buffer-pool-dump-pct=75";
+/// By default, any user on a node can have it blocked for good, by aborting 100 connections.
+constexpr const char* blocks_no_host = "--max-connect-errors=4294967295";
 
 std::vector<std::string> places_to_read(const ServerOptions& options) {
   return {options.binary,
@@ -38,8 +40,9 @@ void add_certificate(const ServerOptions& options, std::vector<std::string>& arg
 std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   std::vector<std::string> argv = places_to_read(options);
   if (options.replicates)  // for the same reasons as on MariaDB
-    argv.insert(argv.end(), {"--replica-parallel-workers=16", "--loose-binlog-transaction-dependency-tracking=WRITESET",
-                             "--replica-net-timeout=10", "--replica-transaction-retries=1000000", dump_share});
+    argv.insert(argv.end(),
+                {"--replica-parallel-workers=16", "--loose-binlog-transaction-dependency-tracking=WRITESET",
+                 "--replica-net-timeout=10", "--replica-transaction-retries=1000000", dump_share, blocks_no_host});
   add_certificate(options, argv);
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
   for (const std::string& file : options.init_files) argv.push_back("--init-file=" + file);
@@ -110,7 +113,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   argv.emplace_back("--slave-net-timeout=10");
   // By default, the applier stops for good after a reader has locked a row for eleven timeouts.
   argv.emplace_back("--slave-transaction-retries=1000000");
-  if (options.replicates) argv.emplace_back(dump_share);
+  if (options.replicates) argv.insert(argv.end(), {dump_share, blocks_no_host});
   report_locks(options, argv);
   // The server's default allows only one connection on this port.
   if (options.extra_port != 0 && !options.extra_connections_configured) argv.emplace_back("--extra-max-connections=20");

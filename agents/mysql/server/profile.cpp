@@ -22,7 +22,7 @@ constexpr std::string_view local_variables =
     // Roles and replication
     "read_only super_read_only event_scheduler *gtid_* rpl_* slave_* replica* *relay_log* *_skip_counter skip_*_start "
     "log_bin log_bin_basename log_bin_index log_*_updates binlog_transaction_dependency_* extra_* clone_* wsrep_* "
-    "performance_schema* storage_engine "
+    "performance_schema* storage_engine max_connect_errors "
     // Hardware, and what the server derives from it or from other variables
     "*_io_threads innodb_purge_threads *_read_threads *_writer_threads innodb_*_cells "
     "*_instances thread_pool_size innodb_page_cleaners *open_files* back_log host_cache_size "
