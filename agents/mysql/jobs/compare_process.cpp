@@ -103,6 +103,7 @@ class Comparer {
     const std::string offer = fmt::format("{} {}", record->epoch, role.unproven);
     if (round_.primary_is_right() || std::exchange(evidence_.inherited, offer) == offer) return;
     TableSet tables = tables_in_report(role.unproven);
+    tables.erase(after_crash);
     if (tables.erase(any_table) > 0)
       tables.insert(unread_log);  // only a named table justifies replacing a former primary
     if (evidence_.matched_release.empty()) tables.erase(system_tables);  // or a difference could cause copy after copy
@@ -130,8 +131,8 @@ class Comparer {
 
   /// Notes whether the server can open the table. Returns the number of its error, or 0.
   Result<unsigned> open_table(sql::Connection& server, const ComparedTable& table) {
-    const auto row =
-        server.query(fmt::format("SELECT 1 FROM {} LIMIT 1", table.quoted()), Deadline::in(answer_timeout));
+    const auto row = server.query(fmt::format("SELECT 1 FROM {} {} LIMIT 1", table.quoted(), never_a_view),
+                                  Deadline::in(answer_timeout));
     if (!row && !concerns_query(row.error(), server)) return row.error();
     const unsigned error = row ? 0 : row.error().number;
     DamagedTables& damaged = damaged_on(server);
@@ -546,7 +547,7 @@ class Comparer {
       names.push_back(key->text(row, "n"));
     }
     shape_ = shape_of(table, columns, names);
-    shape_->is_primary_key = key->text(0, "i") == "PRIMARY";
+    shape_->index = key->text(0, "i");
     return RangeEnded{};
   }
 

@@ -55,7 +55,9 @@ std::string beside(const TableShape& shape, const std::vector<std::string>& valu
 }
 
 std::string from_table(const TableShape& shape) {
-  return shape.name.quoted() + (shape.key.empty() || !shape.is_primary_key ? "" : " FORCE INDEX (PRIMARY)");
+  if (shape.key.empty()) return fmt::format("{} {}", shape.name.quoted(), never_a_view);
+  return fmt::format("{} FORCE INDEX ({})", shape.name.quoted(),
+                     shape.index == "PRIMARY" ? shape.index : sql_identifier(shape.index));
 }
 
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.

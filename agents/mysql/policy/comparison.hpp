@@ -32,6 +32,9 @@ inline constexpr std::string_view system_schemas =
 inline bool is_system_schema(std::string_view name) {
   return name.find_first_of("',") == name.npos && system_schemas.find("'" + std::string(name) + "'") != name.npos;
 }
+/// Must follow a user's table in each query, unless another hint does. A client can swap the table for a view, whose
+/// functions would run with the agent's rights. The servers refuse a hint for a view before they run anything.
+inline constexpr std::string_view never_a_view = "USE INDEX ()";
 std::string name_literal(std::string_view name);
 
 struct ComparedTable {
@@ -68,8 +71,8 @@ struct Column {
 struct TableShape {
   ComparedTable name;
   std::vector<Column> columns;
-  std::vector<Column> key;  // a unique key; empty if it cannot delimit ranges
-  bool is_primary_key = true;
+  std::vector<Column> key;        // a unique key; empty if it cannot delimit ranges
+  std::string index = "PRIMARY";  // that has this key
 };
 
 /// Statements to run first on each connection, one at a time.

@@ -195,8 +195,8 @@ Result<TableDefinition> read_definition(const CheckedServer& server, const std::
 Result<void> add_large_tables(const CheckedServer& server, std::span<const Rows::value_type> tables, Finding& finding) {
   std::vector<std::string> cells;
   for (const auto& table : tables)
-    cells.push_back(fmt::format("IFNULL((SELECT 1 FROM {} LIMIT {}, 1), 0) AS c{}", quoted_table(table[0], table[1]),
-                                large_table_rows - 1, cells.size()));
+    cells.push_back(fmt::format("IFNULL((SELECT 1 FROM {} {} LIMIT {}, 1), 0) AS c{}", quoted_table(table[0], table[1]),
+                                never_a_view, large_table_rows - 1, cells.size()));
   const auto is_large = select_row(server, "SELECT " + join(cells, ", "), cells.size());
   if (!is_large && (tables.size() == 1 || server.deadline.over())) return is_large.error();
   Result<void> outcome;
@@ -379,18 +379,16 @@ Result<std::vector<PrivilegedAccount>> privileged_accounts(const CheckedServer& 
 }
 
 std::vector<std::string> own_users(const Settings& settings) {
-  return {"root",
-          "mysql.sys",
-          "mariadb.sys",
-          "mysql.session",
-          "debian-sys-maint",
-          settings.user,
-          settings.control.user,
-          settings.replication.user};
+  return {"root",          "mysql.sys",           "mariadb.sys",
+          "mysql.session", "mysql.infoschema",    "debian-sys-maint",
+          settings.user,   settings.control.user, settings.replication.user};
 }
 
 std::string host_names_question() {
-  return "SELECT COUNT(*) FROM mysql.user WHERE Host REGEXP '[a-z]' AND Host NOT LIKE '%:%' AND Host <> 'localhost'";
+  // A client that connects to 127.0.0.1 is "localhost" only by name.
+  return "SELECT COUNT(*) FROM mysql.user WHERE Host REGEXP '[a-z]' AND Host NOT LIKE '%:%' AND (Host <> 'localhost' "
+         "OR "
+         "User NOT REGEXP '^(|root|mysql|debian-sys-maint|(mysql|mariadb)[.].*)$')";
 }
 
 std::string named(std::vector<std::string> answers) {

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/protocol/report.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
@@ -101,6 +102,13 @@ TEST_F(Pair, applies_a_relay_log_whose_position_was_never_flushed) {
   std::ofstream(rig.folder("n2") + "/data/relay-log.info") << "5\n./mysql-relay-bin.000000\n4\n\n0\n0\n";
   ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
   EXPECT_EQ(rig.sql("n2", "SELECT MAX(k) FROM d.t"), "500");
+}
+
+TEST_F(Pair, refuses_to_read_a_view_in_a_tables_place) {
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_EQ(rig.sql("n1", "CREATE VIEW d.swapped AS SELECT k FROM d.t"), "");
+  const std::string sum = sum_question(shape_of({"d", "swapped"}, {{"k", "int", ""}}, {}), {}, {});
+  EXPECT_NE(rig.sql("n1", sum).find("doesn't exist in table"), std::string::npos);
 }
 
 TEST_F(EncryptedPair, applies_a_torn_relay_log_after_a_power_failure) {

@@ -9,6 +9,7 @@
 #include <future>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/handles.hpp"
@@ -348,6 +349,17 @@ TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
             "latin1 latin1_bin");
   EXPECT_EQ(rig().sql("n1", "SELECT @@event_scheduler"), "OFF");
   EXPECT_FALSE(was_copied("n1"));
+}
+
+TEST_F(OnMysql, the_comparison_reads_no_view_in_a_tables_place) {
+  run("n1", "CREATE VIEW d.swapped AS SELECT k FROM d.t");
+  for (const auto& key : {words(""), words("k")}) {
+    const auto sum_of = [&](const char* table) {
+      return rig().sql("n1", sum_question(shape_of({"d", table}, {{"k", "int", ""}}, key), {}, {}));
+    };
+    EXPECT_TRUE(has_facts(sum_of("swapped"), {"doesn't exist in table"}));
+    EXPECT_EQ(sum_of("t").find("exist"), std::string::npos);
+  }
 }
 
 TEST_F(OnMysql, the_comparison_finds_a_row_that_no_log_shows) {
