@@ -13,6 +13,7 @@
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/net/tcp.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
@@ -175,7 +176,7 @@ void check_cib(Creation& it) {
         "false");
 }
 
-/// A client that connects to 127.0.0.1 is "localhost" only by name, and would be rejected without names.
+/// Even root needs names if it connects to 127.0.0.1.
 void check_names(Creation& it, const MysqlClient& client) {
   const auto needed = client.value(
       fmt::format("SELECT ({}) + (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE HOST LIKE 'localhost:%')",
@@ -284,15 +285,40 @@ void check_data(Creation& it) {
                     "run this command there",
                     datadir));
   if (!it.cluster.cib.resource) check_started_by_service(it);
+  const auto runs = [](const OwnService& each) { return each.active && !each.name.ends_with(".socket"); };
   if (it.server.pid)
     inspect_server(it);
+  else if (!it.cluster.cib.resource && std::ranges::any_of(it.services, runs))
+    it.faults.push_back(
+        fmt::format("the server's service is active, but no server uses '{}', the data directory according to '{}'. "
+                    "Put the running server's datadir into that configuration",
+                    datadir, it.server.settings.config));
   else
     it.warnings.emplace_back("the server is stopped, so its accounts and tables were not checked");
   prepare_for_new_log(it);
 }
 
+/// Returns the configured port, or else the one after the normal port.
+unsigned extra_port_of(const mysql::Settings& settings) {
+  if (!settings.traits().has_extra_port) return 0;
+  if (settings.extra_port != 0) return settings.extra_port;
+  return settings.replication_port < 65535 ? settings.replication_port + 1 : 0;
+}
+
+/// The running server may have a port that is configured.
+void check_extra_port(Creation& it) {
+  const unsigned port = extra_port_of(it.server.settings);
+  if (port == 0 || it.server.settings.extra_port != 0 || it.cluster.cib.resource) return;
+  const auto address = net::parse_endpoint("[::]", static_cast<std::uint16_t>(port));
+  if (const auto socket = address ? net::listen_on(*address) : address.error();
+      !socket && socket.error().code == Errc::exists)
+    it.faults.push_back(fmt::format(
+        "another program uses TCP port {}, which replicas need: set extra-port to a free one in my.cnf", port));
+}
+
 Creation prepare_creation(const SetupOptions& options, Log& log) {
   Creation it{check_setup(options, log)};
+  check_option_files(it);
   check_services(it);
   for (const OwnService& each : it.before)
     if (each.name.ends_with(".service") && (each.active || it.server.settings.unit.empty()))
@@ -306,6 +332,7 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
   check_address(it);
   check_home(it);
   check_network(it);
+  check_extra_port(it);
   const std::string& kept = it.server.settings.replication.password;
   const auto passwords = kept.empty() ? mysql::possible_passwords(options.resource, {.file = options.password_file},
                                                                   it.cluster.crmd, it.server.settings.product)
@@ -378,13 +405,6 @@ Result<void> make_account(const Creation& it, Undo& undo) {
   }
   say(fmt::format("  - account {}\n", account));
   return {};
-}
-
-/// Returns the configured port, or else the one after the normal port.
-unsigned extra_port_of(const mysql::Settings& settings) {
-  if (!settings.traits().has_extra_port) return 0;
-  if (settings.extra_port != 0) return settings.extra_port;
-  return settings.replication_port < 65535 ? settings.replication_port + 1 : 0;
 }
 
 /// Removes the address's resource with its constraints. The address is inactive until the database is promoted.

@@ -9,6 +9,7 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -156,6 +157,8 @@ void log_in(Joining& it) {
                     "allow connections from this node's network. Copy {} from {} to this node (chmod 600), or run "
                     "'systole mysql create' there with --replication-network",
                     last.what, it.names.credentials_file(), node));
+  else if (mysql::fault_of_connection(last).kind != mysql::Fault::Kind::network)
+    it.faults.push_back(fmt::format("{}. The server on {} must admit the replication account", last.what, node));
   else
     it.faults.push_back(fmt::format("{}. Check that the firewalls between the nodes allow TCP port {} of {}", last.what,
                                     it.primary.port, node));
@@ -193,7 +196,13 @@ void check_settings_of(Joining& it, const std::string& node) {
   if (!it.server.names_needed) facts.given.emplace_back("--skip-name-resolve");
   it.server.settings.unit = resource.settings.unit;
   check_unit(it, node);
-  check_adoption(it, MysqlClient(it.primary), node, facts);
+  const MysqlClient primary(it.primary);
+  check_adoption(it, primary, node, facts);
+  // A running replica always has it off, so no comparison shows a difference.
+  const auto events = primary.value("SELECT IF(@@global.event_scheduler = 'ON', 'ON', 'OFF')", tool_timeout);
+  if (!events) return it.faults.push_back(events.error().what);
+  if ((*events == "ON") != mysql::wants_events(it.server.options, it.server.settings.product))
+    it.adoption.push_back({"event_scheduler", *events});
 }
 
 void check_primary(Joining& it) {
@@ -263,6 +272,7 @@ Joining prepare_joining(const SetupOptions& options, Log& log) {
   if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
   if (it.cluster.answers) check_cib(it);
   if (it.joined) return it;
+  check_option_files(it);
   check_services(it);
   if (!it.server.release) return it;
   check_data(it);

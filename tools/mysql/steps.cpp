@@ -22,6 +22,7 @@
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/clock.hpp"
@@ -221,6 +222,20 @@ SetupState check_setup(const SetupOptions& options, Log& log) {
     it.faults.insert(it.faults.end(), from->begin(), from->end());
   if (!it.server.include_folder.empty()) it.drop_in = check_drop_in(it.server, options.resource);
   return it;
+}
+
+void check_option_files(SetupState& it) {
+  const std::string& used = it.server.settings.config;
+  const auto main = read_file(used);
+  for (const std::string other : {"/etc/my.cnf", "/etc/mysql/my.cnf"}) {
+    const auto text = read_file(other);
+    if (!main || !text || *text == *main || main->find("!include " + other) != main->npos) continue;
+    if (std::ranges::any_of(split(*text, '\n'), [](const std::string& line) {
+          return matches_one_of("?mysqld? ?mysqld-* ?server? ?mariadb? ?mariadbd* !include*", std::string(trim(line)));
+        }))
+      it.faults.push_back(fmt::format(
+          "the server also reads '{}', but in the cluster it reads only '{}': move those settings there", other, used));
+  }
 }
 
 void check_services(SetupState& it) {

@@ -49,6 +49,8 @@ struct SetupState {
 SetupState check_setup(const SetupOptions& options, Log& log);
 /// Sets `services` and `before`.
 void check_services(SetupState& it);
+/// Adds a fault if the server has settings in an option file that the agent would not pass to it.
+void check_option_files(SetupState& it);
 /// Adds a fault if the server runs although no service of this machine has started it.
 void check_started_by_service(SetupState& it);
 

@@ -487,6 +487,13 @@ sql::Tls Settings::tls_towards(const std::string& host) const {
   return tls.is_used() ? tls : peers.towards(host);
 }
 
+std::string main_option_file(const std::string& first, const std::string& second) {
+  if (::access(first.c_str(), F_OK) != 0) return second;
+  const auto other = read_file(second);
+  const auto text = other ? read_file(first) : other;
+  return text && text->find("!include") == text->npos && other->find("!include") != other->npos ? second : first;
+}
+
 Settings settings_from(const agents::Values& values) {
   Settings settings = connection_from(values, test_account);
   settings.binary = values.given("binary") ? found_binary(values.text("binary")) : default_binary();
@@ -498,7 +505,7 @@ Settings settings_from(const agents::Values& values) {
   if (std::filesystem::canonical(settings.binary, missing).filename().string().starts_with("mysqld"))
     settings.product = Product::mysql;
   settings.config = values.text("config");
-  if (!values.given("config") && ::access(settings.config.c_str(), F_OK) != 0) settings.config = "/etc/mysql/my.cnf";
+  if (!values.given("config")) settings.config = main_option_file(settings.config);
   const std::array<std::pair<std::string_view, std::string*>, 7> texts{
       {{"datadir", &settings.datadir},
        {"user", &settings.user},

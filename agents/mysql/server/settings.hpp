@@ -83,6 +83,9 @@ struct Settings {
   sql::Endpoint local() const { return {.socket = socket, .host = {}, .port = 0, .tls = {}}; }
 };
 
+/// A server reads both of these files, but the agent can give it only one. That is the first, unless it is missing, or
+/// unless only the second includes other files, as a package's does.
+std::string main_option_file(const std::string& first = "/etc/my.cnf", const std::string& second = "/etc/mysql/my.cnf");
 Settings settings_from(const agents::Values& values);
 /// The same, with what the manager says about the call.
 Settings settings_of(const agents::Call& call);

@@ -116,6 +116,29 @@ class CreateAndJoin(PairTest, Scenarios):
         code, said = self.systole("n1", *CREATE)
         self.assertEqual((code, "remove innodb-log-group-home-dir=/fast" in said), (1, True), said)
 
+    def refusal(self):
+        code, said = self.systole("n1", *CREATE)
+        self.assertEqual(code, 1, said)
+        self.assert_untouched("n1")
+        return said
+
+    @given("no obstacles")
+    def test_a_second_option_file_is_refused(self):
+        cnf = self.pair.rig.disk("n1", "etc/my.cnf")
+        self.addCleanup(cnf.unlink)
+        cnf.write_text("[mysqld]\nmax_connections = 300\n")
+        self.assertIn("also reads '/etc/my.cnf'", self.refusal())
+        cnf.write_text("[mysqld]\n!includedir /etc/mysql/mariadb.conf.d/\n")
+        self.assertIn("also reads '/etc/mysql/my.cnf'", self.refusal())
+
+    @given("no obstacles")
+    def test_a_busy_port_for_replicas_is_refused(self):
+        self.pair.background("squatter", "n1", "/usr/bin/python3", "-c",
+                             "import socket, time; s = socket.create_server(('', 3307)); time.sleep(600)")
+        self.addCleanup(self.pair.end_children, "squatter")
+        wait_until(lambda: ":3307" in self.pair.at("n1", "ss", "-ltn").stdout, PATIENCE, "the other program")
+        self.assertIn("set extra-port", self.refusal())
+
     @given("no obstacles")
     def test_the_first_failed_start_undoes_everything(self):
         index = f"/{DATADIR}/mysql-bin.index"  # only the cluster's server has a binary log

@@ -31,7 +31,7 @@ CREATE TABLE shop.goods (id INT PRIMARY KEY, name TEXT, FULLTEXT (name));
 INSERT INTO shop.goods VALUES (1, 'tv stand'); COMMIT;
 """
 # Errors belong to the view, too.
-VIEW = """SELECT 'logged in', CURRENT_USER(), @shop, @@character_set_results, @@autocommit;
+VIEW = """SELECT 'logged in', CURRENT_USER(), @shop, @@character_set_results, @@autocommit, @@event_scheduler;
 SELECT TIMEDIFF(NOW(), UTC_TIMESTAMP()), MONTHNAME('2020-05-01'), WEEK('2021-01-01'), 1 / 3, 'a' || 'b';
 SELECT HEX(AES_ENCRYPT('a', 'key')), LENGTH(REPEAT('x', 3000000));
 SELECT @@max_connections, @@wait_timeout, @@group_concat_max_len, @@tmp_table_size, @@optimizer_switch, @@sql_mode;
