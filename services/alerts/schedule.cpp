@@ -236,6 +236,7 @@ void AlertSchedule::observe(const Condition& now, std::int64_t now_ms) {
   if (!steady_since_ms_ || is_out != was_out || (is_out && now.topic != now_.topic)) steady_since_ms_ = now_ms;
   if (is_out && !outage_since_ms_) outage_since_ms_ = now_ms;
   if (!is_out && now_ms - *steady_since_ms_ >= steady_ms) outage_since_ms_.reset();
+  if (now.health != now_.health) health_since_ms_ = now_ms;
   now_ = now;
   now_ms_ = now_ms;
 }
@@ -262,6 +263,8 @@ bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient)
 }
 
 bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& recipient, const Informed& known) {
+  // A restarted helper knows nothing for a moment, which must not become the subject of a message that is due.
+  if (now_.health == health::Health::unknown && now_.heals && now_ms_ - health_since_ms_ < steady_ms) return false;
   if (now_.health != known.health &&
       (known.health == health::Health::unknown || now_.health == health::Health::problems)) {
     const std::int64_t lasts_ms = now_ms_ - changed_ms_.try_emplace(recipient, now_ms_).first->second;

@@ -139,7 +139,8 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
     const auto others =
         donor.connection.query("SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'clone' AND TIME > 0",
                                deadline.within(donor_silence_max));
-    if (!std::exchange(was_busy, others && !others->rows.empty()) || !pause_for(2s, deadline.at())) break;
+    const bool is_busy = others && !others->rows.empty();  // one that has just begun shows only at the next attempt
+    if (!(std::exchange(was_busy, is_busy) || is_busy) || !pause_for(2s, deadline.at())) break;
     from.notify(fmt::format("waiting until {} has ended another copy or a backup", from.donor));
   }
   if (donor_lost) return *donor_lost;

@@ -245,6 +245,9 @@ Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,
                                std::optional<std::uint64_t> acknowledged) {
   if (const auto before = std::exchange(acknowledged_, acknowledged); before && before != acknowledged_)
     none_waited_at_ = sampled_at_;
+  // Without an earlier sample, only the seconds before MySQL's last one are certain.
+  if (sampled_at_ == Time{} && wait_ms >= 1000U && settings_.traits().has_gtid_sets)
+    none_waited_at_ = now - std::chrono::milliseconds(*wait_ms - 999);
   sampled_at_ = now;
   if (!wait_ms) none_waited_at_ = now;
   return std::min<Duration>(std::chrono::milliseconds(wait_ms.value_or(0)), now - none_waited_at_);

@@ -156,6 +156,13 @@ TEST_F(AlertScheduleTest, brief_trouble_is_not_reported) {
   EXPECT_EQ(due(300, 400, well), 310);
 }
 
+TEST_F(AlertScheduleTest, a_due_message_waits_out_a_moment_of_ignorance) {
+  happens(100, Happened::lost);
+  EXPECT_EQ(due(100, 399, healing), 0);
+  EXPECT_EQ(due(400, 402, {Health::unknown, true}), 0);
+  EXPECT_EQ(due(403, 500, well), 403);
+}
+
 TEST_F(AlertScheduleTest, brief_returns_to_service_do_not_hide_an_outage) {
   constexpr Condition out{Health::out_of_service, true};
   EXPECT_EQ(due(100, 106, out), 0);
