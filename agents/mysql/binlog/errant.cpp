@@ -210,11 +210,12 @@ bool creates_a_table(std::string_view text) {
   return begin.starts_with("create") && begin.find(" table") != std::string::npos;
 }
 
-/// Whether the statement mentions the table or drops its schema.
-bool names(std::string_view text, const TableName& table) {
-  const std::string begin = lower(text.substr(0, 40));
-  const bool whole_schema = begin.starts_with("drop database") || begin.starts_with("drop schema");
-  return text.find(whole_schema ? table.first : table.second) != std::string_view::npos;
+/// Names depend on character sets and on settings, so such a statement may concern any table.
+bool may_remove_tables(const LogEvent& event) {
+  if (event.type != event_query) return event.type == event_query_compressed;
+  const std::string text = lower(statement_of(event).text);
+  return std::ranges::any_of(words("drop rename replace convert"),
+                             [&](const std::string& word) { return text.find(word) != text.npos; });
 }
 
 }  // namespace
@@ -288,13 +289,10 @@ Result<std::set<TableName>> created_with_rows(std::span<const LogFile> logs) {
   std::set<TableName> created;
   bool creating = false;
   const auto take = [&](const LogEvent& event) {
-    if (event.type == event_stop) created.clear();
+    if (event.type == event_stop || may_remove_tables(event)) created.clear();
     if (event.type == event_gtid) creating = false;
-    if (event.type == event_query) {
-      const std::string_view text = statement_of(event).text;
-      std::erase_if(created, [&](const TableName& table) { return names(text, table); });
-      creating = creating || creates_a_table(text);
-    }
+    if (event.type == event_query_compressed) creating = true;  // only a definition precedes rows as a statement
+    if (event.type == event_query) creating = creating || creates_a_table(statement_of(event).text);
     if (event.type == event_table_map && creating)
       if (auto table = table_of(event)) created.insert(std::move(*table));
     return true;

@@ -69,7 +69,7 @@ Result<ErrantTransactions> scan_received(std::span<const LogFile> files, const G
 // start undoes it but keeps the GTID. The replicas have it, and the positions do not show the difference.
 
 /// Returns the tables that were created together with rows since the last clean shutdown, and that no later statement
-/// mentions. `logs` are the last ones before a start, oldest first.
+/// can have removed. `logs` are the last ones before a start, oldest first.
 Result<std::set<TableName>> created_with_rows(std::span<const LogFile> logs);
 
 /// Returns the XA transactions since the last clean shutdown, and for each whether the logs leave it prepared.

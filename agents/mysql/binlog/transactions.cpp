@@ -157,6 +157,15 @@ std::string binlog_statement(std::string events, std::size_t last, bool has_sum)
                                        events.size(), sodium_base64_VARIANT_ORIGINAL));
 }
 
+std::optional<std::string> format_statement(std::string_view event) {
+  constexpr std::size_t flags_at = 17, start_time_at = 71;
+  if (event.size() < start_time_at + 10) return std::nullopt;
+  std::string format(event);
+  format[flags_at] = 0;
+  format.replace(start_time_at, 4, 4, '\0');  // else it would end the session's transaction
+  return binlog_statement(std::move(format), 0, true);
+}
+
 Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) {
   return Splitter(file, take).run();
 }

@@ -40,6 +40,8 @@ std::string event_before_first(const LoggedTransaction& transaction);
 /// Returns the statement that makes a server apply these events. If they have checksums, it corrects that of the last
 /// one, which begins at `last`.
 std::string binlog_statement(std::string events, std::size_t last, bool has_sum);
+/// Returns the statement that makes a server accept the events after this format event; nullopt: it is too short.
+std::optional<std::string> format_statement(std::string_view event);
 
 struct LogHead {
   std::span<const std::byte> bytes = {};  // the magic number and the format event

@@ -276,13 +276,11 @@ Result<void> Replayer::read(std::string_view bytes, ReplaySteps& steps) {
 }
 
 Result<void> Replayer::read_format(std::string_view bytes, const LogEvent& event, ReplaySteps& steps) {
-  constexpr std::size_t flags_at = 17, start_time_at = header_bytes + 52;
-  if (bytes.size() < start_time_at + 6 + sum_bytes || open_) return damaged_event();
+  constexpr std::size_t start_time_at = header_bytes + 52;
+  const auto statement = format_statement(bytes);
+  if (!statement || open_) return damaged_event();
   has_sums_ = bytes[bytes.size() - sum_bytes - 1] != 0;
-  std::string format(bytes);
-  format[flags_at] = 0;
-  format.replace(start_time_at, 4, 4, '\0');  // else it would end the session's transaction
-  format_ = binlog_statement(format, 0, true);
+  format_ = *statement;
   if (!position_.gtids.empty()) return {};
   const std::string origin = fmt::format("{}.{}", event.server, event.time_s);
   const bool is_new = place_.file != position_.place.file;

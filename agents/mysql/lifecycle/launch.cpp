@@ -320,15 +320,16 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
 }
 
 Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
-  const ComparedMark compared(settings_);
-  const auto checked = with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    const auto unproven = flavor_.check_recovery(server, settings_, is_replica, end);
-    return unproven ? compared.add_unproven(*unproven) : unproven.error();
+  auto unproven = with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    return flavor_.check_recovery(server, settings_, is_replica, end);
   });
-  if (checked) return checked;
-  call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",
-                      checked.error().what);
-  return compared.add_unproven({unread_log, system_tables});
+  if (!unproven) {
+    call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",
+                        unproven.error().what);
+    unproven = TableSet{unread_log, system_tables};
+  }
+  if (!unproven->empty()) unproven->insert(after_crash);
+  return ComparedMark(settings_).add_unproven(*unproven);
 }
 
 Reply SqlServer::make_ready(const Lock& lock, Time until) {

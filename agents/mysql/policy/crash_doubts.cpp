@@ -18,6 +18,11 @@ bool is_only_on_tables(std::string_view statement) {
     return lower(take_sql_token(statement));
   };
   std::string verb = take(1), noun = take(1);
+  while (verb == "use" || (verb == "set" && noun != "statement")) {  // the server's list has these before the text
+    while (!statement.empty() && take(1) != ";") continue;
+    verb = take(1);
+    noun = take(1);
+  }
   if (verb == "set" && noun == "statement") {
     while (!statement.empty() && take(1) != "for") continue;
     verb = take(1);
@@ -45,19 +50,21 @@ bool ends_with_shutdown(const LogFile& log) {
 
 }  // namespace
 
-Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs) {
+Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvents& list) {
   CrashDoubts doubts;
   std::int64_t last_s = 0;
-  std::deque<LoggedTransaction> in_doubt;
-  const auto take = [&](const LoggedTransaction& next) {
-    while (!in_doubt.empty() && std::abs(next.time_s - in_doubt.front().time_s) > in_doubt_s) in_doubt.pop_front();
-    if (next.table.empty() ? next.is_definition : next.table.starts_with("mysql.")) in_doubt.push_back(next);
+  std::deque<std::pair<const LogFile*, LoggedTransaction>> in_doubt;
+  const auto take = [&](const LogFile& log, const LoggedTransaction& next) {
+    while (!in_doubt.empty() && std::abs(next.time_s - in_doubt.front().second.time_s) > in_doubt_s)
+      in_doubt.pop_front();
+    if (next.table.empty() ? next.is_definition : next.table.starts_with("mysql.")) in_doubt.emplace_back(&log, next);
     last_s = next.time_s;
     return true;
   };
   for (const LogFile& log : logs) {
     const bool is_clean = ends_with_shutdown(log);
-    const auto head = read_transactions(log, [&](const LoggedTransaction& next) { return !is_clean && take(next); });
+    const auto head =
+        read_transactions(log, [&](const LoggedTransaction& next) { return !is_clean && take(log, next); });
     if (!head) return head.error();
     if (is_clean && !head->first.empty()) {  // an empty one may be that of a failed start
       in_doubt.clear();
@@ -66,9 +73,60 @@ Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs) {
     if (!is_clean) doubts.unlogged_after_s = std::min(doubts.unlogged_after_s, head->begun_s);
   }
   doubts.unlogged_after_s = std::max(doubts.unlogged_after_s, last_s - in_doubt_s);
-  for (const LoggedTransaction& each : in_doubt)
-    doubts.definitions.push_back({each.gtid.list, each.table.empty() && is_only_on_tables(each.statement)});
+  for (const auto& [log, each] : in_doubt) {
+    std::string text(each.statement);
+    if (text.empty() && each.table.empty() && list) {
+      const auto listed = list(*log, static_cast<std::uint64_t>(each.bytes.data() - log->bytes.data()), 2);
+      if (!listed) return listed.error();
+      if (!listed->empty()) text = listed->back().info;
+    }
+    doubts.definitions.push_back({each.gtid.list, each.table.empty() && is_only_on_tables(text)});
+  }
   return doubts;
+}
+
+// A sequence has eight columns. Its writes are logged apart from any transaction, and end with the statement COMMIT.
+Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs) {
+  constexpr std::size_t id_bytes = 6, columns_at = 8, header_bytes = 19;
+  constexpr std::uint8_t event_write_rows_compressed = 166;
+  struct Write {
+    std::string_view format, map, rows;
+  };
+  std::map<TableName, Write> committed, open;
+  std::map<std::string_view, std::pair<LogEvent, std::string_view>> maps;  // by the id of their table
+  for (const LogFile& log : logs) {
+    std::string_view format;
+    bool is_standalone = false;
+    const auto end = read_events(log, [&](const LogEvent& event) {
+      const std::string_view bytes = chars_of(whole_event(log, event)), body = chars_of(event.body);
+      const auto id = body.substr(0, id_bytes);
+      if (event.type == event_format) format = bytes;
+      if (event.type == event_gtid) {
+        is_standalone = gtid_of(event).value_or(GtidEvent{}).standalone && !xa_step_of(event);
+        maps.clear();
+        open.clear();
+      }
+      if (event.type == event_table_map) maps[id] = {event, bytes};
+      if ((event.type == event_write_rows || event.type == event_write_rows_compressed) && body.size() > columns_at &&
+          body[columns_at] == 8 && maps.contains(id))
+        if (const auto table = table_of(maps[id].first)) open[*table] = {format, maps[id].second, bytes};
+      const bool is_statement = event.type == event_query || event.type == event_query_compressed;
+      if (event.type == event_stop || (is_statement && is_standalone)) committed.clear();
+      if (is_statement && ends_transaction(event))
+        for (const auto& [table, write] : open) committed[table] = write;
+      return true;
+    });
+    if (!end) return end.error();
+  }
+  SequenceWrites all;
+  for (const auto& [table, write] : committed) {
+    std::string events = std::string(write.map) + std::string(write.rows);
+    events[write.map.size() + header_bytes + id_bytes] |= 1;  // these rows end their statement
+    const bool has_sum = has_valid_checksum(std::as_bytes(std::span(write.rows)));
+    if (const auto format = format_statement(write.format))
+      all[table] = {*format, binlog_statement(std::move(events), write.map.size(), has_sum)};
+  }
+  return all;
 }
 
 // An applier runs a definition alone, so only the last one can be incomplete. It can commit several XA steps at once.

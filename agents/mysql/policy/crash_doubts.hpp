@@ -4,6 +4,9 @@
 // statement succeeded, but after a crash only one server may have it. Pure; see ADR 44.
 #pragma once
 
+#include <map>
+
+#include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/log_events.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
 
@@ -23,8 +26,15 @@ struct CrashDoubts {
   /// INT64_MAX: the server has not crashed.
   std::int64_t unlogged_after_s = INT64_MAX;
 };
-/// Returns what is in doubt at the end of these logs. The errors are those of read_events().
-Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs);
+/// Returns what is in doubt at the end of these logs. `list` reads compressed statements. The errors are its own, and
+/// those of read_events().
+Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvents& list = {});
+
+/// InnoDB does not flush a sequence when it hands out a number, and recovery does not take the number from the log.
+/// For each table that may be a sequence, this has the BINLOG statements that repeat its last write.
+using SequenceWrites = std::map<TableName, std::vector<std::string>>;
+/// Returns those since the last shutdown or DDL, which flush them. The errors are those of read_events().
+Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs);
 
 /// How an encrypted log ends, as far as the server's list of its last events shows.
 enum class LogEnd {

@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "agents/mysql/protocol/findings.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -230,8 +231,9 @@ bool explains(const TableSet& unproven, const std::string& key) {
 
 void add_tables(TableSet& to, const TableSet& more) {
   to.insert(more.begin(), more.end());
-  if (to.size() > unproven_max || to.contains(any_table))
-    to = {any_table, to.contains(system_tables) ? system_tables : any_table};
+  if (to.size() <= unproven_max && !to.contains(any_table)) return;
+  std::erase_if(to, [](const std::string& key) { return key != system_tables && key != after_crash; });
+  to.insert(any_table);
 }
 
 std::string report_of_tables(const TableSet& tables) {

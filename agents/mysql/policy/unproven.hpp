@@ -10,7 +10,7 @@
 
 namespace systole::mysql {
 
-/// Has results of table_key(), and the three words below.
+/// Has results of table_key(), the three words below, and after_crash.
 using TableSet = std::set<std::string>;
 inline constexpr const char* any_table = "*";            // a statement may have changed tables that it does not name
 inline constexpr const char* unread_log = "?";           // it is unknown which statements have run

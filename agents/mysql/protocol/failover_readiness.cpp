@@ -331,6 +331,8 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
     return explain(*primary, resource, record.primary, node);
   if (own != nullptr) return unless_repaired(explain(*own, resource, node, record.primary));
   if (!report.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
+  if (report.checks.data.is_proving_recovery())
+    return Obstacle{fmt::format("{} compares the tables that were changed just before its crash", node), "", true};
   return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
 }
 

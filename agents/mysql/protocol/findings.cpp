@@ -139,6 +139,7 @@ std::string unproven_words(const DatabaseFacts& facts, const std::string& node) 
   const DataReport& data = reported->second.checks.data;
   if (data.unproven.empty() && data.why_unproven.empty()) return {};
   std::vector<std::string> tables = split(data.unproven, ',');
+  std::erase(tables, after_crash);
   if (std::erase_if(tables, [](const std::string& key) { return key.size() <= 1; }) > 0 || tables.empty())
     tables.emplace_back(tables.empty() ? "any table" : "and more");
   return fmt::format("a statement may have given other rows on {} than on the primary, in {}", node,

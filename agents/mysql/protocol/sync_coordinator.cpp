@@ -77,7 +77,7 @@ bool SyncView::is_fit(const std::string& node) const {
   const Report* const reported = report_of(node);
   return reported != nullptr && reported->kind == Report::Kind::replica && reported->streams &&
          reported->behind_s == 0 && reported->epoch == record().epoch && node != rules.self && is_member(node) &&
-         !is_older(reported->release, server.release);
+         !is_older(reported->release, server.release) && !reported->checks.data.is_proving_recovery();
 }
 
 bool SyncView::is_sound(const std::string& node) const {

@@ -40,7 +40,8 @@ Result<void> check_for_lost_tables(LocalServer& server, const Settings& settings
   }
   if (lost.empty()) return {};
   if (replica)
-    if (const auto marked = MustFollow(settings).set(); !marked) return marked;
+    if (const auto marked = IncompleteMark(settings).set_once("crash recovery has removed " + named(lost)); !marked)
+      return marked;
   return LostTables(settings).set(join(lost, ", ") + "\n");
 }
 
@@ -62,6 +63,32 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
   const IncompleteMark mark(settings);
   if (std::ranges::all_of(*logged, agrees) || mark.is_set()) return {};
   return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
+}
+
+/// A sequence never moves back, because concurrent writes can be logged in another order than they were made.
+Result<void> restore_sequences(const Settings& settings, std::span<const LogFile> logs, Deadline deadline) {
+  const auto writes = last_sequence_writes(logs);
+  if (!writes || writes->empty()) return writes ? Result<void>() : writes.error();
+  auto server = LocalServer::connect(settings, deadline);  // BINLOG changes the settings of its session
+  auto done = server ? server->run("SET NAMES utf8mb4, sql_log_bin = 0", deadline) : server.error();
+  for (const auto& [table, statements] : *writes) {
+    if (!done) break;
+    const auto is_sequence =
+        server->ask(fmt::format("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME "
+                                "= {} AND TABLE_TYPE = 'SEQUENCE'",
+                                server->quoted(table.first), server->quoted(table.second)),
+                    deadline);
+    if (!is_sequence) return is_sequence.error();
+    if (is_sequence->value() == "0") continue;
+    const std::string name = sql_identifier(table.first) + "." + sql_identifier(table.second);
+    const auto recovered =
+        server->ask("SELECT CONCAT(next_not_cached_value, ', 0, ', cycle_count) FROM " + name, deadline);
+    if (!recovered) return recovered.error();
+    for (const std::string& each : statements)
+      if (done) done = server->run(each, deadline);
+    if (done) done = server->run(fmt::format("DO SETVAL({}, {})", name, recovered->value()), deadline);
+  }
+  return done ? server->run("FLUSH LOCAL ENGINE LOGS", deadline) : done;
 }
 
 /// An applier notes a definition in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
@@ -114,6 +141,10 @@ Result<bool> has_crashed(const Settings& settings) {
   return copied ? Result<bool>(!*copied) : copied.error();
 }
 
+std::pair<std::int64_t, std::uint32_t> moment(const statx_timestamp& at) {
+  return {at.tv_sec, at.tv_nsec};
+}
+
 /// Files from before the last start do not count, if its time is known: a copy has an empty db.opt in each empty
 /// folder.
 Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
@@ -125,7 +156,6 @@ Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
   const auto examine = [&](const std::string& name, unsigned what) {
     return ::statx(AT_FDCWD, (settings.datadir + "/" + name).c_str(), 0, what, &about) == 0;
   };
-  const auto moment = [](const statx_timestamp& at) { return std::pair(at.tv_sec, at.tv_nsec); };
   const bool is_dated = (examine("ibtmp1", STATX_BTIME) || examine("ddl_recovery.log", STATX_BTIME)) &&
                         (about.stx_mask & STATX_BTIME) != 0;
   const auto started = moment(is_dated ? about.stx_btime : statx_timestamp{});
@@ -140,7 +170,7 @@ Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
   return all;
 }
 
-/// Returns the tables that have got a new file after this time. Without birth times, the last change of a file counts.
+/// Returns the tables whose file was made or renamed after this time. Without birth times, its last write counts.
 Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s) {
   TableSet all;
   if (time_s == INT64_MAX) return all;
@@ -152,24 +182,24 @@ Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s
     if (file.parent_path() == "systole" || file.stem().string().starts_with("FTS_0")) continue;  // no user's table
     struct statx about {};
     const bool is_dated =
-        ::statx(AT_FDCWD, (settings.datadir / file).c_str(), 0, STATX_BTIME | STATX_MTIME, &about) == 0;
-    if (!is_dated || ((about.stx_mask & STATX_BTIME) != 0 ? about.stx_btime : about.stx_mtime).tv_sec > time_s)
+        ::statx(AT_FDCWD, (settings.datadir / file).c_str(), 0, STATX_BTIME | STATX_MTIME | STATX_CTIME, &about) == 0;
+    const bool is_renamed = moment(about.stx_ctime) > moment(about.stx_mtime);  // as by EXCHANGE PARTITION
+    const bool is_born = !is_renamed && (about.stx_mask & STATX_BTIME) != 0;
+    if (!is_dated || (is_born ? about.stx_btime : about.stx_ctime).tv_sec > time_s)
       add_tables(all, {key_of_table_file(file.parent_path().string(), file.stem().string())});
   }
   return all;
 }
 
 /// The server's list of events lacks their times and most of their details, so a doubt costs a copy.
-Result<TableSet> check_encrypted(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
-                                 Deadline deadline) {
+Result<TableSet> check_encrypted(const Settings& settings, std::span<const LogFile> logs, const ListEvents& list) {
   constexpr std::size_t listed_max = 500;
   std::int64_t unlogged_after_s = INT64_MAX;
   for (auto log = logs.rbegin(); log != logs.rend(); ++log) {
     const std::vector<std::uint64_t> offsets = event_offsets(*log);
     const std::size_t complete = offsets.size() - 1, count = std::min(complete, listed_max);
     if (count == 0) continue;
-    const auto events = listed_events(server.connection(), "BINLOG", {last_part(log->path), offsets[complete - count]},
-                                      count, deadline);
+    const auto events = list(*log, offsets[complete - count], count);
     if (!events) return events.error();
     if (events->size() != count) return Error{Errc::io, fmt::format("the server lists only a part of '{}'", log->path)};
     const LogEnd end = end_of_listed(*events, count == complete);
@@ -199,10 +229,14 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
   if (!logs) return logs.error();
   std::vector<LogFile>& last = logs->files;
   if (!last.empty()) last.pop_back();
-  const auto doubts = doubts_at_end(last);
-  if (!doubts && doubts.error().code == Errc::invalid) return check_encrypted(server, settings, last, deadline);
+  const ListEvents list = [&](const LogFile& log, std::uint64_t offset, std::size_t count) {
+    return listed_events(server.connection(), "BINLOG", {last_part(log.path), offset}, count, deadline);
+  };
+  const auto doubts = doubts_at_end(last, list);
+  if (!doubts && doubts.error().code == Errc::invalid) return check_encrypted(settings, last, list);
   auto done = doubts ? check_for_lost_xa(server, settings, last, deadline) : doubts.error();
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
+  if (done) done = restore_sequences(settings, last, deadline);
   if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);
   auto unproven = done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
   if (unproven && !std::ranges::all_of(doubts->definitions, &LastDefinition::is_atomic))

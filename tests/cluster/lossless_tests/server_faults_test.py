@@ -171,6 +171,29 @@ class ServerFaults(unittest.TestCase):
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 
+    def test_a_crash_does_not_set_a_sequence_back(self):
+        """Nothing flushes the redo log for a while, as in the second before a real crash."""
+        self.pair.sql(self.primary, "CREATE SEQUENCE demo.s NOCACHE; SET GLOBAL innodb_flush_log_at_timeout = 2700")
+        self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")  # its canary
+        last = self.pair.sql(self.primary, "SELECT NEXTVAL(demo.s);" * 3, PATIENCE)[-1]
+        self.pair.rig.poweroff(self.primary)
+        self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -CONT $pid", check=False)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+        self.assertEqual(self.pair.sql(self.primary, "SELECT next_not_cached_value - 1 FROM demo.s"), [last])
+
+    def test_a_crashed_primary_is_compared_before_it_comes_in_sync(self):
+        self.allow_comparisons()
+        self.session(self.primary, "CREATE TABLE demo.p (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 1",
+                     "CREATE TABLE demo.x (id INT PRIMARY KEY)", "INSERT demo.p VALUES (1)", "SET sql_log_bin = 0",
+                     "ALTER TABLE demo.p EXCHANGE PARTITION p0 WITH TABLE demo.x")
+        self.pair.rig.poweroff(self.primary)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.pair.rig.poweron(self.primary)
+        self.wait(self.pair.redundant, "a replica in sync")
+        self.assertEqual(self.pair.sql(self.primary, "SELECT id FROM demo.p"), [["1"]])
+
     def test_the_primary_crashes_before_it_logs_a_removal_of_rows(self):
         """First its replica takes over, then it resumes by itself."""
         table = "demo.`bücher-2`"

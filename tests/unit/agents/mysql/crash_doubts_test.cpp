@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agents/mysql/policy/unproven.hpp"
+#include "agents/mysql/protocol/findings.hpp"
 #include "tests/unit/agents/mysql/log_maker.hpp"
 
 namespace systole::mysql {
@@ -33,6 +34,31 @@ TEST(CrashDoubts, only_changes_of_tables_are_atomic) {
   EXPECT_FALSE(doubts_of(LogMaker().gtid(7, 2).table("mysql", "db").rows().xid()).definitions.at(0).is_atomic);
 }
 
+TEST(CrashDoubts, the_server_reads_a_compressed_statement) {
+  const LogMaker log = LogMaker().gtid(7, 1, true).event(event_query_compressed, 7, "unknown");
+  const LogFile file = log.file("bin.1");
+  for (const auto& [text, is_atomic] : {std::pair("use `d`; set foreign_key_checks=0; RENAME TABLE a TO b", true),
+                                        {"use `d`; SET PASSWORD FOR a = ''", false}}) {
+    const auto list = [text = text](const LogFile&, std::uint64_t, std::size_t) {
+      return std::vector<ListedEvent>{{.type = "Gtid", .info = ""}, {.type = "Query_compressed", .info = text}};
+    };
+    EXPECT_EQ(doubts_at_end({&file, 1}, list).value().definitions.at(0).is_atomic, is_atomic) << text;
+  }
+}
+
+TEST(CrashDoubts, a_sequence_is_written_again_until_something_flushes_it) {
+  const auto count = [](const LogMaker& log) {
+    const LogFile file = log.file("bin.1");
+    return last_sequence_writes({&file, 1}).value().size();
+  };
+  LogMaker log;
+  log.before({}).gtid(7, 1).table("d", "orders").rows(event_write_rows, 8, "x").xid();
+  EXPECT_EQ(count(log.gtid(7, 2).table("d", "s").rows(event_write_rows, 8, "x")), 0U);
+  EXPECT_EQ(count(log.statement("COMMIT").transaction(7, 3)), 1U);
+  EXPECT_EQ(count(LogMaker(log).gtid(7, 4, true).statement("ALTER SEQUENCE s RESTART")), 0U);
+  EXPECT_EQ(count(log.event(event_stop, 7, "")), 0U);
+}
+
 TEST(CrashDoubts, a_shutdown_or_a_much_later_write_settles_a_definition) {
   LogMaker log = definitions({"CREATE USER a"});
   EXPECT_EQ(doubts_of(log.transaction(7, 2)).definitions.size(), 1U);
@@ -51,9 +77,9 @@ TEST(CrashDoubts, doubts_only_the_files_from_just_before_a_crash) {
 }
 
 TEST(CrashDoubts, an_encrypted_log_is_doubted_if_a_statement_ends_it) {
-  const ListedEvent head{.type = "Format_desc"}, begin{.type = "Gtid", .info = "BEGIN GTID 0-1-2"},
-      prepare{.type = "Gtid", .info = "XA START X'78',X'',1 GTID 0-1-3"}, text{.type = "Query"},
-      rows{.type = "Write_rows_v1"}, xid{.type = "Xid"}, stop{.type = "Stop"};
+  const ListedEvent head{.type = "Format_desc", .info = ""}, begin{.type = "Gtid", .info = "BEGIN GTID 0-1-2"},
+      prepare{.type = "Gtid", .info = "XA START X'78',X'',1 GTID 0-1-3"}, text{.type = "Query", .info = ""},
+      rows{.type = "Write_rows_v1", .info = ""}, xid{.type = "Xid", .info = ""}, stop{.type = "Stop", .info = ""};
   const auto end = [](const std::vector<ListedEvent>& events) {
     return end_of_listed(events, events.front().type == "Format_desc");
   };
@@ -68,10 +94,11 @@ TEST(CrashDoubts, an_encrypted_log_is_doubted_if_a_statement_ends_it) {
 }
 
 TEST(CrashDoubts, many_tables_do_not_displace_the_accounts) {
-  TableSet all{system_tables};
+  TableSet all{system_tables, after_crash};
   for (int i = 0; i < 200; ++i) {
     add_tables(all, {"app.table" + std::to_string(i)});
     ASSERT_TRUE(tables_in_report(report_of_tables(all)).contains(system_tables)) << i;
+    ASSERT_TRUE(DataReport{.unproven = report_of_tables(all)}.is_proving_recovery()) << i;
   }
 }
 

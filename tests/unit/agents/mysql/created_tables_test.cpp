@@ -30,8 +30,16 @@ TEST(CreatedTables, are_those_that_came_with_their_rows) {
   EXPECT_EQ(found_in(log), (std::set<TableName>{{"d", "copied"}}));
 }
 
-TEST(CreatedTables, do_not_count_when_a_later_statement_names_them) {
-  for (const char* const later : {"DROP TABLE `copied`", "RENAME TABLE copied TO other", "DROP DATABASE d"}) {
+TEST(CreatedTables, still_count_after_a_statement_that_removes_nothing) {
+  LogMaker log;
+  create(log, 1, "copied").gtid(7, 2, true).statement("CREATE TABLE copied_too (a INT)");
+  EXPECT_EQ(found_in(log).size(), 1U);
+  EXPECT_TRUE(found_in(log.gtid(7, 3, true).event(event_query_compressed, 7, "unknown")).empty());
+}
+
+TEST(CreatedTables, do_not_count_when_a_later_statement_may_remove_them) {
+  for (const char* const later : {"DROP TABLE `copied`", "RENAME TABLE Copied TO other", "DROP DATABASE d",
+                                  "/*!40000 DROP DATABASE IF EXISTS `d`*/", "CREATE OR REPLACE DATABASE d"}) {
     LogMaker log;
     create(log, 1, "copied").gtid(7, 2, true).statement(later);
     EXPECT_TRUE(found_in(log).empty()) << later;

@@ -441,6 +441,19 @@ TEST_F(Story, a_lagging_replica_reports_coarse_lag_and_is_not_invited) {
   EXPECT_TRUE(invited);
 }
 
+TEST_F(Story, a_crashed_replica_is_invited_after_its_comparison) {
+  begin("e=1 q=0 p=n1 s=-");
+  make_primary();
+  replica_streams(1);
+  server_.clients = 1;
+  cluster_.reports["n2"].checks.data.unproven = std::string(after_crash) + ",shop.orders";
+  for (int i = 0; i < 50; ++i) EXPECT_EQ(find<SetSource>(look()), nullptr);
+  cluster_.reports["n2"].checks.data.why_unproven = "access denied";
+  bool invited = false;
+  for (int i = 0; i < 50; ++i) invited = invited || find<SetSource>(look()) != nullptr;
+  EXPECT_TRUE(invited);
+}
+
 TEST_F(Story, the_local_copy_repairs_an_older_cluster_record) {
   begin("e=3 q=0 p=n2 s=-");
   cluster_.shared = parse_record("e=2 q=5 p=n1 s=n2");
