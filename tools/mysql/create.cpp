@@ -285,7 +285,9 @@ void check_data(Creation& it) {
                     "run this command there",
                     datadir));
   if (!it.cluster.cib.resource) check_started_by_service(it);
-  const auto runs = [](const OwnService& each) { return each.active && !each.name.ends_with(".socket"); };
+  const auto runs = [](const OwnService& each) {
+    return each.active && (each.name.ends_with(".service") || each.name.find('.') == each.name.npos);
+  };
   if (it.server.pid)
     inspect_server(it);
   else if (!it.cluster.cib.resource && std::ranges::any_of(it.services, runs))

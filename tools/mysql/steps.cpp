@@ -22,7 +22,6 @@
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
-#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/clock.hpp"
@@ -229,12 +228,12 @@ void check_option_files(SetupState& it) {
   const auto main = read_file(used);
   for (const std::string other : {"/etc/my.cnf", "/etc/mysql/my.cnf"}) {
     const auto text = read_file(other);
-    if (!main || !text || *text == *main || main->find("!include " + other) != main->npos) continue;
-    if (std::ranges::any_of(split(*text, '\n'), [](const std::string& line) {
-          return matches_one_of("?mysqld? ?mysqld-* ?server? ?mariadb? ?mariadbd* !include*", std::string(trim(line)));
-        }))
-      it.faults.push_back(fmt::format(
-          "the server also reads '{}', but in the cluster it reads only '{}': move those settings there", other, used));
+    if (main && text && *text != *main && main->find("!include " + other) == main->npos &&
+        mysql::may_configure_server(*text))
+      it.faults.push_back(
+          fmt::format("the server reads both '{}' and '{}', but in the cluster only one: move the settings of the file "
+                      "that its package did not install to the other one's folder of included files, and delete it",
+                      used, other));
   }
 }
 

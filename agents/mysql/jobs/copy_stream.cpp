@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -147,6 +148,14 @@ Error with_unreadable_folders(Error error, const Settings& settings) {
   return error;
 }
 
+/// mariadb-backup opens all of InnoDB's files at once, and a service's usual limit is 1,024. It inherits this one.
+void allow_many_files() {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  files.rlim_cur = files.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &files);
+}
+
 /// Runs mariadb-backup on this node's server. `meanwhile` returns the deadline for its exit.
 Result<void> run_backup(const Settings& settings, const std::string& scratch, const std::vector<std::string>& target,
                         Fd output, const std::function<Result<Time>()>& meanwhile) {
@@ -167,6 +176,7 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
                   .inherits = {options->fd()},
                   .as = *user};
   command.argv.insert(command.argv.end(), target.begin(), target.end());
+  allow_many_files();
   Child backup;
   if (const auto begun = backup.begin(command, {null.get(), output.get(), messages->get()}); !begun)
     return not_started(command.argv.front(), begun.error());
@@ -483,6 +493,7 @@ std::string safe_backup_options(std::string_view text) {
 }
 
 Result<void> prepare_copy(const Settings& settings, const std::string& folder, Time deadline) {
+  allow_many_files();
   const auto user = Owner(settings).user();
   if (!user) return user.error();
   Fd copy(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));

@@ -125,8 +125,8 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
   for (const auto& [node, release] : releases) {
     if (release.replaced) all.push_back(fmt::format("{}: run {}", replaced_in_words(node, release), command));
     if (release.old_tables)
-      all.push_back(
-          fmt::format("the tables on {} are from an older release and need mariadb-upgrade: run {}", node, command));
+      all.push_back(fmt::format("the tables on {} may be from an older release, and need mariadb-upgrade: run {}", node,
+                                command));
   }
   return all;
 }

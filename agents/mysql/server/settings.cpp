@@ -3,6 +3,7 @@
 #include "agents/mysql/server/settings.hpp"
 
 #include <fmt/format.h>
+#include <glob.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/net/source_filter.hpp"
 #include "common/os/files.hpp"
@@ -487,11 +489,23 @@ sql::Tls Settings::tls_towards(const std::string& host) const {
   return tls.is_used() ? tls : peers.towards(host);
 }
 
+bool may_configure_server(std::string_view option_file) {
+  return std::ranges::any_of(split(option_file, '\n'), [](const std::string& line) {
+    const std::string start = lower(trim(line)), group = start.substr(0, start.find(']'));
+    return start.starts_with("!include") ||
+           (group.starts_with('[') &&
+            matches_one_of("mysqld mysqld-* server client-server mariadb mariadb-1* mariadbd*", group.substr(1)));
+  });
+}
+
 std::string main_option_file(const std::string& first, const std::string& second) {
   if (::access(first.c_str(), F_OK) != 0) return second;
-  const auto other = read_file(second);
-  const auto text = other ? read_file(first) : other;
-  return text && text->find("!include") == text->npos && other->find("!include") != other->npos ? second : first;
+  const auto text = ::access(second.c_str(), F_OK) == 0 ? read_file(first) : Error{};
+  if (!text || text->find("!include " + second) != text->npos) return first;
+  glob_t drop_ins{};
+  const bool is_set_up = ::glob((folder_of(second) + "/*/*systole.cnf").c_str(), 0, nullptr, &drop_ins) == 0;
+  ::globfree(&drop_ins);
+  return is_set_up || !may_configure_server(*text) ? second : first;
 }
 
 Settings settings_from(const agents::Values& values) {

@@ -83,8 +83,10 @@ struct Settings {
   sql::Endpoint local() const { return {.socket = socket, .host = {}, .port = 0, .tls = {}}; }
 };
 
-/// A server reads both of these files, but the agent can give it only one. That is the first, unless it is missing, or
-/// unless only the second includes other files, as a package's does.
+/// Returns whether the text has a group that a server reads, or includes other files.
+bool may_configure_server(std::string_view option_file);
+/// A server reads both of these files, but the agent can give it only one. That is the first, unless it is missing or
+/// only for clients, or setup has used the second. So a file that appears later does not replace the configuration.
 std::string main_option_file(const std::string& first = "/etc/my.cnf", const std::string& second = "/etc/mysql/my.cnf");
 Settings settings_from(const agents::Values& values);
 /// The same, with what the manager says about the call.

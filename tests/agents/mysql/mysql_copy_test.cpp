@@ -5,6 +5,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -108,6 +109,11 @@ TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_EQ(rig.call("n2", "stop").code, 0);  // also the agent's helpers, which write to the datadir
+  ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.parts (k INT PRIMARY KEY) PARTITION BY HASH (k) PARTITIONS 150"), "");
+  rlimit files{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &files), 0);
+  files.rlim_cur = 128;  // fewer than the database has
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &files), 0);
   Writer writer(rig, "n1", 10'000);
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);

@@ -127,9 +127,9 @@ class CreateAndJoin(PairTest, Scenarios):
         cnf = self.pair.rig.disk("n1", "etc/my.cnf")
         self.addCleanup(cnf.unlink)
         cnf.write_text("[mysqld]\nmax_connections = 300\n")
-        self.assertIn("also reads '/etc/my.cnf'", self.refusal())
-        cnf.write_text("[mysqld]\n!includedir /etc/mysql/mariadb.conf.d/\n")
-        self.assertIn("also reads '/etc/mysql/my.cnf'", self.refusal())
+        self.assertIn("the server reads both", self.refusal())
+        cnf.write_text("[client]\ndefault-character-set = utf8mb4\n")
+        self.assertEqual(self.systole("n1", *CREATE[:-1])[0], 107)
 
     @given("no obstacles")
     def test_a_busy_port_for_replicas_is_refused(self):
@@ -168,6 +168,16 @@ class CreateAndJoin(PairTest, Scenarios):
         wait_until(lambda: self.pair.holds_address("n1"), PATIENCE, "the address on n1")
         self.pair.start_writers()
         wait_until(self.pair.acknowledged, PATIENCE, "the first acknowledged write")
+
+    @given("one server")
+    def test_a_later_option_file_is_ignored(self):
+        cnf = self.pair.rig.disk("n1", "etc/my.cnf")
+        self.addCleanup(cnf.unlink)
+        cnf.write_text("[mysqld]\ndatadir = /nowhere\nsocket = /nowhere/socket\n")
+        server = self.pair.server("n1")
+        self.pair.at("n1", "systole", "probe", "db", "n1")
+        self.pair.at("n1", "systole", "wait", check=False)
+        self.assertEqual(self.pair.server("n1"), server)
 
     @given("one server")
     def test_a_second_time_it_says_that_it_is_done(self):
