@@ -210,14 +210,6 @@ bool creates_a_table(std::string_view text) {
   return begin.starts_with("create") && begin.find(" table") != std::string::npos;
 }
 
-/// Names depend on character sets and on settings, so such a statement may concern any table.
-bool may_remove_tables(const LogEvent& event) {
-  if (event.type != event_query) return event.type == event_query_compressed;
-  const std::string text = lower(statement_of(event).text);
-  return std::ranges::any_of(words("drop rename replace convert"),
-                             [&](const std::string& word) { return text.find(word) != text.npos; });
-}
-
 }  // namespace
 
 std::optional<TableName> table_of(const LogEvent& event) {
@@ -289,7 +281,8 @@ Result<std::set<TableName>> created_with_rows(std::span<const LogFile> logs) {
   std::set<TableName> created;
   bool creating = false;
   const auto take = [&](const LogEvent& event) {
-    if (event.type == event_stop || may_remove_tables(event)) created.clear();
+    // Names depend on character sets and on settings, so such a statement may concern any table.
+    if (event.type == event_stop || may_mention(event, "drop rename replace convert")) created.clear();
     if (event.type == event_gtid) creating = false;
     if (event.type == event_query_compressed) creating = true;  // only a definition precedes rows as a statement
     if (event.type == event_query) creating = creating || creates_a_table(statement_of(event).text);

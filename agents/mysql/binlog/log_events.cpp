@@ -82,6 +82,12 @@ Statement statement_of(const LogEvent& event) {
           .text = {reinterpret_cast<const char*>(rest.data()), rest.size()}};
 }
 
+bool may_mention(const LogEvent& event, std::string_view keywords) {
+  if (event.type != event_query) return event.type == event_query_compressed;
+  const std::string text = lower(statement_of(event).text);
+  return std::ranges::any_of(words(keywords), [&](const std::string& word) { return text.find(word) != text.npos; });
+}
+
 bool ends_transaction(const LogEvent& event) {
   if (event.type == event_xid || event.type == event_xa_prepare) return true;
   const std::string_view statement = event.type == event_query ? statement_of(event).text : "";

@@ -103,6 +103,8 @@ struct Statement {
 };
 /// Returns the statement of a Query event; empty if the event is too short.
 Statement statement_of(const LogEvent& event);
+/// Returns whether the event is a statement that has one of these lowercase words, or is compressed.
+bool may_mention(const LogEvent& event, std::string_view keywords);
 /// Whether the event is about log files and not about data, so that it does not belong to a transaction.
 bool ties_files(const LogEvent& event);
 /// Returns the event with its header.

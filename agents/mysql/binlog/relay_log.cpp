@@ -14,16 +14,6 @@ namespace {
 
 constexpr std::size_t listed_at_once = 1000;
 
-/// The server describes a GTID event as "BEGIN GTID 0-1-2" or "XA START X'61',X'',1 GTID 0-1-2", and as "GTID 0-1-2" if
-/// its transaction is a single statement. More words may follow.
-std::optional<GtidEvent> gtid_of(const ListedEvent& event) {
-  const std::vector<std::string> all = words(event.info);
-  const auto keyword = std::ranges::find(all, "GTID");
-  const auto gtids = all.end() - keyword > 1 ? parse_gtids(keyword[1]) : std::nullopt;
-  if (!gtids || gtids->size() != 1) return std::nullopt;
-  return GtidEvent{.gtid = gtids->front(), .standalone = keyword == all.begin()};
-}
-
 /// Returns whether a sector of the event has never reached the disk, although later ones may have. Then no flush has
 /// ended since it was written, so nothing from here on was acknowledged. Any other damage must stop the drain.
 bool is_torn(const LogFile& file, const LogEvent& event) {
@@ -141,6 +131,14 @@ class Scanner {
 };
 
 }  // namespace
+
+std::optional<GtidEvent> gtid_of(const ListedEvent& event) {
+  const std::vector<std::string> all = words(event.info);
+  const auto keyword = std::ranges::find(all, "GTID");
+  const auto gtids = all.end() - keyword > 1 ? parse_gtids(keyword[1]) : std::nullopt;
+  if (!gtids || gtids->size() != 1) return std::nullopt;
+  return GtidEvent{.gtid = gtids->front(), .standalone = keyword == all.begin()};
+}
 
 Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied, const ListEvents& list) {
   Scanner scanner(applied);

@@ -31,6 +31,9 @@ struct ListedEvent {
   std::uint64_t offset = 0;
   std::string type, info;
 };
+/// The server describes a GTID event as "BEGIN GTID 0-1-2" or "XA START X'61',X'',1 GTID 0-1-2", and as "GTID 0-1-2" if
+/// its transaction is a single statement. More words may follow. nullopt: the text is not valid.
+std::optional<GtidEvent> gtid_of(const ListedEvent& event);
 /// Has the server list `count` events of a file from an offset on. Only the server can read an encrypted file.
 using ListEvents = std::function<Result<std::vector<ListedEvent>>(const LogFile&, std::uint64_t, std::size_t count)>;
 

@@ -32,7 +32,7 @@ constexpr Duration connect_timeout = 15s, answer_timeout = 30s, nap = 500ms;
 constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
 constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the next process reads again
-constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s;
+constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s, recovery_proof_max = 10min;
 constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
 constexpr unsigned table_denied = 1142;
 
@@ -44,7 +44,7 @@ class Comparer {
   }
 
   int run(const ComparisonRole& role) {
-    for (;; rest()) {
+    for (const Time proof_ends = boot_time() + recovery_proof_max;; rest()) {
       if (boot_time() >= next_record_) inherit(role);
       if (const auto done = take_step(); !done) {
         here_.reset();
@@ -55,6 +55,7 @@ class Comparer {
         next_round_ = boot_time() + round_.pause();
         next_definitions_ = std::max(next_definitions_, next_round_);
       }
+      if (proof_.is_hindered() || boot_time() >= proof_ends) proof_.remove(after_crash);
       keep();
       if (is_undone_)
         return report_difference("these definitions differ after a crash: " + evidence_.other_definitions, false);
@@ -71,6 +72,7 @@ class Comparer {
     const auto read = was_replica ? read_log(applied_) : Result<void>();
     if (!read) call_.log().info("the statements from before the promotion cannot be read now: {}", read.error().what);
     evidence_.damaged_on_primary.clear();
+    proof_.remove(after_crash);  // clients use this version now
     keep(read.has_value());
     Time next_list = was_replica ? never : boot_time();
     for (Duration list_pause = reopen_after; read; pause_for(reopen_after, never)) {
@@ -547,7 +549,7 @@ class Comparer {
       names.push_back(key->text(row, "n"));
     }
     shape_ = shape_of(table, columns, names);
-    shape_->index = key->text(0, "i");
+    shape_->is_primary_key = key->text(0, "i") == "PRIMARY";
     return RangeEnded{};
   }
 

@@ -55,9 +55,8 @@ std::string beside(const TableShape& shape, const std::vector<std::string>& valu
 }
 
 std::string from_table(const TableShape& shape) {
-  if (shape.key.empty()) return fmt::format("{} {}", shape.name.quoted(), never_a_view);
-  return fmt::format("{} FORCE INDEX ({})", shape.name.quoted(),
-                     shape.index == "PRIMARY" ? shape.index : sql_identifier(shape.index));
+  return fmt::format("{} {}", shape.name.quoted(),
+                     shape.key.empty() || !shape.is_primary_key ? never_a_view : "FORCE INDEX (PRIMARY)");
 }
 
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.

@@ -34,7 +34,7 @@ inline bool is_system_schema(std::string_view name) {
 }
 /// Must follow a user's table in each query, unless another hint does. A client can swap the table for a view, whose
 /// functions would run with the agent's rights. The servers refuse a hint for a view before they run anything.
-inline constexpr std::string_view never_a_view = "USE INDEX ()";
+inline constexpr std::string_view never_a_view = "USE INDEX FOR GROUP BY ()";
 std::string name_literal(std::string_view name);
 
 struct ComparedTable {
@@ -71,8 +71,8 @@ struct Column {
 struct TableShape {
   ComparedTable name;
   std::vector<Column> columns;
-  std::vector<Column> key;        // a unique key; empty if it cannot delimit ranges
-  std::string index = "PRIMARY";  // that has this key
+  std::vector<Column> key;  // a unique key; empty if it cannot delimit ranges
+  bool is_primary_key = true;
 };
 
 /// Statements to run first on each connection, one at a time.
@@ -229,6 +229,12 @@ class TableProof {
   TableSet unproven() const;
   /// Returns why they stay unproven; "" if that will end by itself.
   std::string obstacle() const { return !hindrance_.empty() || unread_.empty() ? hindrance_ : unread_.begin()->second; }
+  /// Returns whether no table at all can be compared.
+  bool is_hindered() const { return !hindrance_.empty(); }
+  void remove(const std::string& key) {
+    waiting_.erase(key);
+    current_.erase(key);
+  }
   /// Forgets the tables that could not be read and no longer exist. Call this only after all of the log has been added.
   void forget_dropped(const TableSet& existing);
   /// Forgets a table that could not be read because the primary cannot open it: this server has its only rows.

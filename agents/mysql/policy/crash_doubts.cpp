@@ -96,13 +96,13 @@ Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs) {
   std::map<std::string_view, std::pair<LogEvent, std::string_view>> maps;  // by the id of their table
   for (const LogFile& log : logs) {
     std::string_view format;
-    bool is_standalone = false;
+    bool has_transaction = false;  // a log without one may belong to a failed start
     const auto end = read_events(log, [&](const LogEvent& event) {
       const std::string_view bytes = chars_of(whole_event(log, event)), body = chars_of(event.body);
       const auto id = body.substr(0, id_bytes);
       if (event.type == event_format) format = bytes;
       if (event.type == event_gtid) {
-        is_standalone = gtid_of(event).value_or(GtidEvent{}).standalone && !xa_step_of(event);
+        has_transaction = true;
         maps.clear();
         open.clear();
       }
@@ -110,9 +110,9 @@ Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs) {
       if ((event.type == event_write_rows || event.type == event_write_rows_compressed) && body.size() > columns_at &&
           body[columns_at] == 8 && maps.contains(id))
         if (const auto table = table_of(maps[id].first)) open[*table] = {format, maps[id].second, bytes};
-      const bool is_statement = event.type == event_query || event.type == event_query_compressed;
-      if (event.type == event_stop || (is_statement && is_standalone)) committed.clear();
-      if (is_statement && ends_transaction(event))
+      if ((event.type == event_stop && has_transaction) || may_mention(event, "sequence table database schema"))
+        committed.clear();
+      if (event.type == event_query && ends_transaction(event))
         for (const auto& [table, write] : open) committed[table] = write;
       return true;
     });
@@ -131,17 +131,25 @@ Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs) {
 
 // An applier runs a definition alone, so only the last one can be incomplete. It can commit several XA steps at once.
 LogEnd end_of_listed(std::span<const ListedEvent> events, bool is_whole) {
-  bool has_transaction = !is_whole, has_xa = false, ends_with_statement = !is_whole;
+  LogEnd end{is_whole ? LogEnd::Kind::crash : LogEnd::Kind::uncertain};
+  bool has_transaction = !is_whole, has_xa = false;
+  std::optional<GtidEvent> begun;
   for (const ListedEvent& event : events) {
     if (event.type == "Gtid") {
+      begun = gtid_of(event);
       has_transaction = true;
       has_xa = has_xa || event.info.starts_with("XA ");
-      ends_with_statement = false;
+      end = {};
     }
-    if (event.type.starts_with("Query")) ends_with_statement = true;
+    if (!event.type.starts_with("Query")) continue;
+    if (begun && begun->standalone)
+      end.definition = {{begun->gtid}, is_only_on_tables(event.info)};
+    else if (!event.info.starts_with("SAVEPOINT ") && !event.info.starts_with("ROLLBACK TO "))
+      end.kind = LogEnd::Kind::uncertain;
   }
-  if (!events.empty() && events.back().type == "Stop") return has_transaction ? LogEnd::shutdown : LogEnd::unused;
-  return has_xa || ends_with_statement ? LogEnd::statement : LogEnd::rows;
+  if (!events.empty() && events.back().type == "Stop")
+    return {has_transaction ? LogEnd::Kind::shutdown : LogEnd::Kind::unused};
+  return has_xa ? LogEnd{LogEnd::Kind::uncertain} : end;
 }
 
 }  // namespace systole::mysql

@@ -33,15 +33,19 @@ Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvent
 /// InnoDB does not flush a sequence when it hands out a number, and recovery does not take the number from the log.
 /// For each table that may be a sequence, this has the BINLOG statements that repeat its last write.
 using SequenceWrites = std::map<TableName, std::vector<std::string>>;
-/// Returns those since the last shutdown or DDL, which flush them. The errors are those of read_events().
+/// Returns those since the last shutdown, and the last DDL that may have changed one. The errors are those of
+/// read_events().
 Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs);
 
 /// How an encrypted log ends, as far as the server's list of its last events shows.
-enum class LogEnd {
-  unused,     // with a shutdown, and no transaction: it may belong to a failed start, so the log before it counts
-  shutdown,   // with a shutdown after transactions
-  rows,       // with a crash, after which recovery makes the tables agree with the log
-  statement,  // with a crash, and recovery may have undone a logged statement or a step of an XA transaction
+struct LogEnd {
+  enum class Kind {
+    unused,     // with a shutdown, and no transaction: it may belong to a failed start, so the log before it counts
+    shutdown,   // with a shutdown after transactions
+    crash,      // recovery makes the tables agree with the log, except for `definition`
+    uncertain,  // with a crash that may have undone CREATE TABLE … SELECT, a step of XA, or a write to a sequence
+  } kind = Kind::crash;
+  std::optional<LastDefinition> definition = {};  // if one is the last transaction
 };
 /// `is_whole`: the list begins with the log's first event.
 LogEnd end_of_listed(std::span<const ListedEvent> events, bool is_whole);

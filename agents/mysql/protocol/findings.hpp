@@ -60,7 +60,8 @@ struct Capacity {
   bool operator==(const Capacity&) const = default;
 };
 
-/// Stands among the unproven tables until those that a crash has left in doubt have been compared once.
+/// Stands among the unproven tables until those that a crash has left in doubt have been compared. It is also removed
+/// if that fails or takes ten minutes, because a doubtful copy is better than none.
 inline constexpr const char* after_crash = "!";
 
 /// What a node publishes of its DataEvidence (policy/comparison.hpp). That of a primary is from before its promotion.
@@ -68,9 +69,8 @@ struct DataReport {
   std::string unproven = {};  // see report_of_tables()
   std::string why_unproven = {}, other_definitions = {};
   std::string damaged = {}, damaged_on_primary = {};  // the tables that cannot be opened
-  /// Returns whether the node must not come in sync yet: a failover could expose a statement that no client was told
-  /// of. That ends if the tables cannot be compared, because a doubtful copy is better than none.
-  bool is_proving_recovery() const { return unproven.find(after_crash) != unproven.npos && why_unproven.empty(); }
+  /// Then the node must not come in sync yet: a failover could expose a statement that no client was told of.
+  bool is_proving_recovery() const { return unproven.find(after_crash) != unproven.npos; }
   bool operator==(const DataReport&) const = default;
 };
 

@@ -96,7 +96,8 @@ Result<void> restore_event(LocalServer& server, const EventState& wanted, const 
       fmt::format("SET STATEMENT sql_log_bin=0, lock_wait_timeout=5 FOR BEGIN NOT ATOMIC {0}; UPDATE mysql.event SET "
                   "modified = IF(status = {1}, FROM_UNIXTIME({2}), modified), originator = IF(status = {1}, {3}, "
                   "originator), definer = {4}, character_set_client = {5}, collation_connection = {6}, db_collation = "
-                  "{7} WHERE {8} AND definer = '{9}' AND {10} = {11}; END",
+                  "{7} WHERE {8} AND definer = '{9}' AND {10} = {11}; IF ROW_COUNT() = 0 THEN SIGNAL SQLSTATE '45000'; "
+                  "END IF; END",
                   alter_as(no_account), server.quoted(wanted.status), wanted.altered_s, wanted.originator,
                   before("DEFINER"), before("CHARACTER_SET_CLIENT"), before("COLLATION_CONNECTION"),
                   before("DATABASE_COLLATION"), is_event(server, wanted), no_account, contents,

@@ -192,7 +192,8 @@ Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s
 }
 
 /// The server's list of events lacks their times and most of their details, so a doubt costs a copy.
-Result<TableSet> check_encrypted(const Settings& settings, std::span<const LogFile> logs, const ListEvents& list) {
+Result<TableSet> check_encrypted(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
+                                 const ListEvents& list, Deadline deadline) {
   constexpr std::size_t listed_max = 500;
   std::int64_t unlogged_after_s = INT64_MAX;
   for (auto log = logs.rbegin(); log != logs.rend(); ++log) {
@@ -203,12 +204,13 @@ Result<TableSet> check_encrypted(const Settings& settings, std::span<const LogFi
     if (!events) return events.error();
     if (events->size() != count) return Error{Errc::io, fmt::format("the server lists only a part of '{}'", log->path)};
     const LogEnd end = end_of_listed(*events, count == complete);
-    if (end == LogEnd::unused) continue;
+    if (end.kind == LogEnd::Kind::unused) continue;
     const bool is_before_shutdown = unlogged_after_s == INT64_MAX && events->back().type == "Rotate";
-    if (end == LogEnd::shutdown || is_before_shutdown) break;
+    if (end.kind == LogEnd::Kind::shutdown || is_before_shutdown) break;
     const char* const why = "crash recovery may have undone the last statement in its encrypted binary log";
-    if (end == LogEnd::statement)
-      if (const auto marked = IncompleteMark(settings).set_once(why); !marked) return marked.error();
+    auto done = end.kind == LogEnd::Kind::uncertain ? IncompleteMark(settings).set_once(why) : Result<void>();
+    if (done && end.definition) done = check_interrupted_applier(server, settings, {&*end.definition, 1}, deadline);
+    if (!done) return done.error();
     const auto rights = Owner(settings).rights();
     if (!rights) return rights.error();
     struct stat file {};
@@ -233,11 +235,12 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
     return listed_events(server.connection(), "BINLOG", {last_part(log.path), offset}, count, deadline);
   };
   const auto doubts = doubts_at_end(last, list);
-  if (!doubts && doubts.error().code == Errc::invalid) return check_encrypted(settings, last, list);
+  if (!doubts && doubts.error().code == Errc::invalid) return check_encrypted(server, settings, last, list, deadline);
   auto done = doubts ? check_for_lost_xa(server, settings, last, deadline) : doubts.error();
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
-  if (done) done = restore_sequences(settings, last, deadline);
   if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);
+  if (const auto restored = done ? restore_sequences(settings, last, deadline) : Result<void>(); !restored)
+    done = IncompleteMark(settings).set_once("a crash may have set a sequence back: " + restored.error().what);
   auto unproven = done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
   if (unproven && !std::ranges::all_of(doubts->definitions, &LastDefinition::is_atomic))
     unproven->insert(system_tables);

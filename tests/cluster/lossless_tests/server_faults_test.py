@@ -173,7 +173,8 @@ class ServerFaults(unittest.TestCase):
 
     def test_a_crash_does_not_set_a_sequence_back(self):
         """Nothing flushes the redo log for a while, as in the second before a real crash."""
-        self.pair.sql(self.primary, "CREATE SEQUENCE demo.s NOCACHE; SET GLOBAL innodb_flush_log_at_timeout = 2700")
+        self.pair.sql(self.primary, "CREATE SEQUENCE demo.s NOCACHE; FLUSH LOCAL ENGINE LOGS; "
+                                    "SET GLOBAL innodb_flush_log_at_timeout = 2700")
         self.pair.at(self.replica, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")  # its canary
         last = self.pair.sql(self.primary, "SELECT NEXTVAL(demo.s);" * 3, PATIENCE)[-1]
         self.pair.rig.poweroff(self.primary)
@@ -182,6 +183,7 @@ class ServerFaults(unittest.TestCase):
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
         self.assertEqual(self.pair.sql(self.primary, "SELECT next_not_cached_value - 1 FROM demo.s"), [last])
+        self.assertNotIn("set a sequence back", self.pair.log_of(self.primary))
 
     def test_a_crashed_primary_is_compared_before_it_comes_in_sync(self):
         self.allow_comparisons()

@@ -55,7 +55,8 @@ TEST(CrashDoubts, a_sequence_is_written_again_until_something_flushes_it) {
   log.before({}).gtid(7, 1).table("d", "orders").rows(event_write_rows, 8, "x").xid();
   EXPECT_EQ(count(log.gtid(7, 2).table("d", "s").rows(event_write_rows, 8, "x")), 0U);
   EXPECT_EQ(count(log.statement("COMMIT").transaction(7, 3)), 1U);
-  EXPECT_EQ(count(LogMaker(log).gtid(7, 4, true).statement("ALTER SEQUENCE s RESTART")), 0U);
+  EXPECT_EQ(count(log.gtid(7, 4, true).statement("CREATE USER a")), 1U);
+  EXPECT_EQ(count(LogMaker(log).gtid(7, 5, true).statement("ALTER SEQUENCE s RESTART")), 0U);
   EXPECT_EQ(count(log.event(event_stop, 7, "")), 0U);
 }
 
@@ -76,21 +77,24 @@ TEST(CrashDoubts, doubts_only_the_files_from_just_before_a_crash) {
   EXPECT_EQ(doubts_of(log.event(event_stop, 7, "")).unlogged_after_s, INT64_MAX);
 }
 
-TEST(CrashDoubts, an_encrypted_log_is_doubted_if_a_statement_ends_it) {
-  const ListedEvent head{.type = "Format_desc", .info = ""}, begin{.type = "Gtid", .info = "BEGIN GTID 0-1-2"},
-      prepare{.type = "Gtid", .info = "XA START X'78',X'',1 GTID 0-1-3"}, text{.type = "Query", .info = ""},
-      rows{.type = "Write_rows_v1", .info = ""}, xid{.type = "Xid", .info = ""}, stop{.type = "Stop", .info = ""};
+TEST(CrashDoubts, the_last_transaction_decides_about_an_encrypted_log) {
+  using enum LogEnd::Kind;
+  const ListedEvent head{0, "Format_desc", ""}, begin{0, "Gtid", "BEGIN GTID 0-1-2"}, single{0, "Gtid", "GTID 0-1-3"},
+      prepare{0, "Gtid", "XA START X'78',X'',1 GTID 0-1-3"}, text{0, "Query", "use `d`; CREATE TABLE t (a INT)"},
+      point{0, "Query", "SAVEPOINT `a`"}, rows{0, "Write_rows_v1", ""}, xid{0, "Xid", ""}, stop{0, "Stop", ""};
   const auto end = [](const std::vector<ListedEvent>& events) {
     return end_of_listed(events, events.front().type == "Format_desc");
   };
-  EXPECT_EQ(end({head}), LogEnd::rows);
-  EXPECT_EQ(end({head, stop}), LogEnd::unused);
-  EXPECT_EQ(end({head, begin, text, stop}), LogEnd::shutdown);
-  EXPECT_EQ(end({rows, xid, stop}), LogEnd::shutdown);
-  EXPECT_EQ(end({head, begin, text, begin, rows, xid}), LogEnd::rows);
-  EXPECT_EQ(end({head, begin, text, rows, xid}), LogEnd::statement);
-  EXPECT_EQ(end({head, prepare, rows, begin, rows, xid}), LogEnd::statement);
-  EXPECT_EQ(end({rows, xid}), LogEnd::statement) << "CREATE TABLE may have begun it";
+  EXPECT_EQ(end({head}).kind, crash);
+  EXPECT_EQ(end({head, stop}).kind, unused);
+  EXPECT_EQ(end({head, begin, text, stop}).kind, shutdown);
+  EXPECT_EQ(end({rows, xid, stop}).kind, shutdown);
+  EXPECT_EQ(end({head, begin, text, begin, point, rows, xid}).kind, crash);
+  EXPECT_EQ(end({head, begin, text, rows, xid}).kind, uncertain);
+  EXPECT_EQ(end({head, prepare, rows, begin, rows, xid}).kind, uncertain);
+  EXPECT_EQ(end({rows, xid}).kind, uncertain) << "CREATE TABLE may have begun it";
+  EXPECT_TRUE(end({head, single, text}).definition.value().is_atomic);
+  EXPECT_FALSE(end({head, single, text, begin, rows, xid}).definition);
 }
 
 TEST(CrashDoubts, many_tables_do_not_displace_the_accounts) {

@@ -448,7 +448,7 @@ TEST_F(Story, a_crashed_replica_is_invited_after_its_comparison) {
   server_.clients = 1;
   cluster_.reports["n2"].checks.data.unproven = std::string(after_crash) + ",shop.orders";
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<SetSource>(look()), nullptr);
-  cluster_.reports["n2"].checks.data.why_unproven = "access denied";
+  cluster_.reports["n2"].checks.data.unproven = "shop.orders";
   bool invited = false;
   for (int i = 0; i < 50; ++i) invited = invited || find<SetSource>(look()) != nullptr;
   EXPECT_TRUE(invited);
