@@ -369,9 +369,11 @@ class Events(Case):
         self.addCleanup(lambda: [self.cluster.sql(self.cluster.primary(), f"DROP EVENT demo.{each}") for each in names])
         self.sql(self.primary, "".join(f"CREATE EVENT demo.{each} ON SCHEDULE EVERY 1 HOUR DO DO 1;" for each in names))
         self.wait_for_notes()
-        self.cluster.background("attack", self.replica, *MARIADB, "-uowner", "-powner", "--delimiter=//", "-e", (
-            "WHILE NOT EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED') DO DO SLEEP(0.001); "
-            "END WHILE// ALTER EVENT demo.z DO DO 2"))
+        attack = ("WHILE NOT EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED') DO "
+                  "DO SLEEP(0.001); END WHILE// ALTER EVENT demo.z DO DO 2")
+        again = ("sh", "-c", 'until "$@"; do sleep 0.01; done', "-")  # the promotion may end its session
+        self.cluster.background("attack", self.replica, *again, *MARIADB, "-uowner", "-powner", "-Ddemo",
+                                "--delimiter=//", "-e", attack)
         self.switch_over()
         self.assertEqual(self.cluster.children.pop("attack").wait(PATIENCE), 0)
         self.setUp()
