@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Looks up users and groups in the local files only. The name service can hang, and a static program crashes when it
-// loads one of its modules. A file that cannot be read has no entries, which gives nobody a right.
+// loads one of its modules. A file that cannot be read has no entries, and so grants no right.
 #pragma once
 
 #include <sys/types.h>

@@ -82,7 +82,7 @@ Result<void> restore_event(LocalServer& server, const EventState& wanted, const 
     return run_in_character_set(server, alter_as(events.text(row, "DEFINER")), before("CHARACTER_SET_CLIENT"),
                                 before("COLLATION_CONNECTION"), deadline);
 
-  constexpr std::string_view no_account = "systole-nobody@invalid";
+  constexpr std::string_view no_account = "systole-none@invalid";
   constexpr std::string_view contents =
       "SHA2(CONCAT_WS(',', HEX(body), sql_mode, time_zone, QUOTE(execute_at), QUOTE(interval_value), "
       "QUOTE(interval_field), QUOTE(starts), QUOTE(ends)), 256)";
