@@ -387,8 +387,7 @@ std::vector<std::string> own_users(const Settings& settings) {
 std::string host_names_question() {
   // A client that connects to 127.0.0.1 is "localhost" only by name.
   return "SELECT COUNT(*) FROM mysql.user WHERE Host REGEXP '[a-z]' AND Host NOT LIKE '%:%' AND (Host <> 'localhost' "
-         "OR "
-         "User NOT REGEXP '^(|root|mysql|debian-sys-maint|(mysql|mariadb)[.].*)$')";
+         "OR User NOT REGEXP '^(|root|mysql|debian-sys-maint|(mysql|mariadb)[.].*)$')";
 }
 
 std::string named(std::vector<std::string> answers) {
