@@ -11,6 +11,7 @@
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/variables.hpp"
