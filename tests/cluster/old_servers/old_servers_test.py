@@ -103,6 +103,8 @@ class OldServer(ShopCase):
 
     def assert_quiet_and_lasting(self):
         logs = self.at("db1", "cat /var/lib/mysql/*slow.log; true")
+        if PRODUCT == "mysql":  # the right to stay out of it would let this account make a replica skip writes
+            logs = re.sub(r"(?s)# User@Host: systole_replication\[.*?(?=# Time: |\Z)", "", logs)
         self.assertNotRegex(logs, "(?i)systole[._]|processlist|performance_schema")
         if "general_log" in SERVER["cnf"]:  # MariaDB does not let the replication account turn it off
             logs = self.at("db1", "cat /var/lib/mysql/general.log").split("started with:")[-1]
