@@ -160,7 +160,7 @@ Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline
   if (!notes) return notes.error();
   auto events = server->ask(events_question, deadline);
   const auto plan_now = [&] { return plan_events(states_in(*events), states_in(*notes), *id, closed ? 0 : *now); };
-  // Until the end of this session, other ones cannot change events; see restore_event().
+  // While the connection lasts, its lock keeps clients from changing events; see restore_event().
   if (events && server->dialect().is_mysql() && !closed && !plan_now().restore.empty()) {
     events = server->ask("LOCK INSTANCE FOR BACKUP", deadline);
     if (events) events = server->ask(events_question, deadline);
