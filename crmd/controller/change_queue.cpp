@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
-#include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::controller {
@@ -138,7 +138,7 @@ void ChangeQueue::on(Now /*now*/, const cib_sync::Committed& document) {
 void ChangeQueue::on(Now /*now*/, const cib_sync::Dropped& document) {
   for (auto it = uncommitted_.upper_bound(document.after_index); it != uncommitted_.end();
        it = uncommitted_.erase(it)) {
-    probe("change in doubt: leadership lost");
+    cover("change in doubt: leadership lost");
     out_.reply(
         it->second.origin, exit_code::timeout,
         "this node lost the lead before enough nodes had stored the change, which may or may not take effect; check "

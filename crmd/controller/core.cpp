@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <deque>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/message_ids.hpp"
 #include "common/base/names.hpp"
 #include "common/base/overloaded.hpp"
-#include "common/base/probe.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/wire/request_event.hpp"
@@ -353,7 +353,7 @@ void Core::Impl::leader_changed(Now now, const membership::LeaderChanged& change
 
 void Core::Impl::be_expelled(Now now, NodeId from, const Expelled& expelled) {
   if (!from_leader(from, expelled.term)) return;
-  probe("expelled by the leader");
+  cover("expelled by the leader");
   expelled_in = expelled.term;
   is_welcomed = false;
   if (!leader) members.set_up_to_date(false);
@@ -493,7 +493,7 @@ void Core::Impl::settle(Now now) {
 // ---------------------------------------------------------------- events
 
 void Core::Impl::not_stored(Now now, const DocumentStoreFailed& failed) {
-  probe("configuration not stored");
+  cover("configuration not stored");
   if (std::exchange(store_error, failed.reason) != failed.reason)
     note(
         Level::warning,
@@ -615,12 +615,12 @@ void Core::Impl::take_document(Now now, NodeId from, cib_sync::Message message) 
 std::optional<std::string> Core::Impl::why_not_reconfigurable() const {
   const Stamp stored = documents.stored_stamp();
   if (!members.leader()) {
-    probe("node list refused: no leader");
+    cover("node list refused: no leader");
     return "no leader: the node list cannot be changed safely now. Restore cluster.conf and retry when 'systole "
            "status' names a leader; do not start a new node before all others know it";
   }
   if (stored != documents.head().stamp || stored.term != members.term()) {
-    probe("node list refused: configuration not stored yet");
+    cover("node list refused: configuration not stored yet");
     return "this node has not stored the leader's configuration yet; try again in a few seconds";
   }
   return {};
@@ -993,7 +993,7 @@ void Core::Impl::join(const JoinOffer& to) {
 
 void Core::Impl::check_lease(Now now) {
   if (lapsed || runner.active().empty() || now.at < lease_until()) return;
-  probe("lease not renewed in time");
+  cover("lease not renewed in time");
   lapse(now, "it was not renewed in time");
 }
 
@@ -1137,7 +1137,7 @@ void Core::Impl::may_leave(Now now, NodeId from, const MayLeave& leave) {
   departs_since = now.at;
   // The leader cannot move a resource that is blocked, for example because it could not be stopped on another node.
   if (!runner.active().empty()) {
-    probe("a leaving node stops what is blocked");
+    cover("a leaving node stops what is blocked");
     stops_rest = true;
     stop_in_turn(now, runner.active().list());
   }

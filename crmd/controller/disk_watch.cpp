@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/message_ids.hpp"
-#include "common/base/probe.hpp"
 
 namespace systole::controller {
 
@@ -15,7 +15,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
     if (sync_.kept_by(id) >= disk.behind) disk.behind_since = never;
     if (sync_.holds_head(id)) {
       if (std::exchange(disk.timed_out, false)) {
-        probe("member stores again");
+        cover("member stores again");
         out_.note(Level::notice, fmt::format("node {} stores the configuration again", state_.name_of(id).value));
       }
       check_disk(now, id, disk);
@@ -32,7 +32,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
 }
 
 void DiskWatch::does_not_store(NodeId id) {
-  probe("member does not store");
+  cover("member does not store");
   const std::string reason =
       fmt::format("has not stored the configuration for {} (is its disk full or hanging?)", to_text(store_timeout));
   if (id == state_.self()) {

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
-#include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 #include "crmd/controller/action_graph.hpp"
 
@@ -114,7 +114,7 @@ bool Fencing::steps_aside_for(const std::string& target) {
     return peer.first != self && peer.second.joined && !state_.is_witness(peer.first);
   };
   if (target != state_.name_of(self).value || std::ranges::none_of(state_.peers, can_lead)) return false;
-  probe("fencing: the leader steps aside");
+  cover("fencing: the leader steps aside");
   out_.note(Level::warning, "this node is to be fenced, so it resigns as leader");
   out_.add(Resign{});
   return true;
@@ -159,7 +159,7 @@ Duration Fencing::handicap(Now now, const std::string& target) const {
   const Duration timeout = std::max(cluster.deadtime / 2, cluster.keepalive * 3 / 2);
   const bool misses_target = state_.config.pings && now.at > state_.known.target_answered_at + timeout;
   const int signs = (state_.known.has_carrier ? 0 : 1) + (misses_target ? 1 : 0);
-  if (signs > 0) probe("fencing: a node without a network waits");
+  if (signs > 0) cover("fencing: a node without a network waits");
   const auto by_priority = parse_duration(cib::property(*state_.configuration, "priority-fencing-delay").value_or(""));
   const Duration longest = std::clamp<Duration>(by_priority.value_or(Duration{}), default_race_delay, 1h) +
                            fencer::longest_delay(*state_.configuration, target, state_.name_of(cluster.self).value);
@@ -241,7 +241,7 @@ void Fencing::fencing_ended(Now now, const fencer::Done& done) {
   auto& nodes = unfences ? to_unfence_ : to_fence_;
   if (!failed) nodes.erase(done.target);
   if (const auto found = nodes.find(done.target); found != nodes.end()) {
-    probe("fencing: failed");
+    cover("fencing: failed");
     Attempts& attempts = found->second;
     attempts.retry_at = now.at + std::min(fencing_retry_step * ++attempts.failures, fencing_retry_max);
     if (attempts.failures > 1) return;  // reasons contain times, so each would look like a new problem

@@ -2,9 +2,9 @@
 #include "crmd/controller/forwarder.hpp"
 
 #include <fmt/format.h>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
-#include "common/base/probe.hpp"
 
 namespace systole::controller {
 namespace {
@@ -44,7 +44,7 @@ void Forwarder::on(Now now, NewLeader changed) {
       forward(now, id, changed.leader);
       continue;
     }
-    probe("change in doubt: leader lost");
+    cover("change in doubt: leader lost");
     on(now, ForwardReply{
                 id,
                 {exit_code::timeout,

@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "cib/model/options.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/message_ids.hpp"
 #include "common/base/names.hpp"
 #include "common/base/overloaded.hpp"
-#include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 #include "common/wire/under_way.hpp"
 #include "crmd/controller/leader_requests.hpp"
@@ -257,7 +257,7 @@ void Leader::check_joins(Now now) {
     if (peer.joined) continue;
     if (peer.released == never) {
       if (peer.offered != never && now.at >= peer.offered + join_timeout) {
-        probe("member does not join");
+        cover("member does not join");
         expel(now, id, fmt::format("did not join within {}", to_text(join_timeout)));
       }
       continue;
@@ -497,7 +497,7 @@ void Leader::step_back_as_witness() {
     return !state_.is_witness(entry.first) && sync_.holds_head(entry.first);
   });
   if (successor == state_.peers.end()) return;
-  probe("witness resigns in favour of a node");
+  cover("witness resigns in favour of a node");
   out_.note(Level::notice,
             fmt::format("this witness resigns as leader in favour of {}", state_.name_of(successor->first).value));
   out_.add(Resign{});
@@ -694,7 +694,7 @@ void Leader::on(Now now, Decided answer) {
 }
 
 void Leader::decision_failed(Now now, const std::string& why) {
-  probe("no decision");
+  cover("no decision");
   not_before_ = now.at + undecided_pause;
   const std::string problem = fmt::format(
       "the cluster cannot decide what to run, so all resources stay as they are: {}. Undo the last change of the "

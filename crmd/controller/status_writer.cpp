@@ -2,8 +2,8 @@
 #include "crmd/controller/status_writer.hpp"
 
 #include <fmt/format.h>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/names.hpp"
-#include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::controller {
@@ -28,7 +28,7 @@ void StatusWriter::forget_removed() {
 }
 
 void StatusWriter::mark_down(const NodeName& node) {
-  probe("fencing: a node is down");
+  cover("fencing: a node is down");
   const cib::NodeState before = known_.status.nodes[node];
   publish(NodeChanged{node, before.id, false, false, "down", "down"});
   for (const auto& [resource, history] : before.history) publish(HistoryForgotten{node, resource, false});
@@ -40,7 +40,7 @@ void StatusWriter::set_disk_state(const NodeName& node, bool works) {
   if (has_failed != works) return;
   out_.record({.what = works ? wire::Happened::problem_over : wire::Happened::problem,
                .why = fmt::format("{} cannot write to its disk", node.value)});
-  probe(works ? "disk works again" : "disk does not work");
+  cover(works ? "disk works again" : "disk does not work");
   out_.note(works ? Level::notice : Level::warning,
             works ? fmt::format("{} can write to its disk again", node.value)
                   : fmt::format("{} cannot write to its disk (is it full or hanging?), so it has no vote", node.value));

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::controller {
@@ -56,7 +56,7 @@ std::vector<std::string> TransitionRunner::under_way(Time now) const {
 }
 
 void TransitionRunner::on(Now /*now*/, Begin begin) {
-  if (is_running()) probe("transition begins beside an earlier one");
+  if (is_running()) cover("transition begins beside an earlier one");
   out_.note(Level::notice, fmt::format("transition {}: {}, because {}", ++number_,
                                        plural(begin.transition.actions.size(), "action"), begin.why));
   running_.emplace(number_, Running{ActionGraph(std::move(begin.transition)), state_.relations});
@@ -78,7 +78,7 @@ void TransitionRunner::on(Now now, Dispatch /*dispatch*/) {
     }
     std::string why = graph.failed() ? "an action failed" : "the last transition is complete";
     if (graph.aborted()) {
-      probe("transition aborted");
+      cover("transition aborted");
       why = graph.abort_reason();
       out_.note(Level::info, fmt::format("transition {} ended early: {}", number, why));
     }

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::fencer {
@@ -107,7 +107,7 @@ void Fencer::on(Time now, const CallEnded& ended) {
   const bool is_off = step.action == "status" && ended.code == status_off;
   if (step.kind == Step::Kind::peek) {
     if (is_off) {
-      probe("fencing: no delay for a node that is off");
+      cover("fencing: no delay for a node that is off");
       job->act_at = now;
     }
   } else if (ended.code != 0 && !is_off) {
@@ -124,7 +124,7 @@ void Fencer::on(Time now, const CallEnded& ended) {
 }
 
 void Fencer::call_failed(Time now, Job& job, const CallEnded& ended) {
-  probe(ended.timed_out ? "fencing: a call timed out" : "fencing: a call failed");
+  cover(ended.timed_out ? "fencing: a call timed out" : "fencing: a call failed");
   Step& step = job.steps.front();
   const std::string failure = fmt::format("{} on {}: {}", step.device.id, job.caller,
                                           ended.text.empty() ? fmt::format("exit code {}", ended.code) : ended.text);
@@ -233,7 +233,7 @@ void Fencer::finish(Time now, Job& job, Done::Result result) {
   const Request& asked = job.request;
   const bool succeeded = result == Done::Result::succeeded;
   if (job.has_returned)
-    probe(succeeded ? "fencing: the node returned before the result" : "fencing: no longer necessary");
+    cover(succeeded ? "fencing: the node returned before the result" : "fencing: no longer necessary");
   const bool is_down = succeeded && is_fencing(asked.action) && !job.may_have_joined;
   out_.push_back(Done{asked.action, asked.target, result, is_down, job.devices,
                       succeeded ? job.output : join(job.failures, "; "), now - job.begun, asked.askers});

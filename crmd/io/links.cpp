@@ -19,7 +19,7 @@
 #include "common/os/clock.hpp"
 #include "common/os/timer.hpp"
 #include "crmd/io/clock.hpp"
-#include "crmd/io/groups.hpp"
+#include "crmd/io/multicast.hpp"
 
 namespace systole::io {
 namespace {

@@ -16,7 +16,7 @@
 #include "common/net/address.hpp"
 #include "common/os/process.hpp"
 #include "crmd/controller/cluster_info.hpp"
-#include "crmd/io/groups.hpp"
+#include "crmd/io/multicast.hpp"
 #include "crmd/io/service_manager.hpp"
 #include "crmd/main/acl.hpp"
 #include "crmd/main/startup.hpp"

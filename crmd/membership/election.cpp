@@ -3,7 +3,7 @@
 #include "crmd/membership/election.hpp"
 #include <fmt/format.h>
 #include <algorithm>
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::membership {
@@ -109,7 +109,7 @@ void Election::heard(Time now, NodeId peer, Term term, Role role) {
     if (term.number < vote_.number) return;  // it learns from our packets that its term is over
     if (term.number > vote_.number) {
       if (phase_ == Phase::leading) {
-        probe("leader hears a leader with a later term");
+        cover("leader hears a leader with a later term");
         say(Note::Level::warning, fmt::format("gives up term {}: node {} is the leader of the later term {}",
                                               vote_.number, peer.value, term.number));
       }
@@ -126,7 +126,7 @@ void Election::heard(Time now, NodeId peer, Term term, Role role) {
   const bool content = leader_ && leader_ != self_;
   if (term.number <= vote_.number || content) return;
   if (phase_ == Phase::leading) {
-    probe("leader hears of a later term");
+    cover("leader hears of a later term");
     say(Note::Level::notice,
         fmt::format("gives up term {}: node {} has already seen term {}", vote_.number, peer.value, term.number));
     announce_ = true;
@@ -147,7 +147,7 @@ bool Election::yields_to(Term theirs) {
                                             "stored vote: is the disk of one node a copy of another's?",
                                             leader_.value, theirs.node.value, theirs.number));
     if (later && phase_ == Phase::leading) {
-      probe("leader hears another leader of its term");
+      cover("leader hears another leader of its term");
       say(Note::Level::warning,
           fmt::format("gives up term {}: node {} is also a leader of that term", vote_.number, theirs.node.value));
       announce_ = true;
@@ -377,7 +377,7 @@ void Election::take_solo() {
 }
 
 void Election::lead(Time now) {
-  if (up_.empty() && nodes_ > 1) probe("leads alone");
+  if (up_.empty() && nodes_ > 1) cover("leads alone");
   say(Note::Level::notice, up_.empty() && nodes_ > 1
                                ? fmt::format("no other node answers, so this node leads alone (term {})", vote_.number)
                                : fmt::format("this node won the election of term {} with {} of {} votes", vote_.number,
@@ -440,14 +440,14 @@ void Election::check_authority(Time now) {
   if (phase_ != Phase::leading) return;
   std::string why;
   if (!two_nodes() && !enough(up_.size() + 1))
-    probe("leader hears too few nodes"),
+    cover("leader hears too few nodes"),
         why = fmt::format("it hears only {} of {} nodes and needs {}", up_.size() + 1, nodes_, majority_);
   else if (!two_nodes() && now >= std::max(authority_, led_since_ + lease_))
-    probe("leader is not confirmed in time"),
+    cover("leader is not confirmed in time"),
         why = fmt::format("its lease expired: for {}, fewer than {} nodes have confirmed that they follow it",
                           to_text(lease_), majority_);
   else if (two_nodes() && up_.empty() && nodes_ > 1 && !has_evidence(now))
-    probe("leader has no evidence that the other node is dead"),
+    cover("leader has no evidence that the other node is dead"),
         why = "the other node is silent, but may still be running";
   if (why.empty()) return;
   say(Note::Level::warning, fmt::format("gives up term {}: {}", vote_.number, why));
@@ -581,7 +581,7 @@ bool Election::believes(Time now, std::uint64_t number) const {
 void Election::catch_up(Time now, std::uint64_t number) {
   const bool follows = leader_ && leader_ != self_;
   if (number <= vote_.number || follows || durable_ < vote_ || now < catch_up_at_) return;
-  probe("witness is ahead of the nodes");
+  cover("witness is ahead of the nodes");
   if (now >= catch_up_at_ + catch_up_pause_max) catch_up_pause_ = {};
   catch_up_pause_ = std::min(std::max(4 * catch_up_pause_, lost_after_), catch_up_pause_max);
   catch_up_at_ = now + catch_up_pause_;
@@ -592,7 +592,7 @@ void Election::catch_up(Time now, std::uint64_t number) {
 void Election::check_witnesses(Time now) {
   if (!nodes_suffice(up_) || is_led_by_a_node()) unled_since_ = now;
   if (!witnesses_.contains(leader_) || heeds_witnesses(now)) return;
-  probe("node stops following a witness");
+  cover("node stops following a witness");
   leaderless();
 }
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "common/base/coverage_marks.hpp"
 #include "common/base/limits.hpp"
-#include "common/base/probe.hpp"
 #include "common/base/result.hpp"
 #include "crmd/membership/election.hpp"
 #include "crmd/membership/lease.hpp"
@@ -215,7 +215,7 @@ bool Membership::Impl::is_plausible(Time now, Peer& witness, const wire::Packet&
   const std::uint64_t ours = election.term().number;
   const std::uint64_t theirs = std::max(packet.term.number, packet.ballot ? packet.ballot->number : 0);
   if (theirs <= ours || witness.witness->terms.allows(now, theirs - ours)) return true;
-  probe("witness sends an implausible term");
+  cover("witness sends an implausible term");
   witness.witness->ignored_until = now + lost_after;
   complain(now, "implausible term",
            fmt::format("ignoring witness {}: its term {} is too far ahead of this node's term {}", witness.name, theirs,
@@ -262,7 +262,7 @@ void Membership::Impl::packet_in(Time now, const PacketIn& in) {
 void Membership::Impl::begin(Time now, Peer& peer, const PacketIn& in) {
   if (peer.session) {
     const bool restarted = peer.session->boot != in.packet.boot;
-    probe(restarted ? "peer restarted" : "peer had lost this node");
+    cover(restarted ? "peer restarted" : "peer had lost this node");
     lose(peer, restarted ? "its daemon restarted" : "it had lost this node and reconnected", now + lost_after, true);
   }
   const Duration resend_after = std::clamp<Duration>(config.keepalive / 2, 10ms, 50ms);
@@ -316,7 +316,7 @@ void Membership::Impl::forgive_own_stall(Time now) {
   if (late > lost_after)
     for (Peer& peer : peers) peer.renew_offer(fresh_number());
   if (config.mode == Mode::majority || late <= std::max(config.keepalive, config.deadtime / 4)) return;
-  probe("daemon did not run for a while");
+  cover("daemon did not run for a while");
   say(Note::Level::warning,
       fmt::format("this process was suspended for {}; waiting {} for the other nodes before they count as lost",
                   seconds(late), seconds(2 * config.keepalive)));
@@ -342,7 +342,7 @@ void Membership::Impl::expire(Time now) {
     if (peer.doomed) {
       lose(peer, std::string(*peer.doomed), now + lost_after);
     } else if (now >= peer.session->lost_at) {
-      probe("peer silent");
+      cover("peer silent");
       lose(peer, fmt::format("silent for {} on all links", seconds(lost_after)), std::max(now, granted_until(peer)));
     }
   }
@@ -368,7 +368,7 @@ void Membership::Impl::check_links(Time now, Peer& peer) {
     const bool dead = link.health.state(now) == LinkState::dead;
     if (dead == link.reported_dead || peer.links.size() == 1) continue;
     link.reported_dead = dead;
-    probe(dead ? "link dead" : "link recovered");
+    cover(dead ? "link dead" : "link recovered");
     std::string text = fmt::format("link {} to {} ", i, peer.name);
     if (dead)
       text += fmt::format("is dead: silent for {}; other links still work", seconds(config.deadtime));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Checks changes of the list of nodes; see node_list.hpp.
 #include "crmd/membership/node_list.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 
 #include <fmt/format.h>
 
@@ -41,7 +41,7 @@ std::optional<std::string> why_not_changeable(const Config& present, const std::
     ++removed;
     if (node.id == present.self) return "this node itself is no longer listed";
     if (presence.up.contains(node.id)) {
-      probe("node list refused: a member would be removed");
+      cover("node list refused: a member would be removed");
       return fmt::format("node {} would be removed, but it is still a member: stop crmd there first", node.name);
     }
     if (presence.unreleased.contains(node.id))
@@ -52,7 +52,7 @@ std::optional<std::string> why_not_changeable(const Config& present, const std::
   if (added + removed == 0) return {};
   if (present.mode != Mode::majority) return "nodes cannot be added or removed in a mode for two nodes";
   if (majority_of(present.nodes.size()) + majority_of(wanted.size()) <= present.nodes.size() + added) {
-    probe("node list refused: too many changes at once");
+    cover("node list refused: too many changes at once");
     return "too many nodes would be added or removed at once, so that two groups could each have a majority. Change "
            "one node at a time, and reload each change on every node before the next";
   }

@@ -25,7 +25,7 @@ class AvailabilityWorld final : private World {
   using World::World;
 
   Report check_availability() {
-    const CountProbes counting(report_.rare);
+    const CountCovers counting(report_.rare);
     notify(plan_.text());
     storming_ = false;
     for (Node& node : nodes_) start(node);

@@ -19,7 +19,7 @@ class FeaturesWorld final : private World {
   using World::World;
 
   Report use_features() {
-    const CountProbes counting(report_.rare);
+    const CountCovers counting(report_.rare);
     notify(plan_.text());
     storming_ = plan_.devices_may_lie = false;
     for (Node& node : nodes_) start(node);

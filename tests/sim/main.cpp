@@ -11,7 +11,7 @@
 #include <span>
 #include <thread>
 
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/availability.hpp"
 #include "tests/sim/features.hpp"
@@ -45,8 +45,8 @@ struct Options {
   unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
 };
 
-/// Branches that a run of 1000 seeds must have taken: probes in the sources (common/base/probe.hpp), and what the
-/// simulator itself counts.
+/// Branches that a run of 1000 seeds must have taken: probes in the sources (common/base/coverage_marks.hpp), and what
+/// the simulator itself counts.
 constexpr const char* rare_branches_of_edits[] = {
     "edit: state changed",
     "edit: parameter changed",
@@ -284,7 +284,7 @@ std::optional<Options> parse_options(int argc, char** argv) {
 
 struct Total {
   std::mutex mutex;
-  ProbeCounts rare;
+  CoverCounts rare;
   std::size_t steps = 0, writes = 0, acknowledged = 0;
   std::atomic<std::size_t> failures = 0;
   Duration slowest{};

@@ -50,7 +50,7 @@ class SettingsWorld final : private World, private tools::SettingsPort {
   }
 
   Report change_settings() {
-    const CountProbes counting(report_.rare);
+    const CountCovers counting(report_.rare);
     storming_ = false;
     for (Node& node : nodes_) start(node);
     wait_for_rest();

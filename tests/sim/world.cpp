@@ -129,7 +129,7 @@ void World::run_until(Time end) {
 }
 
 Report World::run() {
-  const CountProbes counting(report_.rare);
+  const CountCovers counting(report_.rare);
   notify(plan_.text());
   for (Node& node : nodes_) {
     node.store_time = some(50us, 8ms);

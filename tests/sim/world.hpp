@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "common/base/coverage_marks.hpp"
 #include "common/base/dice.hpp"
-#include "common/base/probe.hpp"
 #include "guardian/core/protocol.hpp"
 #include "tests/sim/editor.hpp"
 #include "tests/sim/judge.hpp"
@@ -66,7 +66,7 @@ struct Report {
   Time at{};
   Duration settled_after{};  // since the end of the faults
   std::size_t steps = 0, writes = 0, acknowledged = 0;
-  ProbeCounts rare;
+  CoverCounts rare;
 };
 
 /// The database's simulator derives from this class, to replace the fake agents by its own.

@@ -14,7 +14,7 @@
 #include "health/sent_keys.hpp"
 #include "services/control/requests.hpp"
 #include "tools/cluster/config_command.hpp"
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 #include "tools/cluster/members.hpp"
 #include "tools/cluster/settings_request.hpp"
 #include "tools/mysql/commands.hpp"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole init`, and the functions that the commands of founding.hpp share.
+#include "tools/cluster/init.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -19,7 +20,6 @@
 #include "common/os/files.hpp"
 #include "common/os/process.hpp"
 #include "common/os/staged_files.hpp"
-#include "tools/cluster/founding.hpp"
 
 namespace systole::tools {
 namespace {

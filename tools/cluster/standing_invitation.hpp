@@ -8,7 +8,7 @@
 #include <string>
 
 #include "common/invite/token.hpp"
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 
 namespace systole::tools {
 

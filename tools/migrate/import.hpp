@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 
 namespace systole::tools {
 

@@ -12,7 +12,7 @@
 #include "agents/kit/values.hpp"
 #include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/protocol/facts.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"

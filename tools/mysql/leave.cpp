@@ -11,7 +11,7 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/archives.hpp"

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "agents/mysql/policy/restore.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "cib/xml/cib_xml.hpp"

@@ -6,7 +6,7 @@
 
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/errors.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -64,7 +64,7 @@ Result<void> Follower::load() {
   if (!progress.pending.empty()) {
     const auto has_run = port_.exists(std::exchange(progress.pending, ""));
     if (!has_run) return has_run.error();
-    probe(*has_run ? "follower: an interrupted definition has run" : "follower: an interrupted definition is repeated");
+    cover(*has_run ? "follower: an interrupted definition has run" : "follower: an interrupted definition is repeated");
     if (*has_run) ++progress.done_steps;
   }
   stored_ = progress;
@@ -181,7 +181,7 @@ Result<void> Follower::fail(const Error& error) {
   // An administrator may want the old data: that is what a delay is for. And an obstacle could stop a new copy, too.
   if (has_gap && state_.stage == FollowStage::following && may_copy_again_ && state_.delay_s == 0 &&
       state_.progress.obstacle.empty()) {
-    probe("follower: a gap is repaired by a new copy");
+    cover("follower: a gap is repaired by a new copy");
     return store_.change_stage(state_, FollowStage::copying);
   }
   const bool is_stuck = has_gap || error.code == errc::diverged || error.code == Errc::invalid;

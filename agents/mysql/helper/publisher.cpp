@@ -2,7 +2,7 @@
 #include "agents/mysql/helper/publisher.hpp"
 #include <ctime>
 #include "agents/kit/manager.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
 

@@ -13,7 +13,7 @@
 #include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/protocol/lock.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/server/account.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"

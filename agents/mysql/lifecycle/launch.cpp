@@ -15,7 +15,7 @@
 #include "agents/mysql/lifecycle/server_tls.hpp"
 #include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
-#include "agents/mysql/policy/init_script.hpp"
+#include "agents/mysql/policy/init_file.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/lock.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 
 namespace systole::mysql {
 
@@ -46,7 +46,7 @@ void JobPolicy::watch(InstanceState state) {
     const auto why = is_valid ? why_replaced(spec, *status) : std::nullopt;
     if (is_valid && !why) continue;
     if (why) {
-      probe(fmt::format("job replaced: {}", spec.name));
+      cover(fmt::format("job replaced: {}", spec.name));
       instance_.warn(fmt::format("the background process '{}' {}, and is replaced", spec.name, *why));
     }
     instance_.warn_unless(end_jobs(instance_, {spec.job}), fmt::format("the background process '{}'", spec.name));

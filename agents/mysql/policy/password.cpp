@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/lock.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -84,7 +84,7 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
     if (account_->keeps_old) {
       const auto tried = port_.log_in(instance_.self(), account_->round, instance_.within(instance_.rules.ack_timeout));
       if (!tried && tried.error().code == Errc::permission) {
-        probe("new password is missing");
+        cover("new password is missing");
         account_->round = {};
       }
     }
@@ -111,7 +111,7 @@ Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::st
   if (const auto set = port_.set_account(next, instance_.within(instance_.sql_timeout)); !set) return set;
   account_ = next;
   if (!is_valid && next.round == own) return {};
-  probe(is_valid ? "old password dropped" : "new password added");
+  cover(is_valid ? "old password dropped" : "new password added");
   instance_.note(is_valid ? "the old replication password is no longer valid"
                           : "the replication account has a new password beside the old one");
   return {};
@@ -132,7 +132,7 @@ void catch_up_with_password(const Instance& instance, PasswordPort& port, Time d
   if (!reports) return;
   const auto adopted = adopt_from_primary(port, *reports, instance.within(instance.sql_timeout, deadline));
   if (!adopted) return instance.warn("the replication password: " + adopted.error().what);
-  if (*adopted) probe("password adopted at the start");
+  if (*adopted) cover("password adopted at the start");
 }
 
 }  // namespace systole::mysql

@@ -10,8 +10,8 @@
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
-#include "agents/mysql/protocol/records.hpp"
-#include "common/base/probe.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
+#include "common/base/coverage_marks.hpp"
 
 namespace systole::mysql {
 
@@ -204,7 +204,7 @@ class RepairJob : CopyingJob {
     auto accepted = may_give_database_up(instance_, port_, primary_);
     if (accepted) accepted = instance_.manifest.mark_incomplete(request_.reason);
     if (accepted) return;
-    probe("request for a copy refused");
+    cover("request for a copy refused");
     instance_.warn(fmt::format("{}, which was refused: {}", request_.reason, accepted.error().what));
     request_.wants_copy = false;
     change([&](Repairs& all) {
@@ -242,7 +242,7 @@ class RepairJob : CopyingJob {
     if (replication.behind_s.value_or(0) > 1)
       return Error{Errc::timeout, "the replica is behind, and reconnects later"};
     if (const auto serves = check_serves(instance_, primary_); !serves) return serves;
-    probe("reconnect");
+    cover("reconnect");
     const auto followed = follow([&](const Lock& lock) -> Result<void> {
       const auto drained = instance_.server.drain(lock, instance_.within(instance_.sql_timeout));
       return drained ? Result<void>() : drained.error();
@@ -468,7 +468,7 @@ void replace_if_requested(const Instance& instance, RepairPort& port) {
   const auto runs = is_being_replaced(instance);
   if (!runs) return instance.warn("the new copy: " + runs.error().what);
   if (*runs) return;
-  probe("copy for a server that does not start");
+  cover("copy for a server that does not start");
   instance.warn_unless(port.start_job(RepairCause::failed_start), "the new copy");
 }
 

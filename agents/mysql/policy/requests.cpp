@@ -7,8 +7,8 @@
 #include <cstdlib>
 
 #include "agents/mysql/policy/overview.hpp"
-#include "agents/mysql/protocol/records.hpp"
-#include "common/base/probe.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -616,7 +616,7 @@ void RequestPolicy::request_restart(const std::map<std::string, Report>& reports
   if (!may_begin(request, {*record, reports})) return;
   const Time deadline = instance_.within(tool_timeout);
   if (const auto is_busy = instance_.manager.is_changing_settings(deadline); !is_busy || *is_busy) return;
-  probe("restart for new parameters");
+  cover("restart for new parameters");
   instance_.warn_unless(store(request, deadline), "the restart for the new parameters");
 }
 
@@ -649,7 +649,7 @@ void RequestPolicy::take_upgrade_request(SeenServer& seen, const AdminRequest& r
     seen.tasks.refusal = repairs->request.refusal;
   } else if (!status->is_alive() && seen.release.old_tables && instance_.host.time() >= next_upgrade_) {
     next_upgrade_ = instance_.within(upgrade_again);
-    probe("upgrade of the tables");
+    cover("upgrade of the tables");
     instance_.warn_unless(port_.start_upgrade(request.by), "the upgrade of the tables");
   }
 }
@@ -709,7 +709,7 @@ void RequestPolicy::advance() {
   if (is_new && !(prepare(next, facts.database, deadline) && store(next, deadline))) return;
   if (is_new) {
     instance_.note("request: " + request_words(next));
-    if (!next.is_open()) probe(next.stage == Stage::done ? "request done" : "request failed");
+    if (!next.is_open()) cover(next.stage == Stage::done ? "request done" : "request failed");
   }
   if (is_new || instance_.host.time() >= next_repetition_) call_manager(next, facts.database);
 }
@@ -722,7 +722,7 @@ Result<void> RequestPolicy::prepare(const AdminRequest& next, const DatabaseFact
   if (next.stage == Stage::failed && awaits_stop(*request_, facts))
     done = instance_.manager.set_banned(request_->node, false, deadline);
   if (next.stage == Stage::done && next.kind == AdminRequest::Kind::force) {
-    probe("force by request");
+    cover("force by request");
     done = port_.confirm(facts.record, identity_of(facts, next.node));
   }
   instance_.warn_unless(done, "the next step of the request");
@@ -735,7 +735,7 @@ void RequestPolicy::call_manager(const AdminRequest& request, const DatabaseFact
   next_repetition_ = instance_.within(repeat_after);
   const Time deadline = instance_.within(tool_timeout);
   if (awaits_stop(request, facts)) {
-    probe(request.node == instance_.self() ? "restart of the former primary" : "restart of a replica");
+    cover(request.node == instance_.self() ? "restart of the former primary" : "restart of a replica");
     instance_.warn_unless(instance_.manager.set_banned(request.node, true, deadline), "the restart of " + request.node);
   }
   const Report* const report = report_from(facts, request.node);

@@ -5,7 +5,7 @@
 
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql::operations {
@@ -46,7 +46,7 @@ Reply close_for_writers(const Instance& instance, Time deadline) {
   if (closed.error().code != Errc::timeout)
     return failure("the server could not be made read-only: " + closed.error().what);
   if (const auto killed = instance.server.kill(); !killed) return failure(killed.error().what);
-  probe("demote: killed while commits waited");
+  cover("demote: killed while commits waited");
   return failure(
       "commits are waiting for a replica that does not answer: the server was killed, so that none of them is "
       "acknowledged");

@@ -11,8 +11,8 @@
 #include "agents/mysql/protocol/high_water.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
-#include "agents/mysql/protocol/records.hpp"
-#include "common/base/probe.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql::operations {
@@ -76,7 +76,7 @@ class Promotion {
     instance_.state.clear_override();
     if (Reply settled = settle_with_replica(*position, next); !settled.is_ok()) return settled;
     if (const auto opened = become_writable(*lock, next); !opened) return failure(opened.error().what);
-    probe(fmt::format("promotion: {}", to_string(grant->permission.by)));
+    cover(fmt::format("promotion: {}", to_string(grant->permission.by)));
     instance_.note(fmt::format("promoted{} (primary record {}); this is allowed because {}",
                                position->empty() ? "" : " at GTID " + to_string(*position), version_text(next),
                                to_string(grant->permission.by)));
@@ -101,7 +101,7 @@ class Promotion {
           facts ? judge(*facts) : Permission{.why = facts.error().what, .passing = facts.error().code != Errc::corrupt};
       if (permission.granted()) return Grant{*facts, permission};
       if (!permission.passing || !instance_.host.pause(retry_pause, end)) {
-        probe("promotion refused");
+        cover("promotion refused");
         // The next attempt may need their records or histories, and there is no primary that would lift their bans.
         if (const auto reports = instance_.manager.reports(within(tool_timeout)))
           let_stopped_nodes_return(instance_, *reports, within(tool_timeout));
@@ -306,7 +306,7 @@ class Promotion {
       if (!may_advance || !instance_.host.pause(20ms, end)) return false;
       if (const auto reports = instance_.manager.reports(end); reports && reports->contains(replica))
         may_advance = peer ? !reports->at(replica).stands_still : reports->at(replica).kind != Report::Kind::down;
-      if (!may_advance) probe("promotion: the replica cannot catch up");
+      if (!may_advance) cover("promotion: the replica cannot catch up");
     }
   }
 
@@ -325,7 +325,7 @@ class Promotion {
       const SeenCluster seen = check_cluster(instance_.manager, instance_.state, within(tool_timeout));
       if (!seen.shared) continue;
       if (*seen.shared == with_in_sync(record, "")) {
-        probe("promotion: the replica has renounced");
+        cover("promotion: the replica has renounced");
         return *seen.shared;
       }
       const auto report = seen.reports.find(replica);
@@ -419,7 +419,7 @@ Reply promote(const Instance& instance, const Request& request) {
 }
 
 Reply postpone_promotion(const Instance& instance, std::string_view why, Time deadline) {
-  probe("promotion postponed");
+  cover("promotion postponed");
   instance.warn_unless(instance.manager.set_score(score_never, instance.within(tool_timeout, deadline)),
                        "the promotion score could not be set");
   return failure(fmt::format("{}: {}", promotion_postponed, why));

@@ -10,7 +10,7 @@
 
 #include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/findings.hpp"
-#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 #include "agents/mysql/protocol/record.hpp"
 #include "agents/mysql/protocol/server_version.hpp"
 

@@ -8,8 +8,8 @@
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
-#include "agents/mysql/protocol/records.hpp"
-#include "common/base/probe.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql::operations {
@@ -32,7 +32,7 @@ Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
   if (!own) return own.error();
   const auto shared = instance.manager.record(deadline);
   if (!shared) instance.warn("the cluster's record: " + shared.error().what);
-  if (shared && *shared != *own) probe("start: both copies of the record differ");
+  if (shared && *shared != *own) cover("start: both copies of the record differ");
   StartPlan plan{.record = shared ? newer(*shared, *own) : *own};
   const std::string& primary = plan.record.primary;
   plan.replaced = own->primary == instance.self() && primary != instance.self();

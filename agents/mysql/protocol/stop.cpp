@@ -4,8 +4,8 @@
 
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
-#include "agents/mysql/protocol/records.hpp"
-#include "common/base/probe.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql::operations {
@@ -71,7 +71,7 @@ void end_replaced_server(const Instance& instance, Time deadline) {
   if (!repairs || repairs->progress.kind != RepairProgress::Kind::awaits_stop) return;
   instance.warn_unless(instance.host.kill_jobs({Job::helper}), "the resident helper");  // it would report a failure
   if (!instance.server.kill()) return;
-  probe("stop for a new copy");
+  cover("stop for a new copy");
   for (auto runs = instance.server.is_running(); (!runs || *runs) && instance.host.pause(5ms, deadline);)
     runs = instance.server.is_running();
 }
@@ -143,7 +143,7 @@ void step_aside(const Instance& instance, Time deadline) {
   if (!facts || !can_take_over(*facts)) return;
   if (const auto banned = instance.manager.set_banned(instance.self(), true, soon); !banned)
     return instance.warn("restarting the server here: " + banned.error().what);
-  probe("the in-sync replica takes over from an ended server");
+  cover("the in-sync replica takes over from an ended server");
   instance.note(fmt::format("the server has ended; {} has every acknowledged write and takes over", own->in_sync));
 }
 

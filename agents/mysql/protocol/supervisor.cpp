@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/facts.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

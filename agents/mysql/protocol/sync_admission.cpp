@@ -6,7 +6,7 @@
 
 #include "agents/mysql/protocol/choice.hpp"
 #include "agents/mysql/protocol/sync_roles.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -199,7 +199,7 @@ bool Admission::is_late(Time now) const {
 }
 
 void Admission::give_up(Time now, std::string_view why, SyncEffects& out) {
-  probe("joining given up");
+  cover("joining given up");
   joining_ = Joining::no;
   out.push_back(
       Say{.level = Say::Level::warning,

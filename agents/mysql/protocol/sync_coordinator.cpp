@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/choice.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -231,7 +231,7 @@ void SyncCoordinator::agree_on_record(SyncEffects& out) {
     view_.own = *view_.cluster.shared;
     out.push_back(KeepOwn{view_.own});
   } else {
-    probe("own copy written to the cluster");
+    cover("own copy written to the cluster");
     view_.write(view_.own, true, out);  // this copy is newer: a write was never confirmed, or an older CIB was restored
   }
 }

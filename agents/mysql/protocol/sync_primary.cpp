@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/sync_roles.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -37,7 +37,7 @@ void PrimarySync::note_stored(Time now, const Record& record, SyncEffects& out) 
   stored_ = record;
   if (record.in_sync.empty()) left_at_ = now;
   if (const Evidence by = std::exchange(released_by_, Evidence::none); by != Evidence::none) {
-    probe(fmt::format("release: {}", to_string(by)));
+    cover(fmt::format("release: {}", to_string(by)));
     out.push_back(Say{
         .level = Say::Level::warning,
         .text = fmt::format("the in-sync replica {} no longer acknowledges writes; the primary continues without it: "

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/sync_roles.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -57,7 +57,7 @@ void SyncProof::check_readers(Time now, SyncEffects& out) {
   outsiders_seen_at_ = now;
   if (is_crowded) admission_.postpone(now + outsider_remembered);
   if (!is_new) return;
-  probe("outside replica noticed");
+  cover("outside replica noticed");
   out.push_back(
       Say{.level = Say::Level::warning,
           .text = fmt::format("a semi-synchronous replica outside the cluster is connected from {}: no replica "
@@ -74,7 +74,7 @@ void SyncProof::watch_for_lone_commits(Time now, SyncEffects& out) {
   if (!before) return;
   const bool is_alone = view_.server.alone > before->alone;
   if (is_alone && !is_invalid_ && !view_.record().in_sync.empty()) {
-    probe("lone commits noticed");
+    cover("lone commits noticed");
     out.push_back(Say{.level = Say::Level::error,
                       .text = fmt::format("{} commits were acknowledged that no replica has: a client killed the query "
                                           "of a waiting session, or an administrator switched semi-sync off",

@@ -14,7 +14,7 @@
 #include <set>
 #include <utility>
 
-#include "agents/mysql/policy/init_script.hpp"
+#include "agents/mysql/policy/init_file.hpp"
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/unit_summary.hpp"
 #include "agents/mysql/server/options.hpp"

@@ -11,7 +11,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/policy/copy_limits.hpp"
 #include "agents/mysql/protocol/admin_request.hpp"
-#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 #include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/peer_tls.hpp"

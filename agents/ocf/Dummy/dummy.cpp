@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <array>
 
-#include "agents/kit/rehearsal.hpp"
+#include "agents/kit/dummy_base.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -21,7 +21,7 @@ namespace systole::agents::dummy {
 namespace {
 
 std::vector<Param> params() {
-  std::vector<Param> all = rehearsal_params();
+  std::vector<Param> all = dummy_params();
   const std::vector<Param> own{
       {.name = "passwd", .reloadable = true, .brief = "Password", .about = "A password without effect."},
       {.name = "fake",

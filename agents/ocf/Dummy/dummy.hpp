@@ -2,11 +2,11 @@
 // ocf:systole:Dummy runs while a file exists. It is for testing managers: its actions can be slow, or fail.
 #pragma once
 
-#include "agents/kit/rehearsal.hpp"
+#include "agents/kit/dummy_base.hpp"
 
 namespace systole::agents::dummy {
 
-class Dummy final : public Rehearsal {
+class Dummy final : public DummyBase {
  public:
   const About& about() const override;
   OcfCode start(Call& call) override;

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/rehearsal.hpp"
+#include "agents/kit/dummy_base.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -26,7 +26,7 @@ About make_about() {
                   "Manages nothing: its state file says whether it is running and whether it is promoted. Its "
                   "promotion score is 10 where it is promoted, otherwise 5. Every monitor returns the number in the "
                   "file STATE.rc, if that exists.",
-              .params = rehearsal_params(),
+              .params = dummy_params(),
               .actions = {
                   {.name = "start", .timeout = "20s"},
                   {.name = "stop", .timeout = "20s"},

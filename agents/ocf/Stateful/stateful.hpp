@@ -2,11 +2,11 @@
 // ocf:systole:Stateful is a file that says Promoted or Unpromoted, for testing managers of promotable clones.
 #pragma once
 
-#include "agents/kit/rehearsal.hpp"
+#include "agents/kit/dummy_base.hpp"
 
 namespace systole::agents::stateful {
 
-class Stateful final : public Rehearsal {
+class Stateful final : public DummyBase {
  public:
   const About& about() const override;
   OcfCode start(Call& call) override;

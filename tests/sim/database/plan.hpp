@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::sim_database {

@@ -102,7 +102,7 @@ int World::index_of(const std::string& name) const {
 }
 
 RunResult World::run() {
-  const CountProbes counting(cluster_.report_.rare);
+  const CountCovers counting(cluster_.report_.rare);
   say(plan_.text());
   every(20ms, [this] { replication_tick(); });
   every(250ms, [this] { cluster_.check_leaders(); });

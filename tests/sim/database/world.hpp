@@ -178,7 +178,7 @@ struct RunResult {
   std::optional<std::string> verdict;
   Time at{};
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0;
-  ProbeCounts rare;
+  CoverCounts rare;
   std::set<std::string> calls;  // in a sweep: those that were made during the storm
 };
 

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "agents/mysql/protocol/errors.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/dice.hpp"
-#include "common/base/probe.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -140,7 +140,7 @@ class World : FollowStore, FollowerPort {
       if (!cuts_over && cutover.cancel())
         expect(!is_closed_ || disk_.state.source_is_cluster, "the source stays closed");
     } catch (const Killed&) {
-      probe("the command is killed");
+      cover("the command is killed");
     }
     is_commanding_ = false;
   }
@@ -255,8 +255,8 @@ std::string first_broken_promise(Sabotage sabotage) {
 }
 
 TEST(SimulatedFollower, applies_each_step_once_and_cuts_over_without_loss) {
-  ProbeCounts counts;
-  const CountProbes counting(counts);
+  CoverCounts counts;
+  const CountCovers counting(counts);
   EXPECT_EQ(first_broken_promise(Sabotage::none), "");
   EXPECT_EQ(counts.size(), 4U) << "a rare branch was not taken: " << testing::PrintToString(counts);
 }

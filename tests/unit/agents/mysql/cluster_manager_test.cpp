@@ -5,7 +5,7 @@
 
 #include <pwd.h>
 
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/os/clock.hpp"

@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "agents/mysql/policy/init_script.hpp"
+#include "agents/mysql/policy/init_file.hpp"
 #include "agents/mysql/protocol/report.hpp"
 #include "agents/mysql/server/dependency_check.hpp"
 #include "agents/mysql/server/owner.hpp"

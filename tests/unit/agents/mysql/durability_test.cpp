@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "agents/mysql/helper/instance.hpp"
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which replica has received the most transactions.
-#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 
 #include <gtest/gtest.h>
 

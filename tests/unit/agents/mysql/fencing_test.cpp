@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how the output of Pacemaker's tools shows that a node was fenced. The samples come from 2.1.5 and from the
 // documentation of 2.1.7.
-#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 
 #include <gtest/gtest.h>
 

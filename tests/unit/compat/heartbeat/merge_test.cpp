@@ -7,7 +7,7 @@
 
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 
 namespace systole::tools {
 namespace {

@@ -14,7 +14,7 @@
 #include "common/base/text.hpp"
 #include "compat/heartbeat/merge.hpp"
 #include "tests/places/places.hpp"
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 
 namespace systole::tools {
 namespace {

@@ -5,7 +5,7 @@
 #include "cib/xml/alerts.hpp"
 #include "services/control/commands.hpp"
 #include "tests/unit/health/shop.hpp"
-#include "tools/cluster/services.hpp"
+#include "tools/cluster/alert_and_web.hpp"
 
 namespace systole::tools::test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "common/base/text.hpp"
 #include "tests/unit/health/shop.hpp"
-#include "tools/cluster/services.hpp"
+#include "tools/cluster/alert_and_web.hpp"
 
 namespace systole::tools::test {
 namespace {

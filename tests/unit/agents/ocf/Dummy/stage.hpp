@@ -18,7 +18,7 @@ namespace systole::agents {
 class Stage : public ::testing::Test {
  protected:
   void SetUp() override {
-    folder_ = ::testing::TempDir() + "systole-rehearsal-" + std::to_string(::getpid());
+    folder_ = ::testing::TempDir() + "systole-dummy-" + std::to_string(::getpid());
     std::filesystem::create_directories(folder_);
     env_ = {{"PATH", folder_ + ":/usr/bin:/bin"}, {"HA_RSCTMP", folder_ + "/state"}, {"OCF_RESOURCE_INSTANCE", "r:0"}};
   }

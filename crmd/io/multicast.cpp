@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "crmd/io/groups.hpp"
+#include "crmd/io/multicast.hpp"
 
 #include <fmt/format.h>
 #include <net/if.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests init, invite and join when the other side or the disk fails at the worst moment. The test plays the other side
 // on the loopback interface. Also tests keygen, which makes the key file that they pass on.
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

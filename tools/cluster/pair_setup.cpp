@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "tools/cluster/one_command.hpp"
+#include "tools/cluster/pair_setup.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

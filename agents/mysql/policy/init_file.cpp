@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/policy/init_script.hpp"
+#include "agents/mysql/policy/init_file.hpp"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/mysql/protocol/records.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "agents/mysql/protocol/lock.hpp"
-#include "common/base/probe.hpp"
+#include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -228,7 +228,7 @@ std::optional<Record> valid_confirmation(const Instance& instance, const std::st
     return confirmed;
   const auto peer = instance.server.ask_peer(confirmed->primary, instance.within(instance.rules.ack_timeout, deadline));
   if (!peer || !peer->writable) return confirmed;
-  probe("confirmation withdrawn");
+  cover("confirmation withdrawn");
   instance.warn(fmt::format("'systole mysql force' is withdrawn, because {} is serving clients", confirmed->primary));
   instance.state.clear_override();
   return std::nullopt;
@@ -278,7 +278,7 @@ void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
     if (primary->kind != Report::Kind::primary || (when == WhenToLeave::commits_wait && !primary->stalled)) return;
     if (confirms && !confirms(record->primary)) return;
   }
-  probe(when == WhenToLeave::commits_wait ? "renounced by a probe" : "renounced at stop");
+  cover(when == WhenToLeave::commits_wait ? "renounced by a probe" : "renounced at stop");
   const Record without = with_in_sync(*record, "");
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.
   if (const auto kept = keep_own(instance, without); !kept)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The strongest evidence is checked first.
-#include "agents/mysql/protocol/promotion.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 #include <fmt/format.h>
 #include <ctime>
 #include <optional>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A record that cannot be written causes a warning, never a failure.
-#include "agents/kit/rehearsal.hpp"
+#include "agents/kit/dummy_base.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -37,7 +37,7 @@ void append(Call& call, const std::string& path, const std::string& text) {
 
 }  // namespace
 
-std::vector<Param> rehearsal_params() {
+std::vector<Param> dummy_params() {
   return {
       {.name = "state",
        .unique = true,
@@ -103,7 +103,7 @@ OcfCode traced(Call& call, OcfCode code) {
   return code;
 }
 
-OcfCode Rehearsal::validate(Call& call) {
+OcfCode DummyBase::validate(Call& call) {
   dump_environment(call);
   if (call.action() != "validate-all" || call.meta().check_level() < 10) return OcfCode::ok;
   std::vector<std::string> files{state_file_of(call)};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The recipients are an alert in the CIB, so that crmsh and pcs can change them, too.
-#include "tools/cluster/services.hpp"
+#include "tools/cluster/alert_and_web.hpp"
 #include <fmt/format.h>
 #include <algorithm>
 #include "common/base/names.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cib/model/configuration.hpp"
-#include "tools/cluster/founding.hpp"
+#include "tools/cluster/init.hpp"
 #include "tools/mysql/source.hpp"
 
 namespace systole::tools {

@@ -11,7 +11,7 @@
 
 namespace systole::agents {
 
-class Rehearsal : public Agent {
+class DummyBase : public Agent {
  public:
   bool keeps_time(std::string_view) const override { return false; }
   /// With OCF_CHECK_LEVEL 10, validate-all returns bad_arguments if a directory for the files is not writable.
@@ -19,7 +19,7 @@ class Rehearsal : public Agent {
 };
 
 /// Returns the rows for "state", "envfile", "trace_file" and "degraded", for an agent's table.
-std::vector<Param> rehearsal_params();
+std::vector<Param> dummy_params();
 
 /// Returns the parameter "state", or by default NAME-INSTANCE.state in the directory for state files. The instances of
 /// a clone that is not globally unique share one name, because the number may change while the resource runs.
