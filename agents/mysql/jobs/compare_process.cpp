@@ -32,7 +32,7 @@ constexpr Duration connect_timeout = 15s, answer_timeout = 30s, nap = 500ms;
 constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
 constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the next process reads again
-constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s, recovery_proof_max = 10min;
+constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s;
 constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
 constexpr unsigned table_denied = 1142;
 
@@ -44,7 +44,7 @@ class Comparer {
   }
 
   int run(const ComparisonRole& role) {
-    for (const Time proof_ends = boot_time() + recovery_proof_max;; rest()) {
+    for (;; rest()) {
       if (boot_time() >= next_record_) inherit(role);
       if (const auto done = take_step(); !done) {
         here_.reset();
@@ -55,7 +55,7 @@ class Comparer {
         next_round_ = boot_time() + round_.pause();
         next_definitions_ = std::max(next_definitions_, next_round_);
       }
-      if (proof_.is_hindered() || boot_time() >= proof_ends) proof_.remove(after_crash);
+      if (proof_.is_hindered()) proof_.remove(after_crash);
       keep();
       if (is_undone_)
         return report_difference("these definitions differ after a crash: " + evidence_.other_definitions, false);
@@ -741,6 +741,7 @@ Result<void> ComparedMark::add_unproven(const TableSet& tables) const {
   auto kept = state();
   if (!kept) return kept.error();
   add_tables(kept->evidence.unproven, tables);
+  if (tables.contains(after_crash)) kept->evidence.recovered_s = std::time(nullptr);
   return set(to_text(*kept));
 }
 

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <map>
 #include <nlohmann/json.hpp>
+#include "agents/mysql/protocol/findings.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -20,7 +22,7 @@ constexpr unsigned apart_max = 60, changed_max = 5, failed_max = 2;
 // The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
 // but for a large one the disk may have to be read completely.
 constexpr std::int64_t rest_min_s = 30, rest_max_s = 86'400, rest_per_round = 99;
-constexpr std::int64_t pass_retry_s = 60, hindrance_shown_after_s = 300;
+constexpr std::int64_t pass_retry_s = 60, hindrance_shown_after_s = 300, recovery_proof_max_s = 600;
 
 enum class Kind { number, plain, text, bytes, other };
 
@@ -89,9 +91,15 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ComparedTable, schema, table)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(LogCursor, file, position, event)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(DataEvidence, cursor, received, unproven, why_unproven, matched_release,
                                                 other_definitions, unread_definitions, inherited, damaged,
-                                                damaged_on_primary)
+                                                damaged_on_primary, recovered_s)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ComparisonState, finished, rest_until, work_ms, after, rows, left_out,
                                                 obstacle, epoch, confirmed, evidence)
+
+TableSet DataEvidence::unproven_at(std::int64_t now_s) const {
+  TableSet tables = unproven;
+  if (std::abs(now_s - recovered_s) >= recovery_proof_max_s) tables.erase(after_crash);  // the clock may be set back
+  return tables;
+}
 
 std::string to_text(const ComparisonState& state) {
   nlohmann::json all = state;

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/findings.hpp"
 #include "tests/unit/agents/mysql/log_maker.hpp"
@@ -104,6 +105,14 @@ TEST(CrashDoubts, many_tables_do_not_displace_the_accounts) {
     ASSERT_TRUE(tables_in_report(report_of_tables(all)).contains(system_tables)) << i;
     ASSERT_TRUE(DataReport{.unproven = report_of_tables(all)}.is_proving_recovery()) << i;
   }
+}
+
+TEST(CrashDoubts, the_wait_for_the_proof_ends_without_a_process) {
+  const ComparisonState kept{.evidence = {.unproven = {after_crash, "app.t"}, .recovered_s = 5000}};
+  const DataEvidence evidence = parse_comparison(to_text(kept)).evidence;
+  EXPECT_EQ(evidence.unproven_at(5599), kept.evidence.unproven);
+  EXPECT_EQ(evidence.unproven_at(5600), TableSet{"app.t"});
+  EXPECT_EQ(evidence.unproven_at(0), TableSet{"app.t"}) << "the clock was set back";
 }
 
 TEST(CrashDoubts, finds_the_table_of_a_file) {
