@@ -139,7 +139,7 @@ Result<std::map<std::string, std::string>> SideServer::checksums(const Settings&
   if (!tables) return Error(tables.error());
   for (std::size_t i = 0; i < tables->rows.size(); ++i) {
     TableShape shape{{tables->text(i, "s"), tables->text(i, "t")}, {}, {}};
-    if (const std::string engine = tables->text(i, "e"); !engine.empty() && reading_of(engine) == Reading::none)
+    if (const std::string engine = tables->text(i, "e"); !engine.empty() && reading_of(engine) > Reading::present)
       continue;
     const auto columns = ask(columns_question(shape.name));
     for (std::size_t k = 0; columns && k < columns->rows.size(); ++k)

@@ -633,6 +633,32 @@ class Comparer {
     return *read && !applied_.may_have_changed_table() ? *ended : apart;
   }
 
+  /// A sequence differs if the replica would hand out numbers again. The primary logs a write to it only at the end of
+  /// the statement, so the replica may be behind while one runs that is older than the primary's answer.
+  Result<RangeEnded> compare_sequence(const ComparedTable& sequence, Deadline deadline) {
+    using Match = RangeEnded::Match;
+    const auto there = there_->query(sequence_question(sequence), deadline);
+    if (!there) return meaning_of(there.error(), *there_, sequence);
+    const Time answered = boot_time();
+    for (bool is_logged = false;; is_logged = true) {
+      const auto caught_up = catch_up(deadline);
+      if (!caught_up) return caught_up.error();
+      if (!*caught_up) return RangeEnded{.match = Match::apart};
+      const auto here = here_->ask(sequence_question(sequence, there->text(0, "x")), deadline);
+      if (!here) return meaning_of(here.error(), here_->connection(), sequence);
+      if (here->text(0, "n") == "1") return RangeEnded{};
+      if (is_logged) return RangeEnded{.match = Match::different};
+      pause_for(between_reads, never);
+      const auto older =
+          there_->query(fmt::format("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL "
+                                    "AND ID <> CONNECTION_ID() AND TIME_MS >= {}",
+                                    to_ms(boot_time() - answered)),
+                        deadline);
+      if (!older) return older.error();
+      if (!older->rows.empty()) return RangeEnded{.match = Match::apart};
+    }
+  }
+
   Result<RangeEnded> compare_sums(const ComparedTable& table, const std::string& question, Deadline deadline) {
     const Time begin = boot_time();
     const auto here = here_->ask(question, deadline);
@@ -677,6 +703,7 @@ class Comparer {
     const Deadline deadline = Deadline::in(answer_timeout);
     const auto known = learn_shape(range.table, deadline);
     if (!known || known->match != Match::equal) return known;
+    if (range.reading == Reading::sequence) return compare_sequence(range.table, deadline);
     if (range.after.size() != shape_->key.size()) range.after.clear();  // the table has another key now
     const auto met = range.reading == Reading::snapshot ? meet(deadline) : catch_up(deadline);
     if (!met) return met.error();

@@ -347,6 +347,7 @@ std::string ComparedTable::quoted() const {
 Reading reading_of(std::string_view engine) {
   const std::string name = lower(engine);
   if (name == "innodb" || name.empty()) return Reading::snapshot;  // the query shows why the engine is unknown
+  if (name == "sql_sequence") return Reading::sequence;
   return name == "myisam" || name == "aria" ? Reading::present : Reading::none;
 }
 
@@ -366,8 +367,9 @@ std::string time_limit_statement(unsigned seconds) {
 
 std::string list_question() {
   return fmt::format(
-      "SELECT TABLE_SCHEMA AS s, TABLE_NAME AS t, ENGINE AS e FROM information_schema.TABLES WHERE TABLE_TYPE IN "
-      "('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_SCHEMA NOT IN {}",
+      "SELECT TABLE_SCHEMA AS s, TABLE_NAME AS t, IF(TABLE_TYPE = 'SEQUENCE', 'SQL_SEQUENCE', ENGINE) AS e FROM "
+      "information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') AND TABLE_SCHEMA "
+      "NOT IN {}",
       system_schemas);
 }
 
@@ -430,6 +432,12 @@ std::string sum_question(const TableShape& shape, const std::vector<std::string>
   return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
                      fmt::format(fmt::runtime(hash), fmt::format("CONCAT_WS(',', {})", join(cells, ", "))),
                      from_table(shape), bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
+}
+
+std::string sequence_question(const ComparedTable& sequence, std::string_view other) {
+  return fmt::format("SELECT {0} AS x, {0} >= CAST({1} AS DECIMAL(60, 1)) AS n FROM {2} {3}",
+                     "cycle_count * 100000000000000000000 + next_not_cached_value * IF(`increment` < 0, -1.0, 1.0)",
+                     name_literal(other), sequence.quoted(), never_a_view);
 }
 
 }  // namespace systole::mysql

@@ -58,6 +58,7 @@ std::vector<std::string> damage_words(const DamagedTables& tables);
 enum class Reading {
   snapshot,  // the rows as of the beginning of the transaction: InnoDB
   present,   // the rows as they are now: MyISAM and Aria
+  sequence,  // the one row of a MariaDB sequence, which may be further on either server
   none,      // rows that a restart removes, or that are stored elsewhere, so that they cannot be compared
 };
 Reading reading_of(std::string_view engine);
@@ -80,7 +81,7 @@ std::vector<std::string> session_statements();
 /// Sets after how long the server aborts a query.
 std::string time_limit_statement(unsigned seconds = 2);
 
-/// Returns columns s, t and e (schema, table, engine) of all user tables.
+/// Returns columns s, t and e (schema, table, engine) of all user tables, including sequences.
 std::string list_question();
 /// Returns columns n, d, c and x (name, type, character set, generated), in the table's order.
 std::string columns_question(const ComparedTable& table);
@@ -98,6 +99,8 @@ std::optional<std::vector<std::string>> literals_of(const TableShape& shape, con
 /// An empty key sets no limit. For `hash`, see Phrase::hash.
 std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
                          const std::vector<std::string>& upto, std::string_view hash = "MD5({})");
+/// Returns columns x (a number that grows as the sequence advances) and n (whether x has reached `other`).
+std::string sequence_question(const ComparedTable& sequence, std::string_view other = "0");
 
 /// A place in this server's binary log or relay log.
 struct LogCursor {

@@ -286,6 +286,20 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.sql(former, "SELECT * FROM imported")
         self.shop.at(former, "systole", "mysql", "reseed", "--yes")
 
+    def test_a_sequence_differs_only_behind_what_was_logged(self):
+        self.replicate("CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -1 NOCACHE; DO NEXTVAL(up), NEXTVAL(down)")
+        self.sql(self.replica, "SET sql_log_bin = 0; DO SETVAL(up, 5000)")
+        self.shop.background("slow", self.primary, *MARIADB, "-e", "DO NEXTVAL(shop.down), SLEEP(99)")
+        self.wait(lambda: self.comparison().get("table", {}).get("table") == "down", "the sequence's turn")
+        finished = self.comparison()["finished"]
+        self.sql(self.primary, "DO SLEEP(5); SELECT ID INTO @id FROM information_schema.PROCESSLIST "
+                               "WHERE INFO LIKE 'DO NEXTVAL%'; KILL QUERY @id")
+        self.wait(lambda: self.comparison().get("finished") != finished, "the end of the round")
+        self.assertEqual(self.comparison()["left_out"], [])
+        self.assertNotIn("differs", self.log(self.replica))
+        self.sql(self.primary, "SET sql_log_bin = 0; DO NEXTVAL(down)")
+        self.until_copied(self.replica, "shop.down differs")
+
     def test_reading_a_memory_tables_definition_logs_nothing(self):
         self.replicate("CREATE TABLE cache (id INT PRIMARY KEY) ENGINE=MEMORY")
         self.shop.at("n1", "systole", "standby", self.replica, check=False)
