@@ -35,27 +35,15 @@ Error log_has_gap() {
 
 /// The log has only the statement, and not the file that it imports.
 bool imports_tablespace(const LoggedTransaction& transaction) {
-  std::string_view text = transaction.is_definition ? transaction.statement : std::string_view();
-  std::string token = lower(take_sql_token(text));
-  const auto take = [&](std::initializer_list<std::string_view> words) {
-    const bool matches = std::ranges::find(words, token) != words.end();
-    if (matches || words.size() == 0) token = lower(take_sql_token(text));
-    return matches;
-  };
-  if (take({"set"}))  // SET STATEMENT … FOR
-    while (!token.empty() && !take({"for"})) take({});
-  if (!take({"alter"})) return false;
-  while (take({"online", "ignore"})) continue;
-  if (!take({"table"})) return false;
-  while (take({"if", "exists", "."})) continue;
-  do take({});
-  while (take({"."}));
-  // These may precede it. MariaDB has the first two.
-  if (take({"wait"})) take({});
-  take({"nowait"});
-  while (take({"algorithm", "lock", "with", "without"}))
-    while (!token.empty() && !take({","})) take({});
-  return take({"import"}) && take({"tablespace", "partition"});
+  Opening opening = opening_of(transaction.is_definition ? transaction.statement : std::string_view());
+  if (opening.verb != "alter" || opening.object != "table") return false;
+  const auto take = [&] { return lower(take_sql_token(opening.rest)); };
+  std::string token = take();
+  // These may precede it. MariaDB has WAIT and NOWAIT; the number can be several tokens, as in +1.5.
+  while (has({"wait", "nowait"}, token) || token.find_first_of("+-.0123456789") == 0) token = take();
+  for (; has({"algorithm", "lock", "with", "without"}, token); token = take())
+    while (!token.empty() && token != ",") token = take();
+  return token == "import" && has({"tablespace", "partition"}, take());
 }
 
 /// Appends the log of one server to a timeline.

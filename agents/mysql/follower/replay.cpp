@@ -10,6 +10,7 @@
 #include "agents/mysql/binlog/mysql_log.hpp"
 #include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "common/base/text.hpp"
 
@@ -148,44 +149,9 @@ std::string context_of(StatusVariables status, std::uint32_t time_s, bool has_gt
   return text + ")) */";
 }
 
-std::string_view without_quotes(std::string_view token) {
-  return token.starts_with('`') || token.starts_with('"') ? token.substr(1, token.size() - 2) : token;
-}
-
 /// A table from a backup is filled under this name, and then becomes a user's.
 bool is_replayed(std::string_view schema, std::string_view name) {
   return !is_system_schema(schema) || (schema == "systole" && name == "restoring");
-}
-
-/// What the first words of a statement say.
-struct Opening {
-  std::string verb = {}, object = {};  // such as "create" and "table"
-  std::string_view schema = {};        // of that object
-  std::string_view name = {};
-  bool is_temporary = false;
-};
-
-Opening opening_of(std::string_view text, std::string_view default_schema) {
-  static const auto objects = words(
-      "database schema table tables index view sequence trigger function procedure package "
-      "event user role server tablespace instance");
-  Opening found{.verb = lower(take_sql_token(text)), .schema = default_schema};
-  while (found.verb == "set" && lower(take_sql_token(text)) == "statement") {
-    while (!text.empty() && lower(take_sql_token(text)) != "for") continue;
-    found.verb = lower(take_sql_token(text));
-  }
-  std::string_view name = take_sql_token(text);
-  for (; found.verb != "truncate" && !name.empty() && found.object.empty(); name = take_sql_token(text)) {
-    found.is_temporary |= lower(name) == "temporary";
-    if (has(objects, lower(name))) found.object = lower(name);
-  }
-  while (found.object == "index" && !name.empty() && lower(name) != "on") name = take_sql_token(text);
-  while (has({"if", "not", "exists", "on", "table"}, lower(name))) name = take_sql_token(text);
-  if (found.object == "package" && lower(name) == "body") name = take_sql_token(text);
-  if (has({"database", "schema"}, found.object) || take_sql_token(text) == ".")
-    found.schema = without_quotes(std::exchange(name, take_sql_token(text)));
-  found.name = without_quotes(name);
-  return found;
 }
 
 bool is_closure(std::string_view statement) {

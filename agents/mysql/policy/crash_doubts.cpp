@@ -13,30 +13,11 @@ namespace {
 
 /// Returns false if the statement may write a system table.
 bool is_only_on_tables(std::string_view statement) {
-  const auto take = [&](int tokens) {
-    while (--tokens > 0) take_sql_token(statement);
-    return lower(take_sql_token(statement));
-  };
-  std::string verb = take(1), noun = take(1);
-  while (verb == "use" || (verb == "set" && noun != "statement")) {  // the server's list has these before the text
-    while (!statement.empty() && take(1) != ";") continue;
-    verb = take(1);
-    noun = take(1);
-  }
-  if (verb == "set" && noun == "statement") {
-    while (!statement.empty() && take(1) != "for") continue;
-    verb = take(1);
-    noun = take(1);
-  }
-  const bool drops = verb == "drop" || noun == "or";
-  if (noun == "or") noun = take(2);
-  if (noun == "definer") noun = take(3);
-  if (noun == "@") noun = take(2);
-  if (has({"grant", "revoke"}, verb)) return false;
-  return has({"truncate", "flush"}, verb) || (!drops && has({"database", "schema"}, noun)) ||
-         has(words(
-                 "table tables online ignore temporary index unique fulltext spatial view algorithm trigger sequence"),
-             noun);
+  const Opening opening = opening_of(statement);
+  if (has({"truncate", "flush"}, opening.verb)) return true;
+  if (!has(words("create alter drop rename analyze optimize repair"), opening.verb)) return false;
+  if (has({"database", "schema"}, opening.object)) return opening.verb != "drop" && !opening.replaces;
+  return has(words("table tables index view trigger sequence"), opening.object);
 }
 
 bool ends_with_shutdown(const LogFile& log) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <utility>
 #include <vector>
 
 #include "agents/mysql/protocol/findings.hpp"
@@ -59,6 +60,21 @@ std::vector<std::string_view> sql_tokens(std::string_view text) {
   return all;
 }
 
+std::string next_word(std::string_view text) {
+  return lower(take_sql_token(text));
+}
+
+std::string_view without_context(std::string_view text) {
+  for (std::string_view rest = text; has({"use", "set"}, lower(take_sql_token(rest))); text = rest) {
+    const std::string_view end = next_word(rest) == "statement" ? "for" : ";";
+    int depth = 0;
+    for (std::string token; !rest.empty() && (depth > 0 || token != end); depth += (token == "(") - (token == ")"))
+      token = lower(take_sql_token(rest));
+    if (next_word(rest).empty()) break;  // this is the statement itself, such as SET PASSWORD
+  }
+  return text;
+}
+
 class StatementReader {
  public:
   StatementReader(std::string_view text, StatementEffects& effects, const TableSet& unproven, const TableSet& indirect)
@@ -94,10 +110,7 @@ class StatementReader {
 
   bool take(Words words) { return is(at_, words) && ++at_ != 0; }
 
-  std::string_view unquoted(std::size_t at) const {
-    const std::string_view word = token(at);
-    return word.starts_with('`') || word.starts_with('"') ? word.substr(1, word.size() - 2) : word;
-  }
+  std::string_view unquoted(std::size_t at) const { return without_quotes(token(at)); }
 
   std::string name_at(std::size_t at) const {
     if (is(at, {"."})) return table_key(schema_, unquoted(at + 1));
@@ -263,6 +276,36 @@ std::string_view take_sql_token(std::string_view& text) {
     text.remove_prefix(std::min(skipped + token.size(), text.size()));
   }
   return token;
+}
+
+std::string_view without_quotes(std::string_view token) {
+  return token.starts_with('`') || token.starts_with('"') ? token.substr(1, token.size() - 2) : token;
+}
+
+Opening opening_of(std::string_view text, std::string_view default_schema) {
+  static const auto objects = words(
+      "database schema table tables index view sequence trigger function procedure package "
+      "event user role server tablespace instance");
+  text = without_context(text);
+  Opening found{.verb = lower(take_sql_token(text)), .schema = default_schema};
+  std::string_view name = take_sql_token(text);
+  for (; found.verb != "truncate" && !name.empty() && found.object.empty(); name = take_sql_token(text)) {
+    const std::string word = lower(name);
+    found.is_temporary |= word == "temporary";
+    found.replaces |= word == "replace";
+    if (has({"=", "@", "."}, word)) take_sql_token(text);  // a definer can have any name
+    if (has(objects, word)) found.object = word;
+  }
+  while (found.object == "index" && !name.empty() && lower(name) != "on") name = take_sql_token(text);
+  while (has({"if", "not", "exists", "on", "table", "."}, lower(name))) name = take_sql_token(text);
+  if (found.object == "package" && lower(name) == "body") name = take_sql_token(text);
+  const bool is_qualified = next_word(text) == ".";
+  if (is_qualified) take_sql_token(text);
+  if (is_qualified || has({"database", "schema"}, found.object))
+    found.schema = without_quotes(std::exchange(name, take_sql_token(text)));
+  found.name = without_quotes(name);
+  found.rest = text;
+  return found;
 }
 
 std::uint32_t text_fingerprint(std::string_view text) {

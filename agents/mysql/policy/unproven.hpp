@@ -44,6 +44,19 @@ void add_effects(StatementEffects& effects, std::string_view statement, const Ta
 /// Removes the next token from the text, with the comments before it, and returns it with its quotes; "" at the end.
 std::string_view take_sql_token(std::string_view& text);
 
+std::string_view without_quotes(std::string_view token);
+
+/// What the first words of a statement say. The views point into the arguments of opening_of().
+struct Opening {
+  std::string verb = {}, object = {};  // such as "create" and "table"
+  std::string_view schema = {};        // of that object
+  std::string_view name = {};
+  std::string_view rest = {};  // the text after the name
+  bool is_temporary = false, replaces = false;
+};
+/// Skips SET STATEMENT … FOR, and the "use `shop`;" and "set …;" that SHOW BINLOG EVENTS puts before a statement.
+Opening opening_of(std::string_view text, std::string_view default_schema = {});
+
 /// Returns a hash that is never 0, and is the same in every process.
 std::uint32_t text_fingerprint(std::string_view text);
 

@@ -298,6 +298,19 @@ TEST_F(MysqlArchive, an_imported_tablespace_ends_the_timeline) {
   EXPECT_EQ(all()[0].state, at("0-1-4"));
 }
 
+TEST_F(MysqlArchive, no_opening_hides_an_import) {
+  back_up(1, 50);
+  LogMaker log = log_of(1, 1);
+  log.gtid(1, 2, true)
+      .statement(
+          "SET STATEMENT a = SUBSTR('1' FROM 1 FOR 1) FOR /* x */ ALTER ONLINE IGNORE TABLE IF EXISTS d . `t` WAIT "
+          "+1.5 "
+          "/*!50600 IMPORT */ TABLESPACE ");
+  archive(server({log}, "0-1-2"));
+  ASSERT_EQ(all().size(), 2U);
+  EXPECT_EQ(all()[0].state, at("0-1-1"));
+}
+
 TEST_F(MysqlArchive, a_replica_completes_the_history_that_a_restore_drops) {
   back_up(5, 100);
   record_.rewinds = 1;

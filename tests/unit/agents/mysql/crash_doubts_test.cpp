@@ -27,7 +27,7 @@ TEST(CrashDoubts, only_changes_of_tables_are_atomic) {
   for (const char* const text :
        {"/* app */ create user a", "SET PASSWORD FOR a = ''", "REVOKE INDEX ON t FROM a", "DROP DATABASE d", "",
         "CREATE OR REPLACE DEFINER=`a`@`%` FUNCTION f() RETURNS INT RETURN 1", "DROP EVENT e",
-        "SET STATEMENT x = 1 FOR DROP USER a"})
+        "SET STATEMENT x = 1 FOR DROP USER a", "ALTER DEFINER = view@sequence EVENT e", "CREATE OR REPLACE SCHEMA d"})
     EXPECT_FALSE(doubts_of(definitions({text})).definitions.at(0).is_atomic) << text;
   for (const char* const text : {"DROP TABLE t", "CREATE DATABASE d", "TRUNCATE t ",
                                  "SET STATEMENT x = 1 FOR ALTER ONLINE TABLE t", "CREATE DEFINER=`r` TRIGGER t"})
