@@ -96,11 +96,8 @@ std::string keyless_words(std::string_view tables) {
 std::string uncovered_words(std::string_view tables) {
   return fmt::format(
       "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each that stores "
-      "its own rows, run ALTER TABLE … ENGINE=InnoDB{}",
-      tables,
-      tables.find("(MEMORY)") == tables.npos
-          ? ""
-          : ". While rows of a MEMORY table are updated, a replica that restarts cannot follow, even with a new copy");
+      "its own rows, run ALTER TABLE … ENGINE=InnoDB",
+      tables);
 }
 
 std::vector<Finding> check_replicas(const DatabaseFacts& facts) {

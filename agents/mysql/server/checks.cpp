@@ -156,6 +156,8 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
       add_subject(finding, fmt::format("{} ({}, its rows are elsewhere)", name, row[2]), {});
     else if (row[3] == "SYSTEM VERSIONED")
       add_subject(finding, fmt::format("{} ({}, system-versioned: dump and reload it)", name, row[2]), {});
+    else if (row[2] == "MEMORY")
+      add_subject(finding, name + " (MEMORY, updates stop a restarted replica)", cure);
     else
       add_subject(finding, fmt::format("{} ({})", name, row[2]), cure);
   }

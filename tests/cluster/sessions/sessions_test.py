@@ -337,6 +337,22 @@ class Copies(Case):
         self.wait_for_redundancy()
 
 
+class MemoryTables(Case):
+    def test_updates_cost_one_copy_and_the_cure_is_named(self):
+        self.as_owner(self.primary, "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY; INSERT demo.cache VALUES (1)")
+        self.wait(lambda: self.cluster.sql(self.replica, "SELECT * FROM demo.cache"), "the row")
+        self.sql(self.replica, "SHUTDOWN")
+
+        def is_named():
+            self.as_owner(self.primary, "UPDATE demo.cache SET a = a + 1")
+            self.assertLess(self.copies(self.replica), 2)
+            return "each copy lacks their rows: demo.cache" in self.status()
+        self.wait(is_named, "the finding")
+        self.as_owner(self.primary, "ALTER TABLE demo.cache ENGINE=InnoDB")
+        self.cluster.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.wait_for_redundancy()
+
+
 class Events(Case):
     STATES = "SELECT HEX(name), status, definer, character_set_client FROM mysql.event ORDER BY 1"
 
