@@ -41,8 +41,11 @@ class Splitter {
  public:
   Splitter(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) : file_(file), take_(take) {}
 
-  Result<LogHead> run() {
-    const auto end = read_events(file_, [&](const LogEvent& event) { return read(event); });
+  Result<LogHead> run(const std::function<void(const LogEvent&)>& see) {
+    const auto end = read_events(file_, [&](const LogEvent& event) {
+      if (see) see(event);
+      return read(event);
+    });
     if (!end) return end.error();
     close();
     return head_;
@@ -158,16 +161,17 @@ std::string binlog_statement(std::string events, std::size_t last, bool has_sum)
 }
 
 std::optional<std::string> format_statement(std::string_view event) {
-  constexpr std::size_t flags_at = 17, start_time_at = 71;
-  if (event.size() < start_time_at + 10) return std::nullopt;
+  constexpr std::size_t flags_at = 17;
+  if (event.size() < format_start_time_at + 10) return std::nullopt;
   std::string format(event);
   format[flags_at] = 0;
-  format.replace(start_time_at, 4, 4, '\0');  // else it would end the session's transaction
+  format.replace(format_start_time_at, 4, 4, '\0');  // else it would end the session's transaction
   return binlog_statement(std::move(format), 0, true);
 }
 
-Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) {
-  return Splitter(file, take).run();
+Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take,
+                                  const std::function<void(const LogEvent&)>& see) {
+  return Splitter(file, take).run(see);
 }
 
 }  // namespace systole::mysql

@@ -40,6 +40,8 @@ std::string event_before_first(const LoggedTransaction& transaction);
 /// Returns the statement that makes a server apply these events. If they have checksums, it corrects that of the last
 /// one, which begins at `last`.
 std::string binlog_statement(std::string events, std::size_t last, bool has_sum);
+/// The offset in a format event of the time at which the server started; it is 0 in the server's later files.
+inline constexpr std::size_t format_start_time_at = 71;
 /// Returns the statement that makes a server accept the events after this format event; nullopt: it is too short.
 std::optional<std::string> format_statement(std::string_view event);
 
@@ -51,7 +53,9 @@ struct LogHead {
   std::int64_t begun_s = 0;  // the time of its last format event, in seconds since 1970
 };
 
-/// Calls `take` for each complete transaction until it returns false. The errors are those of read_events().
-Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take);
+/// Calls `take` for each complete transaction until it returns false, and `see` for each event up to there. The errors
+/// are those of read_events().
+Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take,
+                                  const std::function<void(const LogEvent&)>& see = {});
 
 }  // namespace systole::mysql

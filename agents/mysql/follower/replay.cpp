@@ -242,7 +242,6 @@ Result<void> Replayer::read(std::string_view bytes, ReplaySteps& steps) {
 }
 
 Result<void> Replayer::read_format(std::string_view bytes, const LogEvent& event, ReplaySteps& steps) {
-  constexpr std::size_t start_time_at = header_bytes + 52;
   const auto statement = format_statement(bytes);
   if (!statement || open_) return damaged_event();
   has_sums_ = bytes[bytes.size() - sum_bytes - 1] != 0;
@@ -255,7 +254,7 @@ Result<void> Replayer::read_format(std::string_view bytes, const LogEvent& event
   position_.origin = origin;
   if (!is_new) return {};
   position_.place = place_;
-  if (Fields{bytes.substr(start_time_at)}.number(4) != 0) steps.push_back({StepKind::restart});
+  if (Fields{bytes.substr(format_start_time_at)}.number(4) != 0) steps.push_back({StepKind::restart});
   steps.push_back({StepKind::end, to_string(position_)});
   return {};
 }

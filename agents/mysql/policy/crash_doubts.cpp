@@ -29,10 +29,54 @@ bool ends_with_shutdown(const LogFile& log) {
   return is_stop(19) || is_stop(23);  // with a checksum
 }
 
+/// A sequence has eight columns. Its writes are logged apart from any transaction, and end with the statement COMMIT.
+class SequenceReader {
+ public:
+  void see(const LogFile& log, const LogEvent& event) {
+    constexpr std::uint8_t event_write_rows_compressed = 166;
+    const std::string_view bytes = chars_of(whole_event(log, event)), body = chars_of(event.body);
+    const auto id = body.substr(0, id_bytes);
+    if (event.type == event_format) format_ = bytes;
+    if (event.type == event_gtid) {
+      maps_.clear();
+      open_.clear();
+    }
+    if (event.type == event_table_map) maps_[id] = {event, bytes};
+    if ((event.type == event_write_rows || event.type == event_write_rows_compressed) && body.size() > columns_at &&
+        body[columns_at] == 8 && maps_.contains(id))
+      if (const auto table = table_of(maps_[id].first)) open_[*table] = {format_, maps_[id].second, bytes};
+    if (may_mention(event, "sequence table database schema")) committed_.clear();
+    if (event.type == event_query && ends_transaction(event))
+      for (const auto& [table, write] : open_) committed_[table] = write;
+  }
+
+  SequenceWrites last_writes() const {
+    SequenceWrites all;
+    for (const auto& [table, write] : committed_) {
+      std::string events = std::string(write.map) + std::string(write.rows);
+      events[write.map.size() + header_bytes + id_bytes] |= 1;  // these rows end their statement
+      const bool has_sum = has_valid_checksum(std::as_bytes(std::span(write.rows)));
+      if (const auto format = format_statement(write.format))
+        all[table] = {*format, binlog_statement(std::move(events), write.map.size(), has_sum)};
+    }
+    return all;
+  }
+
+ private:
+  static constexpr std::size_t id_bytes = 6, columns_at = 8, header_bytes = 19;
+  struct Write {
+    std::string_view format, map, rows;
+  };
+  std::string_view format_;
+  std::map<TableName, Write> committed_, open_;
+  std::map<std::string_view, std::pair<LogEvent, std::string_view>> maps_;  // by the id of their table
+};
+
 }  // namespace
 
 Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvents& list) {
   CrashDoubts doubts;
+  SequenceReader sequences;
   std::int64_t last_s = 0;
   std::deque<std::pair<const LogFile*, LoggedTransaction>> in_doubt;
   const auto take = [&](const LogFile& log, const LoggedTransaction& next) {
@@ -44,15 +88,18 @@ Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvent
   };
   for (const LogFile& log : logs) {
     const bool is_clean = ends_with_shutdown(log);
-    const auto head =
-        read_transactions(log, [&](const LoggedTransaction& next) { return !is_clean && take(log, next); });
+    const auto head = read_transactions(
+        log, [&](const LoggedTransaction& next) { return !is_clean && take(log, next); },
+        [&](const LogEvent& event) { sequences.see(log, event); });
     if (!head) return head.error();
     if (is_clean && !head->first.empty()) {  // an empty one may be that of a failed start
       in_doubt.clear();
       doubts = {};
+      sequences = {};
     }
     if (!is_clean) doubts.unlogged_after_s = std::min(doubts.unlogged_after_s, head->begun_s);
   }
+  doubts.sequences = sequences.last_writes();
   doubts.unlogged_after_s = std::max(doubts.unlogged_after_s, last_s - in_doubt_s);
   for (const auto& [log, each] : in_doubt) {
     std::string text(each.statement);
@@ -64,50 +111,6 @@ Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvent
     doubts.definitions.push_back({each.gtid.list, each.table.empty() && is_only_on_tables(text)});
   }
   return doubts;
-}
-
-// A sequence has eight columns. Its writes are logged apart from any transaction, and end with the statement COMMIT.
-Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs) {
-  constexpr std::size_t id_bytes = 6, columns_at = 8, header_bytes = 19;
-  constexpr std::uint8_t event_write_rows_compressed = 166;
-  struct Write {
-    std::string_view format, map, rows;
-  };
-  std::map<TableName, Write> committed, open;
-  std::map<std::string_view, std::pair<LogEvent, std::string_view>> maps;  // by the id of their table
-  for (const LogFile& log : logs) {
-    std::string_view format;
-    bool has_transaction = false;  // a log without one may belong to a failed start
-    const auto end = read_events(log, [&](const LogEvent& event) {
-      const std::string_view bytes = chars_of(whole_event(log, event)), body = chars_of(event.body);
-      const auto id = body.substr(0, id_bytes);
-      if (event.type == event_format) format = bytes;
-      if (event.type == event_gtid) {
-        has_transaction = true;
-        maps.clear();
-        open.clear();
-      }
-      if (event.type == event_table_map) maps[id] = {event, bytes};
-      if ((event.type == event_write_rows || event.type == event_write_rows_compressed) && body.size() > columns_at &&
-          body[columns_at] == 8 && maps.contains(id))
-        if (const auto table = table_of(maps[id].first)) open[*table] = {format, maps[id].second, bytes};
-      if ((event.type == event_stop && has_transaction) || may_mention(event, "sequence table database schema"))
-        committed.clear();
-      if (event.type == event_query && ends_transaction(event))
-        for (const auto& [table, write] : open) committed[table] = write;
-      return true;
-    });
-    if (!end) return end.error();
-  }
-  SequenceWrites all;
-  for (const auto& [table, write] : committed) {
-    std::string events = std::string(write.map) + std::string(write.rows);
-    events[write.map.size() + header_bytes + id_bytes] |= 1;  // these rows end their statement
-    const bool has_sum = has_valid_checksum(std::as_bytes(std::span(write.rows)));
-    if (const auto format = format_statement(write.format))
-      all[table] = {*format, binlog_statement(std::move(events), write.map.size(), has_sum)};
-  }
-  return all;
 }
 
 // An applier runs a definition alone, so only the last one can be incomplete. It can commit several XA steps at once.

@@ -20,22 +20,20 @@ struct LastDefinition {
   bool is_atomic = false;  // crash recovery has completed it
 };
 
+/// InnoDB does not flush a sequence when it hands out a number, and recovery does not take the number from the log.
+/// For each table that may be a sequence, this has the BINLOG statements that repeat its last write.
+using SequenceWrites = std::map<TableName, std::vector<std::string>>;
+
 struct CrashDoubts {
   std::vector<LastDefinition> definitions = {};
   /// A table whose files were made after this time, in seconds since 1970, may have a change that the log lacks.
   /// INT64_MAX: the server has not crashed.
   std::int64_t unlogged_after_s = INT64_MAX;
+  SequenceWrites sequences = {};  // since the last shutdown, and the last DDL that may have changed one
 };
 /// Returns what is in doubt at the end of these logs. `list` reads compressed statements. The errors are its own, and
 /// those of read_events().
 Result<CrashDoubts> doubts_at_end(std::span<const LogFile> logs, const ListEvents& list = {});
-
-/// InnoDB does not flush a sequence when it hands out a number, and recovery does not take the number from the log.
-/// For each table that may be a sequence, this has the BINLOG statements that repeat its last write.
-using SequenceWrites = std::map<TableName, std::vector<std::string>>;
-/// Returns those since the last shutdown, and the last DDL that may have changed one. The errors are those of
-/// read_events().
-Result<SequenceWrites> last_sequence_writes(std::span<const LogFile> logs);
 
 /// How an encrypted log ends, as far as the server's list of its last events shows.
 struct LogEnd {

@@ -66,12 +66,11 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
 }
 
 /// A sequence never moves back, because concurrent writes can be logged in another order than they were made.
-Result<void> restore_sequences(const Settings& settings, std::span<const LogFile> logs, Deadline deadline) {
-  const auto writes = last_sequence_writes(logs);
-  if (!writes || writes->empty()) return writes ? Result<void>() : writes.error();
+Result<void> restore_sequences(const Settings& settings, const SequenceWrites& writes, Deadline deadline) {
+  if (writes.empty()) return {};
   auto server = LocalServer::connect(settings, deadline);  // BINLOG changes the settings of its session
   auto done = server ? server->run("SET NAMES utf8mb4, sql_log_bin = 0", deadline) : server.error();
-  for (const auto& [table, statements] : *writes) {
+  for (const auto& [table, statements] : writes) {
     if (!done) break;
     const auto is_sequence =
         server->ask(fmt::format("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME "
@@ -192,10 +191,10 @@ Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s
 }
 
 /// The server's list of events lacks their times and most of their details, so a doubt costs a copy.
-Result<TableSet> check_encrypted(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
-                                 const ListEvents& list, Deadline deadline) {
+Result<CrashDoubts> doubts_in_encrypted(const Settings& settings, std::span<const LogFile> logs,
+                                        const ListEvents& list) {
   constexpr std::size_t listed_max = 500;
-  std::int64_t unlogged_after_s = INT64_MAX;
+  CrashDoubts doubts;
   for (auto log = logs.rbegin(); log != logs.rend(); ++log) {
     const std::vector<std::uint64_t> offsets = event_offsets(*log);
     const std::size_t complete = offsets.size() - 1, count = std::min(complete, listed_max);
@@ -205,22 +204,21 @@ Result<TableSet> check_encrypted(LocalServer& server, const Settings& settings, 
     if (events->size() != count) return Error{Errc::io, fmt::format("the server lists only a part of '{}'", log->path)};
     const LogEnd end = end_of_listed(*events, count == complete);
     if (end.kind == LogEnd::Kind::unused) continue;
-    const bool is_before_shutdown = unlogged_after_s == INT64_MAX && events->back().type == "Rotate";
+    const bool is_before_shutdown = doubts.unlogged_after_s == INT64_MAX && events->back().type == "Rotate";
     if (end.kind == LogEnd::Kind::shutdown || is_before_shutdown) break;
     const char* const why = "crash recovery may have undone the last statement in its encrypted binary log";
-    auto done = end.kind == LogEnd::Kind::uncertain ? IncompleteMark(settings).set_once(why) : Result<void>();
-    if (done && end.definition) done = check_interrupted_applier(server, settings, {&*end.definition, 1}, deadline);
-    if (!done) return done.error();
+    if (end.kind == LogEnd::Kind::uncertain)
+      if (const auto marked = IncompleteMark(settings).set_once(why); !marked) return marked.error();
+    doubts.definitions.emplace_back();  // any earlier statement may have changed an account
+    if (end.definition) doubts.definitions.push_back(*end.definition);
     const auto rights = Owner(settings).rights();
     if (!rights) return rights.error();
     struct stat file {};
     if (::stat(log->path.c_str(), &file) != 0) return errno_error(fmt::format("examining '{}'", log->path));
-    unlogged_after_s = file.st_mtime - in_doubt_s;
+    doubts.unlogged_after_s = file.st_mtime - in_doubt_s;
     if (std::ranges::find(*events, "Gtid", &ListedEvent::type) != events->end()) break;
   }
-  auto unproven = tables_made_after(settings, unlogged_after_s);
-  if (unproven && unlogged_after_s != INT64_MAX) unproven->insert(system_tables);
-  return unproven;
+  return doubts;
 }
 
 }  // namespace
@@ -234,12 +232,17 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
   const ListEvents list = [&](const LogFile& log, std::uint64_t offset, std::size_t count) {
     return listed_events(server.connection(), "BINLOG", {last_part(log.path), offset}, count, deadline);
   };
-  const auto doubts = doubts_at_end(last, list);
-  if (!doubts && doubts.error().code == Errc::invalid) return check_encrypted(server, settings, last, list, deadline);
-  auto done = doubts ? check_for_lost_xa(server, settings, last, deadline) : doubts.error();
+  auto doubts = doubts_at_end(last, list);
+  if (!doubts && doubts.error().code == Errc::invalid) {
+    doubts = doubts_in_encrypted(settings, last, list);
+    last.clear();  // the other checks cannot read them
+  }
+  if (!doubts) return doubts.error();
+  if (doubts->unlogged_after_s == INT64_MAX) return TableSet();
+  auto done = check_for_lost_xa(server, settings, last, deadline);
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
   if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);
-  if (const auto restored = done ? restore_sequences(settings, last, deadline) : Result<void>(); !restored)
+  if (const auto restored = done ? restore_sequences(settings, doubts->sequences, deadline) : Result<void>(); !restored)
     done = IncompleteMark(settings).set_once("a crash may have set a sequence back: " + restored.error().what);
   auto unproven = done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
   if (unproven && !std::ranges::all_of(doubts->definitions, &LastDefinition::is_atomic))

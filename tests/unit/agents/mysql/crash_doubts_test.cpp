@@ -48,10 +48,7 @@ TEST(CrashDoubts, the_server_reads_a_compressed_statement) {
 }
 
 TEST(CrashDoubts, a_sequence_is_written_again_until_something_flushes_it) {
-  const auto count = [](const LogMaker& log) {
-    const LogFile file = log.file("bin.1");
-    return last_sequence_writes({&file, 1}).value().size();
-  };
+  const auto count = [](const LogMaker& log) { return doubts_of(log).sequences.size(); };
   LogMaker log;
   log.before({}).gtid(7, 1).table("d", "orders").rows(event_write_rows, 8, "x").xid();
   EXPECT_EQ(count(log.gtid(7, 2).table("d", "s").rows(event_write_rows, 8, "x")), 0U);
