@@ -139,11 +139,13 @@ class RestoreJob {
     // The real server would not start with a zone that the restored tables lack.
     const auto zone =
         option_value(with_variables(*options, usable_variables(settings_.variables)), "default-time-zone");
+    constexpr unsigned er_unknown_time_zone = 1298;
+    const char* const advice =
+        ". Unset the server's time zone, and set it again when you have loaded the time zones into the restored "
+        "database";
     if (done && zone)
-      if (const auto known = side->session.run("SET time_zone = " + sql_literal(*zone), Deadline::in(1min)); !known)
-        return Error{known.error().code, known.error().what +
-                                             ". Unset the server's time zone, and set it again when you have loaded "
-                                             "the time zones into the restored database"};
+      if (const auto set = side->session.ask("SET time_zone = " + sql_literal(*zone), Deadline::in(1min)); !set)
+        return Error{set.error().code, set.error().what + (set.error().number == er_unknown_time_zone ? advice : "")};
     if (done) done = side->stop();
     if (done) done = keep_persisted(settings_, rebuilt_, [&](const std::string& text) { instance_.warn(text); });
     if (done) done = arrange_copy(settings_, *options, rebuilt_);
