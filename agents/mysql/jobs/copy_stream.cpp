@@ -14,6 +14,8 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "agents/mysql/jobs/login_relay.hpp"
@@ -132,12 +134,33 @@ Result<std::string> backup_options(const Settings& settings, const std::string& 
   return text;
 }
 
+/// Returns two files in these folders that have the same tablespace ID; "" if there are none.
+std::string twin_tablespaces(const fs::path& datadir, const std::vector<std::string>& folders) {
+  constexpr off_t id_at = 34;
+  std::map<std::uint32_t, std::string> names;
+  for (const std::string& folder : folders) {
+    const auto files = list_folder(datadir / folder);
+    if (!files) continue;
+    for (const std::string& each : *files) {
+      if (!each.ends_with(".ibd")) continue;
+      const Fd file(::open((datadir / folder / each).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+      std::uint32_t id = 0;
+      if (!file || ::pread(file.get(), &id, sizeof id, id_at) < 0 || id == 0) continue;
+      const std::string name = without_controls(folder + "/" + each).substr(0, 150);
+      if (const auto [other, is_new] = names.emplace(id, name); !is_new) return other->second + " and " + name;
+    }
+  }
+  return {};
+}
+
 /// mariadb-backup fails at a folder that it cannot read, and does not name it. Such a folder may be a database, so it
-/// must not be left out.
-Error with_unreadable_folders(Error error, const Settings& settings) {
+/// must not be left out. It also fails at a copy of a table's file, which it reports as damage.
+Error with_cause_in_datadir(Error error, const Settings& settings) {
   const auto rights = Owner(settings).rights();
   auto names = rights ? list_folder(settings.datadir) : rights.error();
   if (!names) return error;
+  if (const std::string twins = twin_tablespaces(settings.datadir, *names); !twins.empty())
+    error.what = twins + " are the same tablespace: move the stray copy out of the datadir";
   std::erase_if(*names, [&](const std::string& name) {
     const std::string path = settings.datadir + "/" + name;
     return name == "lost+found" || !is_folder(path) || list_folder(path);
@@ -149,11 +172,11 @@ Error with_unreadable_folders(Error error, const Settings& settings) {
 }
 
 /// mariadb-backup opens all of InnoDB's files at once, and a service's usual limit is 1,024. It inherits this one.
-void allow_many_files() {
+Result<void> allow_many_files() {
   rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
-  files.rlim_cur = files.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &files);
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return errno_error("cannot read the limit of open files");
+  if (std::exchange(files.rlim_cur, files.rlim_max) == files.rlim_max) return {};
+  return ::setrlimit(RLIMIT_NOFILE, &files) == 0 ? Result<void>() : errno_error("cannot raise the limit of open files");
 }
 
 /// Runs mariadb-backup on this node's server. `meanwhile` returns the deadline for its exit.
@@ -176,7 +199,7 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
                   .inherits = {options->fd()},
                   .as = *user};
   command.argv.insert(command.argv.end(), target.begin(), target.end());
-  allow_many_files();
+  if (auto allowed = allow_many_files(); !allowed) return allowed;
   Child backup;
   if (const auto begun = backup.begin(command, {null.get(), output.get(), messages->get()}); !begun)
     return not_started(command.argv.front(), begun.error());
@@ -184,7 +207,7 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
   const auto deadline = meanwhile();
   if (!deadline) return deadline.error();
   const auto ended = await_exit(command.argv.front(), backup, *messages, *deadline);
-  return ended ? ended : with_unreadable_folders(ended.error(), settings);
+  return ended ? ended : with_cause_in_datadir(ended.error(), settings);
 }
 
 /// Sends the program's output until it ends.
@@ -493,7 +516,7 @@ std::string safe_backup_options(std::string_view text) {
 }
 
 Result<void> prepare_copy(const Settings& settings, const std::string& folder, Time deadline) {
-  allow_many_files();
+  if (auto allowed = allow_many_files(); !allowed) return allowed;
   const auto user = Owner(settings).user();
   if (!user) return user.error();
   Fd copy(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));

@@ -283,6 +283,16 @@ class Defects(Inspected):
         self.assertIn("demo.gone cannot be read", done.stderr)
         self.assertNotIn('"restore_s": 0', (self.backups()[1] / "manifest").read_text())
 
+    def test_a_stray_copy_of_a_tablespace_is_named(self):
+        if self.product == "mysql":
+            self.skipTest("a clone ignores such a file")
+        self.sql("n1", "CREATE TABLE demo.twin (id INT PRIMARY KEY)")
+        self.addCleanup(self.sql, "n1", "DROP TABLE demo.twin")
+        wait_until(lambda: self.pair.sql("n2", "FLUSH LOCAL TABLES demo.twin FOR EXPORT") == [], PATIENCE, "the table")
+        self.pair.at("n2", "cp", "-a", "/var/lib/mysql/demo/twin.ibd", "/var/lib/mysql/demo/saved.ibd")
+        self.addCleanup(self.pair.at, "n2", "rm", "/var/lib/mysql/demo/saved.ibd")
+        self.assertRegex(" ".join(self.back_up(code=1).split()), "demo/saved.ibd .*move the stray copy")
+
     def test_a_frozen_or_blocking_backup_is_ended(self):
         def back_up_with(tar):
             self.pair.at("n1", "install", "-D", "/dev/stdin", "/var/slow/tar", data=f"#!/bin/sh\n{tar}\n")
