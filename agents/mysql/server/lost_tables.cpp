@@ -170,9 +170,9 @@ Result<std::vector<std::string>> emptied_definitions(const Settings& settings) {
 }
 
 /// Returns the tables whose file was made or renamed after this time. Without birth times, its last write counts.
+/// A write hides an earlier renaming, as by EXCHANGE PARTITION, so it also counts for a partition in a changed folder.
 Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s) {
   TableSet all;
-  if (time_s == INT64_MAX) return all;
   const auto files = files_of_databases(settings);
   const auto rights = files ? Owner(settings).rights() : files.error();
   if (!rights) return rights.error();
@@ -180,9 +180,14 @@ Result<TableSet> tables_made_after(const Settings& settings, std::int64_t time_s
     if (file.extension() != ".ibd" && file.extension() != ".frm") continue;
     if (file.parent_path() == "systole" || file.stem().string().starts_with("FTS_0")) continue;  // no user's table
     struct statx about {};
-    const bool is_dated =
-        ::statx(AT_FDCWD, (settings.datadir / file).c_str(), 0, STATX_BTIME | STATX_MTIME | STATX_CTIME, &about) == 0;
-    const bool is_renamed = moment(about.stx_ctime) > moment(about.stx_mtime);  // as by EXCHANGE PARTITION
+    const auto examine = [&](const std::filesystem::path& name) {
+      return ::statx(AT_FDCWD, (settings.datadir / name).c_str(), 0, STATX_BTIME | STATX_MTIME | STATX_CTIME, &about) ==
+             0;
+    };
+    const bool is_partition = lower(file.stem().string()).find("#p#") != std::string::npos;
+    const bool may_be_exchanged = is_partition && (!examine(file.parent_path()) || about.stx_mtime.tv_sec > time_s);
+    const bool is_dated = examine(file);
+    const bool is_renamed = may_be_exchanged || moment(about.stx_ctime) > moment(about.stx_mtime);
     const bool is_born = !is_renamed && (about.stx_mask & STATX_BTIME) != 0;
     if (!is_dated || (is_born ? about.stx_btime : about.stx_ctime).tv_sec > time_s)
       add_tables(all, {key_of_table_file(file.parent_path().string(), file.stem().string())});

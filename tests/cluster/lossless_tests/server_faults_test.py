@@ -188,9 +188,12 @@ class ServerFaults(unittest.TestCase):
     def test_a_crashed_primary_is_compared_before_it_comes_in_sync(self):
         self.allow_comparisons()
         self.session(self.primary, "CREATE TABLE demo.p (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 1",
-                     "CREATE TABLE demo.x (id INT PRIMARY KEY)", "INSERT demo.p VALUES (1)", "SET sql_log_bin = 0",
+                     "CREATE TABLE demo.x (id INT PRIMARY KEY)", "INSERT demo.p VALUES (1)", "DO SLEEP(2)",
+                     "FLUSH BINARY LOGS", "FLUSH BINARY LOGS", "DO SLEEP(2)", "SET sql_log_bin = 0",
                      "ALTER TABLE demo.p EXCHANGE PARTITION p0 WITH TABLE demo.x")
         self.pair.rig.poweroff(self.primary)
+        for file in self.pair.rig.disk(self.primary, "var/lib/mysql/demo").glob("*.ibd"):
+            file.touch()  # as by crash recovery
         self.wait(lambda: self.pair.primary() == self.replica, "the failover")
         self.pair.rig.poweron(self.primary)
         self.wait(self.pair.redundant, "a replica in sync")
