@@ -312,10 +312,10 @@ void check_extra_port(Creation& it) {
   const unsigned port = extra_port_of(it.server.settings);
   if (port == 0 || it.server.settings.extra_port != 0 || it.cluster.cib.resource) return;
   const auto address = net::parse_endpoint("[::]", static_cast<std::uint16_t>(port));
-  if (const auto socket = address ? net::listen_on(*address) : address.error();
-      !socket && socket.error().code == Errc::exists)
-    it.faults.push_back(fmt::format(
-        "another program uses TCP port {}, which replicas need: set extra-port to a free one in my.cnf", port));
+  const auto socket = address ? net::listen_on(*address) : address.error();
+  if (socket) return;
+  it.faults.push_back(
+      fmt::format("replicas need TCP port {} ({}): set extra-port to a free one in my.cnf", port, socket.error().what));
 }
 
 Creation prepare_creation(const SetupOptions& options, Log& log) {

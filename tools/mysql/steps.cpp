@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <set>
+#include <utility>
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
@@ -95,6 +96,24 @@ Result<void> check_obeyed(const OwnServer& server, const std::string& file, cons
   const auto found = mysql::option_value(*all, option);
   if (found == value) return {};
   return overridden(server, file, option, value, found.value_or(""));
+}
+
+/// Asks the server for the options that it finds by itself, and fails if the agent's option file lacks one of them.
+Result<void> check_one_option_file(mysql::Settings settings) {
+  settings.config = mysql::main_option_file();
+  Environment env = process_environment();
+  for (const char* const name : {"HOME", "MYSQL_HOME", "MARIADB_HOME"}) env[name] = "/nonexistent";  // as in a service
+  const auto kept = mysql::configured_options(settings, env, Deadline::in(tool_timeout));
+  const std::string file = std::exchange(settings.config, "");
+  const auto all = kept ? mysql::configured_options(settings, env, Deadline::in(tool_timeout)) : kept;
+  if (!all) return all.error();
+  const auto lost = std::ranges::find_if(*all, [&](const std::string& option) { return !has(*kept, option); });
+  if (lost == all->end()) return {};
+  return Error{Errc::refused,
+               fmt::format("the server reads both '{}' and another option file, which sets {}, but in the cluster only "
+                           "one ('{} --verbose --help' lists them): move the settings of the file that its package did "
+                           "not install to the other one's folder of included files, and delete it",
+                           file, without_controls(lost->substr(0, lost->find('='))), settings.binary)};
 }
 
 std::string listed_options(const Adoption& options) {
@@ -224,17 +243,8 @@ SetupState check_setup(const SetupOptions& options, Log& log) {
 }
 
 void check_option_files(SetupState& it) {
-  const std::string& used = it.server.settings.config;
-  const auto main = read_file(used);
-  for (const std::string other : {"/etc/my.cnf", "/etc/mysql/my.cnf"}) {
-    const auto text = read_file(other);
-    if (main && text && *text != *main && main->find("!include " + other) == main->npos &&
-        mysql::may_configure_server(*text))
-      it.faults.push_back(
-          fmt::format("the server reads both '{}' and '{}', but in the cluster only one: move the settings of the file "
-                      "that its package did not install to the other one's folder of included files, and delete it",
-                      used, other));
-  }
+  if (!it.server.layout_known) return;
+  if (const auto all = check_one_option_file(it.server.settings); !all) it.faults.push_back(all.error().what);
 }
 
 void check_services(SetupState& it) {
@@ -370,6 +380,8 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
     undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
   else if (const auto done = put_file(seen.path, drop_in_text(facts), public_mode, undo_); !done)
     return done;
+  // The place of the drop-in decides which option file the agent uses from now on.
+  if (const auto all = check_one_option_file(server_.settings); !all) return all;
   if (const auto used = check_obeyed(server_, seen.path, "bind-address", "*"); !used) return used;
   if (const auto used = check_obeyed(server_, seen.path, "server-id", std::to_string(server_id)); !used) return used;
   say(fmt::format("  - {}: bind-address, server-id, binary log\n", seen.path));

@@ -51,7 +51,9 @@ agents::Fallbacks fallbacks_from(const std::vector<std::string>& options, const 
 Result<std::vector<std::string>> configured_options(const Settings& settings, const Environment& env,
                                                     Deadline deadline) {
   constexpr int killed = 128 + SIGKILL, tries_max = 3;
-  const std::vector<std::string> question{settings.binary, "--defaults-file=" + settings.config, "--print-defaults"};
+  std::vector<std::string> question{settings.binary, "--print-defaults"};
+  // Without a file, the server reads all that it finds by itself.
+  if (!settings.config.empty()) question.insert(question.begin() + 1, "--defaults-file=" + settings.config);
   auto ran = run_program(question, env, deadline.at());
   // The kernel kills programs when memory is short, and people may kill this one by mistake. That says nothing about
   // the configuration.

@@ -19,6 +19,7 @@
 #include "common/base/text.hpp"
 #include "common/net/source_filter.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
@@ -499,8 +500,9 @@ bool may_configure_server(std::string_view option_file) {
 }
 
 std::string main_option_file(const std::string& first, const std::string& second) {
-  if (::access(first.c_str(), F_OK) != 0) return second;
-  const auto text = ::access(second.c_str(), F_OK) == 0 ? read_file(first) : Error{};
+  if (!may_exist(first)) return second;
+  if (!may_exist(second)) return first;
+  const auto text = read_file(first);  // if that fails, a start names the file and fails, too
   if (!text || text->find("!include " + second) != text->npos) return first;
   glob_t drop_ins{};
   const bool is_set_up = ::glob((folder_of(second) + "/*/*systole.cnf").c_str(), 0, nullptr, &drop_ins) == 0;
