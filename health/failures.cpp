@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "agents/mysql/protocol/exit_reasons.hpp"
+#include "cib/model/agent_ban.hpp"
 #include "common/os/local_time.hpp"
 
 namespace systole::health {
@@ -45,7 +46,8 @@ bool is_still_failing(const cib::ResourceHistory& history, const cib::OperationR
 }  // namespace
 
 Cause cause_of(std::string_view reason) {
-  if (reason.starts_with(mysql::planned_restart)) return Cause::planned_restart;
+  if (reason.starts_with(mysql::planned_restart) || reason.starts_with(mysql::restart_for_parameters))
+    return Cause::planned_restart;
   if (reason.starts_with(mysql::promotion_postponed)) return Cause::postponed;
   if (reason.starts_with(mysql::not_joined)) return Cause::not_joined;
   if (reason.starts_with(mysql::server_disk_full) || reason.starts_with(mysql::no_space_condition))
@@ -81,7 +83,7 @@ std::vector<Failure> failures_in(const cib::Configuration& configuration, const 
       if (result.operation != "stop" && cib::find_top(configuration, primitive) == nullptr) continue;
       const bool lasts = is_still_failing(history, result);
       const bool is_probe = result.operation == "monitor" && result.interval == Duration{};  // it has no fail count
-      if (is_probe ? !lasts : cib::fail_count(state, resource).points <= 0) continue;
+      if (is_probe ? !lasts : cib::counted_failures(state, resource).points <= 0) continue;
       const Cause cause = cause_of(result.exit_reason);
       if (cause == Cause::planned_restart || cause == Cause::postponed) continue;
       Failure failure{.resource = resource.value,

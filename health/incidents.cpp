@@ -89,10 +89,7 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("{} was {} on {} in {}", entry.resource, past_tense(entry.operation), entry.node,
                          seconds(entry.lasted_ms));
     case Happened::failed:
-      if (cause_of(entry.why) == Cause::planned_restart)
-        return fmt::format("{} on {} has received a new copy of the database, and restarts with it", entry.resource,
-                           entry.node);
-      if (cause_of(entry.why) == Cause::postponed)
+      if (const Cause cause = cause_of(entry.why); cause == Cause::planned_restart || cause == Cause::postponed)
         return fmt::format("{} on {}: {}", entry.resource, entry.node, entry.why);
       return fmt::format("{} failed on {}{}{}", entry.resource, entry.node,
                          entry.operation == "start" || entry.operation == "stop" ? " to " + entry.operation : "",
@@ -103,6 +100,9 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("{} on {} no longer reports a problem", entry.resource, entry.node);
     case Happened::configured:
       if (is_own_record(entry)) return {};
+      if (entry.operation == "systole")  // its user has not chosen the ids, and does not know them
+        return fmt::format("{} changed the configuration on {}, with systole", entry.why.substr(0, entry.why.find(' ')),
+                           entry.node);
       return fmt::format("{} on {}, with {}", entry.why, entry.node, entry.operation);
     case Happened::out_of_service:
     case Happened::in_service:

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <ctime>
 #include "agents/mysql/policy/requests.hpp"
+#include "cib/model/agent_ban.hpp"
 #include "cib/model/lasting.hpp"
 #include "cib/model/options.hpp"
 #include "common/base/exit_codes.hpp"
@@ -105,7 +106,7 @@ void fill_instances(std::vector<ResourceView>& resources, const scheduler::View&
     instance.pending = active.pending;
     instance.failure = active.failure;
     if (state != view.status->nodes.end())
-      instance.fail_count = to_string(cib::fail_count(state->second, active.resource));
+      instance.fail_count = to_string(cib::counted_failures(state->second, active.resource));
     resource->managed = resource->managed && active.managed;
     const bool runs = active.role != scheduler::Role::stopped;
     resource->instances_running += runs && !active.failed ? 1 : 0;

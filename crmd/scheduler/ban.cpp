@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "cib/model/agent_ban.hpp"
 #include "crmd/scheduler/plan.hpp"
 
 namespace systole::scheduler {
@@ -22,24 +23,27 @@ std::string reason_of_failure(const cib::NodeState& state, const ResourceId& res
 }
 
 /// A fail count of INFINITY is not a number of failures: the cluster does not try again.
-std::string why_banned(const Plan& plan, const Item& item, int node, Score count) {
+std::string why_banned(const Plan& plan, const Item& item, int node) {
   const std::string& id = item.history_id.value;
+  const cib::NodeState& state = *plan.nodes[std::size_t(node)].state;
+  const Score count = cib::counted_failures(state, item.history_id);
   std::string why =
-      count.points >= Score::inf
+      count.points < item.migration_threshold
+          ? fmt::format("the agent keeps {} off {} for a moment, for a restart or a takeover", id, plan.node_name(node))
+      : count.points >= Score::inf
           ? fmt::format("{} failed on {}; it will not start there again until you run 'systole cleanup {}'", id,
                         plan.node_name(node), id)
           : fmt::format("{} failed {} times on {} (migration-threshold {})", id, to_string(count), plan.node_name(node),
                         item.migration_threshold);
-  if (const std::string reason = reason_of_failure(*plan.nodes[std::size_t(node)].state, item.history_id);
-      !reason.empty())
+  if (const std::string reason = reason_of_failure(state, item.history_id); count.points > 0 && !reason.empty())
     why += fmt::format("; last failure: {}", reason);
   return why;
 }
 
-void ban(Plan& plan, Item& item, int node, Score count) {
+void ban(Plan& plan, Item& item, int node) {
   Item* clone = clone_of(item);
   Item& target = clone != nullptr && !clone->unique ? *clone : item;
-  const std::string why = why_banned(plan, item, node, count);
+  const std::string why = why_banned(plan, item, node);
   for (const Note& note : target.notes) {
     if (note.node == node && note.why == why) return;  // already noted for another instance
   }
@@ -69,7 +73,7 @@ void count_failures(Plan& plan, Item& item, int node) {
   if (item.failure_timeout_s > 0 && last + item.failure_timeout_s > plan.view.epoch_s && last > 0)
     recheck(plan, last + item.failure_timeout_s);
   if (item.migration_threshold == 0 || item.failure_ignored) return;
-  if (count.points >= item.migration_threshold) ban(plan, item, node, count);
+  if (count.points >= item.migration_threshold) ban(plan, item, node);
 }
 
 }  // namespace

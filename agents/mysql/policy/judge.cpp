@@ -48,10 +48,16 @@ std::string reason_to_evict(const Replication& replication, const Limits& limits
                      receiver_failed ? replication.io_error : replication.sql_error);
 }
 
+std::string incomplete_words(const Facts& facts) {
+  return facts.why_incomplete.empty()
+             ? ""
+             : "this database is not a complete copy of the primary's: " + facts.why_incomplete;
+}
+
 Verdict judge_replica(const Facts& facts, const Replication& replication, const Limits& limits) {
   if (!facts.why_incomplete.empty())
     return {.code = success,
-            .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.why_incomplete),
+            .reason = incomplete_words(facts),
             .repair = wrong_primary(facts, replication) ? Repair::follow : Repair::none,
             .may_have_diverged = true};
   const bool may_evict = limits.evict_outdated && !cannot_be_served(replication);  // a rollback or a copy helps there
@@ -116,7 +122,9 @@ Verdict judge(const Facts& facts, const Limits& limits) {
     return {.code = generic, .reason = fmt::format("cannot read the replication status: {}", facts.silence())};
 
   if (facts.replication) return judge_replica(facts, *facts.replication, limits);
-  return {.code = success, .repair = facts.primary_host.empty() ? Repair::none : Repair::follow};
+  return {.code = success,
+          .reason = incomplete_words(facts),
+          .repair = facts.primary_host.empty() ? Repair::none : Repair::follow};
 }
 
 }  // namespace systole::mysql

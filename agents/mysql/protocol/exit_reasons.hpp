@@ -10,6 +10,8 @@ namespace systole::mysql {
 
 /// A monitor finds no server while a new copy takes the place of the database.
 inline constexpr std::string_view planned_restart = "it restarts with its new copy";
+/// A single server has no replica that could take over, so its monitor asks for the restart.
+inline constexpr std::string_view restart_for_parameters = "it restarts with its new parameters";
 /// A promotion has failed only because it needs more time. It is repeated when the server is ready.
 inline constexpr std::string_view promotion_postponed = "the promotion is postponed";
 /// `systole mysql join` has not prepared this machine, which may have been replaced.

@@ -12,6 +12,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/protocol/choice.hpp"
+#include "cib/model/agent_ban.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/client/stored_attribute.hpp"
@@ -362,7 +363,7 @@ Result<void> ClusterManager::set_score_of(const std::string& node, int score, Ti
 /// The manager adds up the fail counts of all operations. This one belongs to none, so no other result changes it. It
 /// expires with the others unless it is removed.
 Result<void> ClusterManager::set_banned(const std::string& node, bool banned, Time deadline) const {
-  const std::string name = fmt::format("fail-count-{}#takeover_0", resource_);
+  const std::string name = cib::agent_ban_name(resource_);
   if (banned) return attributes_.set_transient(name, "INFINITY", node, deadline);
   const auto deleted = attributes_.delete_transient(name, node, deadline);
   return !deleted && deleted.error().code == Errc::not_found ? Result<void>() : deleted;

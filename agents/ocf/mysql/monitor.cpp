@@ -201,8 +201,9 @@ OcfCode no_server(LocalInstance& local) {
   const Settings& settings = local.settings;
   if (settings.promotable && call.is_probe()) operations::probe_stopped(local.ports(), call.deadline());
   if (settings.promotable && !call.is_probe()) operations::step_aside(local.ports(), call.deadline());
-  return restarts_with_copy(call, settings) ? call.explain(OcfCode::not_running, planned_restart)
-                                            : OcfCode::not_running;
+  if (call.is_probe()) return OcfCode::not_running;
+  return call.explain(OcfCode::not_running,
+                      restarts_with_copy(call, settings) ? planned_restart : "no server process was found");
 }
 
 /// Returns the result of a monitor that has nothing to repair, to publish or to log, and otherwise nullopt. It changes
@@ -279,8 +280,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
   if (const auto code = LongStart(call).monitor(start, true)) return *code;
-  if (is_restart_due(call, cluster))
-    return call.explain(OcfCode::error, "the server must be restarted for its new parameters");
+  if (is_restart_due(call, cluster)) return call.explain(OcfCode::error, restart_for_parameters);
   std::optional<LocalServer> server;
   Facts facts{gather(settings, deadline, &server)};
   if (turns_away(facts)) return without_login(call, settings, cluster.was_promoted(*process), *facts.failure);

@@ -191,6 +191,13 @@ std::vector<Case> evictions() {
   };
 }
 
+TEST(Judge, names_an_incomplete_copy_that_does_not_replicate) {
+  Facts facts = replica();
+  facts.replication.reset();
+  facts.why_incomplete = "it has lost a table";
+  EXPECT_TRUE(judge(facts, {}).reason.ends_with(facts.why_incomplete));
+}
+
 TEST(Judge, restarts_a_converted_replica_that_logs_no_updates) {
   Facts facts = changed(replica(), [](Facts& f) { f.variables->logs_updates = false; });
   EXPECT_EQ(judge(facts, {.may_restart = true}).code, 1);

@@ -153,6 +153,27 @@ TEST(Events, name_the_commands_of_a_script_in_one_headline) {
   EXPECT_EQ(headlines({ran("systole request=set subject=db.port")}).at(0), "ann changed the settings (db.port)");
 }
 
+TEST(Events, show_no_ids_that_systole_has_chosen) {
+  ChronicleEntry change{.at_ms = night_ms,
+                        .what = Happened::configured,
+                        .node = "n1",
+                        .operation = "systole",
+                        .why = "ann changed db-clone-meta-clone-max"};
+  EXPECT_EQ(incidents_of({change}).at(0).lines.at(0).text, "ann changed the configuration on n1, with systole");
+  change.operation = "cibadmin";
+  EXPECT_EQ(incidents_of({change}).at(0).lines.at(0).text, change.why + " on n1, with cibadmin");
+}
+
+TEST(Events, do_not_call_a_restart_for_new_parameters_a_failure) {
+  const ChronicleEntry monitor{.at_ms = night_ms,
+                               .what = Happened::failed,
+                               .node = "n1",
+                               .resource = "db",
+                               .operation = "monitor",
+                               .why = "it restarts with its new parameters"};
+  EXPECT_EQ(headlines({monitor}), std::vector<std::string>{"db on n1: it restarts with its new parameters"});
+}
+
 class Requests : public testing::Test {
  protected:
   void add(std::int64_t ms, Happened what, const std::string& node, const std::string& operation = {}) {
