@@ -59,6 +59,27 @@ Result<Overview> seen_from(const Overview& view, const std::string& node) {
                   .cluster = view.cluster};
 }
 
+namespace {
+
+std::string meaning_of_giving_up(const Overview& view, const std::string& other) {
+  const std::string confirmation =
+      fmt::format("With this command, you confirm that {} is switched off and stays off.", other);
+  if (view.record.primary == view.self && is_primary(view) && who_knows_more(facts_of(view)).empty())
+    return fmt::format(
+        "{} {} stays the primary, and continues without it. If {} was promoted meanwhile, everything that "
+        "was written there is lost.",
+        confirmation, view.self, other);
+  return fmt::format(
+      "{} If it still runs, everything that was written there is lost. Writes that {} has received, but fails to "
+      "apply, are given up, and archived if that is possible.{}",
+      confirmation, view.self,
+      judge_promotion(view, view.self).granted()
+          ? ""
+          : fmt::format(" {} If you continue, they are lost.", why_it_may_lack_writes(view, view.self)));
+}
+
+}  // namespace
+
 Result<std::string> meaning_of_force(const Overview& view, bool restored) {
   const Record& record = view.record;
   // In both cases the primary may be serving, and no helper runs here that would see that and withdraw the
@@ -96,16 +117,7 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",
                                             other)};
-  if (!other.empty())
-    return fmt::format(
-        "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
-        "written there is lost. Writes that {2} has received, but fails to apply, are given up, and archived if "
-        "that is possible.{1}",
-        other,
-        judge_promotion(view, view.self).granted()
-            ? ""
-            : fmt::format(" {} If you continue, they are lost.", why_it_may_lack_writes(view, view.self)),
-        view.self);
+  if (!other.empty()) return meaning_of_giving_up(view, other);
   if (record.exists() && record.primary != view.self)
     return fmt::format(
         "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "

@@ -34,6 +34,17 @@ TEST(MysqlForce, says_that_this_node_may_lack_writes) {
   EXPECT_TRUE(has(reported("e=3 q=1 p=n2 s=-", "e=2 q=0 p=n1 s=n2"), "n1 MAY LACK"));
 }
 
+TEST(MysqlForce, does_not_say_that_of_the_running_primary) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
+  view.shared = view.own = view.record;
+  view.reports["n1"] = *mysql::parse_report("primary 3.1");
+  view.reports["n1"].stalled = true;
+  view.cluster.members = {"n1"};
+  const std::string meaning = meaning_of_force(view).value();
+  EXPECT_TRUE(has(meaning, "n2 is switched off") && has(meaning, "n1 stays the primary")) << meaning;
+  EXPECT_FALSE(has(meaning, "MAY LACK")) << meaning;
+}
+
 TEST(MysqlForce, founds_a_cluster_whose_other_instances_never_came) {
   EXPECT_TRUE(has(reported("", ""), "n1 has the authoritative data"));
   EXPECT_TRUE(has(reported("e=1 q=0 p=n1 s=-", ""), "n1 has the authoritative data"));
