@@ -101,6 +101,7 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
 
 Result<void> run_clone(const std::string& folder, const Settings& settings, const CopySource& from, DonorServer& donor,
                        Deadline deadline) {
+  from.notify("initializing a temporary server, which receives the copy");
   auto recipient = start_recipient(folder_of(folder), settings, donor, deadline.within(recipient_timeout));
   if (!recipient) return recipient.error();
   auto server = log_in(recipient->socket(), deadline.within(settings.sql_timeout));
@@ -133,6 +134,7 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
                                      server->quoted(folder), tls.encrypts() ? " REQUIRE SSL" : ""),
                          deadline, progress_every, report);
   };
+  from.notify(fmt::format("asking {} for a copy", from.donor));
   auto cloned = attempt();
   // A donor makes one clone at a time, and its answer has no number of its own for that.
   for (bool was_busy = true; !cloned && cloned.error().number == donor_error && !donor_lost; cloned = attempt()) {
@@ -153,7 +155,7 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
 
 Result<void> clone_into(const std::string& folder, const Settings& settings, const CopySource& from,
                         Deadline deadline) {
-  from.notify(fmt::format("asking {} for a copy", from.donor));
+  from.notify(fmt::format("checking that {} can send a copy", from.donor));
   auto donor = ask_donor(settings, from, deadline.within(recipient_timeout));
   if (!donor) return donor.error();
   if (const auto fits = check_room(donor->bytes, folder_of(folder)); !fits) return fits.error();

@@ -527,6 +527,32 @@ class DefectsOnMysql(Defects):
             self.assertIn("mysql_no_login", self.pair.at("n2", *MARIADB, *socket, "-e", "SHOW PLUGINS").stdout)
 
 
+class CopiesOnMysql(Case):
+    product = "mysql"
+
+    def test_a_new_copy_waits_for_the_clone_of_a_backup(self):
+        cnf = self.pair.rig.disk("n1", "etc/mysql/conf.d/slow.cnf")
+        cnf.write_text("[mysqld]\nloose-clone-max-network-bandwidth = 1\nloose-clone-max-data-bandwidth = 1\n")
+        self.addCleanup(cnf.unlink)
+        self.sql("n1", "CREATE TABLE demo.big (k INT PRIMARY KEY, v LONGBLOB) "
+                       "SELECT seq AS k, REPEAT('x', 100000) AS v FROM demo.seq_1_to_500")
+        self.pair.background("backup", "n1", "systole", "mysql", "backup", "--to", DIR)
+        clones = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'clone'"
+        wait_until(lambda: self.sql("n1", clones) != "0", PATIENCE, "the backup's clone")
+        self.systole("n2", "reseed", "--yes")
+        for step in ("initializing a temporary server", "waiting until n1 has ended another copy or a backup"):
+            wait_until(lambda: step in self.pair.systole("n2", "status")[1], PATIENCE, step, 0.2)
+        self.pair.end_children("backup")
+        wait_until(lambda: self.pair.rig.disk("n2", "var/lib/mysql.systole-old").exists(), PATIENCE, "the new copy")
+        self.await_pair()
+
+    def test_aborted_connections_block_no_node(self):
+        self.assertEqual(self.sql("n1", "SELECT @@skip_name_resolve"), "0", "only then does the server count them")
+        greetings = self.pair.at("n2", "/usr/bin/python3", "-c", "import socket\nfor _ in range(300): print("
+                                 f"socket.create_connection(('{self.pair.rig.address('n1')}', 3306)).recv(999))").stdout
+        self.assertEqual((greetings.count("caching_sha2_password"), greetings.count("is blocked")), (300, 0))
+
+
 class JobsOnMysql(Jobs):
     product = "mysql"
 
