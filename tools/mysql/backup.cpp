@@ -12,7 +12,10 @@
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/daemon_link.hpp"
 #include "common/os/interrupt.hpp"
+#include "common/wire/request_event.hpp"
+#include "services/control/requests.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/versions.hpp"
 
@@ -126,6 +129,13 @@ int inspect_backups(const BackupOptions& options, const std::string& resource) {
   if (!options.beside) {
     const auto copied = backups->fetch_table(*plan, options.table, options.copy);
     if (copied) say(*copied + ".\n");
+    using Stage = wire::RequestEvent::Stage;
+    SocketLink daemon;
+    daemon.set_timeout(tool_timeout);
+    control::report_request(
+        daemon,
+        {copied ? Stage::done : Stage::failed, "fetch", "", options.table, copied ? *copied : copied.error().what},
+        resource);
     return exit_code_for("restore", copied ? Result<void>() : copied.error());
   }
   const auto alone = lock_command("beside", "'restore --beside'");

@@ -94,6 +94,7 @@ class Tables(Case):
     def test_values_count_more_than_the_definition(self):
         self.assertIn("no keys", self.systole("n1", "restore", "--table", "shop.zoned", "--as", "shop.zoned2"))
         self.assert_same("SELECT t, d, HEX(CONCAT(e)), j FROM ", "shop.zoned", "shop.zoned2")
+        self.assertIn("root fetched shop.zoned from a backup", self.pair.at("n1", "systole", "events").stdout)
 
     def test_refusals_change_nothing(self):
         before = self.sql("n1", "SHOW TABLES FROM shop")
