@@ -562,9 +562,10 @@ int run_systole(int argc, char** argv) {
   here.daemon = &daemon;
   const int code =
       migrates ? become_program(here, "systole", "systole-migrate", arguments) : perform(app, command, here);
-  own_console().out(::isatty(STDOUT_FILENO) == 1 ? without_controls(here.out, "\n\t") : here.out);
-  own_console().err(without_controls(here.err, "\n\t"));
   const std::string& last_verb = has({"agent", "link", "mysql"}, verb) ? arguments.at(1) : verb;
+  const bool is_shown = ::isatty(STDOUT_FILENO) == 1 || last_verb == "status";  // which is often read through ssh
+  own_console().out(is_shown ? without_controls(here.out, "\n\t") : here.out);
+  own_console().err(without_controls(here.err, "\n\t"));
   const bool has_own_codes = last_verb == "run" || !command.reboot.task.empty();  // an agent's, or answers for crmd
   return has_own_codes ? code : documented_exit_code(code, has({"status", "check", "wait"}, last_verb));
 }

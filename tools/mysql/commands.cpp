@@ -341,7 +341,7 @@ std::string mysql_status_text(const MysqlView& view) {
                         view.repair.needs_copy()     ? "NEEDS A NEW COPY of the primary"
                         : view.repair.is_under_way() ? "rejoins"
                                                      : "CANNOT FOLLOW the primary",
-                        without_controls(view.repair.text), view.repair.since);
+                        view.repair.text, view.repair.since);
   if (!view.archives.empty())
     text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql archives' lists what was rolled back\n",
                         "archives", view.archives.size(), view.archives.rbegin()->substr(0, 20));
