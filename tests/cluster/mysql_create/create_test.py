@@ -14,7 +14,7 @@ import unittest
 
 from harness.cases import PATIENCE
 from harness.cluster import VIP
-from harness.debian import Onlooker, PairTest
+from harness.debian import MY_CNF, Onlooker, PairTest
 from harness.programs import build_folder
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
@@ -132,6 +132,46 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertEqual(self.systole("n1", *CREATE[:-1])[0], 107)
 
     @given("no obstacles")
+    def test_an_option_file_that_setup_would_hide_is_refused(self):
+        cnf = self.pair.rig.disk("n1", "etc/my.cnf")
+        self.addCleanup(cnf.unlink)
+        cnf.write_text(MY_CNF + "[mysqld]\nmax_connections = 300\n")
+        self.assertIn("which sets --max_connections", self.refusal())
+
+    @given("no obstacles")
+    def test_an_unreadable_option_file_is_not_a_missing_one(self):
+        cnf = self.pair.rig.disk("n1", "etc/my.cnf")
+        self.addCleanup(cnf.unlink)
+        cnf.symlink_to("my.cnf")
+        self.assertIn("'/etc/my.cnf' cannot be read", self.refusal())
+
+    @given("no obstacles")
+    def test_a_server_that_runs_with_another_datadir_is_refused(self):
+        self.pair.at("n1", "cp", "-a", f"/{DATADIR}", "/var/lib/stale")
+        self.addCleanup(self.pair.at, "n1", "rm", "-r", "/var/lib/stale")
+        cnf = self.pair.rig.disk("n1", SITE_CNF)
+        self.addCleanup(cnf.unlink)
+        cnf.write_text("[mysqld]\ndatadir = /var/lib/stale\n")
+        self.assertIn("no server uses '/var/lib/stale'", self.refusal())
+
+    @given("no obstacles")
+    def test_a_port_that_cannot_be_checked_is_refused(self):
+        done = self.pair.at("n1", "strace", "-o", "/dev/null", "-e", "inject=listen:error=EACCES", "systole", "mysql",
+                            *CREATE[:-1], check=False)
+        self.assertEqual((done.returncode, "TCP port 3307" in done.stderr), (1, True), done.stdout + done.stderr)
+
+    @given("no obstacles")
+    def test_an_application_at_localhost_keeps_its_host_name(self):
+        """Only by its name does a client at 127.0.0.1 get this account."""
+        self.pair.sql("n1", "CREATE USER blog@localhost IDENTIFIED BY 'secret'")
+        self.addCleanup(self.pair.sql, "n1", "DROP USER blog@localhost", PATIENCE)
+        self.begin("names", "n1", *CREATE)
+        wait_until(lambda: "the cluster has 'db-clone'" in self.output("names"), PATIENCE, "the configuration", 0.01)
+        drop_in = self.pair.file("n1", DROP_IN)
+        self.assertEqual(self.end("names", signal.SIGINT), 130, self.output("names"))
+        self.assertNotIn("skip-name-resolve", drop_in)
+
+    @given("no obstacles")
     def test_a_busy_port_for_replicas_is_refused(self):
         self.pair.background("squatter", "n1", "/usr/bin/python3", "-c",
                              "import socket, time; s = socket.create_server(('', 3307)); time.sleep(600)")
@@ -160,6 +200,7 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertEqual(code, 0, said)
         self.assertIn("n1 is the primary", said)
         self.assertEqual(self.pair.sql("n1", "SELECT @@skip_name_resolve", 30), [["1"]], "no account needs names")
+        self.assertEqual(self.pair.sql("n1", "SELECT @@max_connect_errors"), [[str(2**32 - 1)]], "no node is blocked")
         self.assertFalse(self.pair.service_runs("n1"))
         self.assertFalse(self.pair.service_begins_at_boot("n1"))
         self.assertEqual(self.pair.systole("n1", "status")[0], 1, "there is only one copy")
@@ -178,6 +219,14 @@ class CreateAndJoin(PairTest, Scenarios):
         self.pair.at("n1", "systole", "probe", "db", "n1")
         self.pair.at("n1", "systole", "wait", check=False)
         self.assertEqual(self.pair.server("n1"), server)
+
+    @given("one server")
+    def test_a_restart_for_new_parameters_is_not_a_failure(self):
+        self.addCleanup(self.pair.at, "n1", "systole", "cleanup", "db")  # the manager counts it for a minute
+        self.pair.at("n1", "systole", "config", "set", "db.additional_parameters=--net-retry-count=11", "--yes")
+        self.assertEqual(self.pair.sql("n1", "SELECT @@net_retry_count", PATIENCE), [["11"]])
+        self.assertNotRegex(self.cluster_status("n1")[1], "after a failure|cleanup")
+        self.assertNotRegex(self.pair.at("n1", "systole", "events").stdout, "additional_parameters.*failed")
 
     @given("one server")
     def test_a_second_time_it_says_that_it_is_done(self):
@@ -275,6 +324,8 @@ class CreateAndJoin(PairTest, Scenarios):
         self.pair.at("n2", *agent, "start")
         self.assertEqual(self.pair.sql("n2", "SELECT a FROM mine.t"), [["42"]])
         self.pair.at("n2", *agent, "stop")
+        done = self.pair.at("n2", "env", "OCF_RESKEY_CRM_meta_interval=1000", *agent, "monitor", check=False)
+        self.assertEqual((done.returncode, "ocf-exit-reason:no server" in done.stderr), (7, True), done.stderr)
 
     @given("half a copy", leaves="a pair")
     def test_once_more_and_both_have_every_write(self):
@@ -351,6 +402,7 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertEqual(code, 0, said)
         self.assertIn("n2 is the primary now", said)
         self.assertNotIn("fail-count", self.pair.cib())
+        self.assertNotRegex(self.pair.at("n1", "systole", "events", "--json").stdout, "systole cleanup db")
         for node, server in self.servers().items():
             self.assertNotEqual(server, before[node], node)
         now = time.monotonic()
