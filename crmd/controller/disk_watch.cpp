@@ -24,7 +24,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
     if (disk.behind_since == never) {
       disk.behind = sync_.head().stamp.index;
       disk.behind_since = now.at;
-    } else if (!disk.timed_out && now.at >= disk.behind_since + store_timeout) {
+    } else if (!disk.timed_out && now.at >= disk.behind_since + store_timeout(id)) {
       disk.timed_out = true;
       does_not_store(id);
     }
@@ -34,7 +34,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
 void DiskWatch::does_not_store(NodeId id) {
   cover("member does not store");
   const std::string reason =
-      fmt::format("has not stored the configuration for {} (is its disk full or hanging?)", to_text(store_timeout));
+      fmt::format("has not stored the configuration for {} (is its disk full or hanging?)", to_text(store_timeout(id)));
   if (id == state_.self()) {
     out_.note(Level::warning, fmt::format("this node {}: it gives up the lead", reason), message_id::not_stored);
     out_.add(Resign{});
@@ -57,6 +57,13 @@ void DiskWatch::does_not_store(NodeId id) {
   out_.add(DiskChecked{state_.name_of(id), false});
 }
 
+/// A node that has died does not answer either. It must be declared lost before its disk is blamed.
+Duration DiskWatch::store_timeout(NodeId id) const {
+  constexpr Duration usual = 5s;
+  const membership::Config& times = state_.config.membership;
+  return id == state_.self() ? usual : std::max(usual, times.deadtime + times.takeover_delay + 2 * times.keepalive);
+}
+
 /// A check sends and reads the whole document, so a large one is checked less often.
 Duration DiskWatch::check_interval() const {
   constexpr std::ptrdiff_t bytes_per_second = 16 << 10;
@@ -67,7 +74,7 @@ Duration DiskWatch::check_interval() const {
 void DiskWatch::check_disk(Now now, NodeId id, Disk& disk) {
   if (disk.checked == never) disk.checked = now.at;  // it has just stored something
   if (sync_.in_doubt(id)) {
-    if (now.at >= disk.checked + store_timeout) out_.add(DiskChecked{state_.name_of(id), false});
+    if (now.at >= disk.checked + store_timeout(id)) out_.add(DiskChecked{state_.name_of(id), false});
     return;
   }
   out_.add(DiskChecked{state_.name_of(id), true});
@@ -79,12 +86,13 @@ void DiskWatch::check_disk(Now now, NodeId id, Disk& disk) {
 Time DiskWatch::next_deadline() const {
   Time soonest = never;
   for (const auto& [id, disk] : disks_) {
-    if (disk.behind_since != never && !disk.timed_out) soonest = std::min(soonest, disk.behind_since + store_timeout);
+    if (disk.behind_since != never && !disk.timed_out)
+      soonest = std::min(soonest, disk.behind_since + store_timeout(id));
     if (disk.checked == never || !sync_.holds_head(id)) continue;
     if (!sync_.in_doubt(id))
       soonest = std::min(soonest, disk.checked + check_interval());
     else if (state_.known.attributes.find(state_.name_of(id), disk_attribute) == nullptr)
-      soonest = std::min(soonest, disk.checked + store_timeout);
+      soonest = std::min(soonest, disk.checked + store_timeout(id));
   }
   return soonest;
 }

@@ -13,9 +13,6 @@ namespace systole::controller {
 
 class DiskWatch : public StateMachine<DiskWatch> {
  public:
-  /// How long a member may take to store the configuration.
-  static constexpr Duration store_timeout = 5s;
-
   /// The node has come up or was lost, so nothing is known about its disk.
   struct Reset {
     NodeId node;
@@ -36,7 +33,7 @@ class DiskWatch : public StateMachine<DiskWatch> {
   DiskWatch(const LeaderState& state, cib_sync::CibSync& documents) : state_(state), sync_(documents) {}
 
   Time next_deadline() const;
-  /// Returns true for a member that did not store within store_timeout, until it has.
+  /// Returns true for a member that did not store within store_timeout(), until it has.
   bool has_timed_out(NodeId node) const { return disks_.contains(node) && disks_.at(node).timed_out; }
 
  private:
@@ -51,6 +48,8 @@ class DiskWatch : public StateMachine<DiskWatch> {
 
   void on(Now /*now*/, Reset reset) { disks_.erase(reset.node); }
   void on(Now now, membership::Tick tick);
+  /// Returns how long a member may take to store the configuration.
+  Duration store_timeout(NodeId id) const;
   Duration check_interval() const;
   void does_not_store(NodeId id);
   void check_disk(Now now, NodeId id, Disk& disk);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole init`, and the functions that the commands of founding.hpp share.
+// `systole init`, and the functions that the commands of init.hpp share.
 #include "tools/cluster/init.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -248,6 +248,16 @@ TEST_F(WatchedDisks, an_idle_disk_is_checked_without_an_expulsion) {
   EXPECT_TRUE(only<DiskWatch::Expel>(effects).empty());
 }
 
+TEST_F(WatchedDisks, a_silent_node_is_lost_before_its_disk_is_blamed) {
+  config.membership.deadtime = 8s;
+  config.membership.takeover_delay = 2s;
+  at_deadline();
+  documents.stored(documents.head().stamp);
+  for (const Time lost = now.at + 10s; now.at <= lost; now.at += 100ms)
+    for (const auto& checked : only<DiskWatch::DiskChecked>(disks.step(now, membership::Tick{})))
+      ASSERT_TRUE(checked.works || checked.node != NodeName{"n2"});
+}
+
 struct LeaderFencing : LeaderMachine {
   LeaderFencing() {
     cib::Configuration configuration;
