@@ -96,7 +96,7 @@ void Admission::note_progress(Time now) {
 bool Admission::is_ready(Time now, bool has_outsiders, SyncEffects& out) {
   if (!invite(now, has_outsiders, out)) return false;
   // Exactly one replica may acknowledge, because an acknowledgement does not say which one sent it.
-  if (now < next_attempt_ || view_.server.clients != 1) return false;
+  if (now < std::max(next_attempt_, next_ending_) || view_.server.clients != 1) return false;
   // Commits wait during an attempt. A replica that has died keeps its last report and its connection for a while.
   if (view_.report_of(invited_)->sequence < view_.record().sequence) return false;
   // The replica that was invited before may not know yet that it no longer is.
@@ -114,9 +114,9 @@ void Admission::back_off(Time now) {
   back_off_ = std::min(back_off_ * 2, view_.rules.back_off_last);
 }
 
-/// Selects the replica to bring in sync, and returns whether it is ready. With three instances, the server could count
-/// the former in-sync replica beside the invited one, so all connections are closed first. No writer waits for any of
-/// them.
+/// Selects the replica to bring in sync, and returns whether it is ready. An acknowledging connection from before the
+/// invitation may be dead, or that of another replica, so all connections are closed first. With three instances, that
+/// is repeated while the server counts more than one. No writer waits for any of them.
 bool Admission::invite(Time now, bool has_outsiders, SyncEffects& out) {
   const std::string chosen = candidate(now);
   const bool another = chosen != invited_;
@@ -124,8 +124,8 @@ bool Admission::invite(Time now, bool has_outsiders, SyncEffects& out) {
   if (another || !turn_ends_) turn_ends_ = std::max(now, next_attempt_) + view_.rules.join_lag;
   invited_ = chosen;
   if (!view_.is_fit(invited_)) return false;
-  const bool too_many = !has_outsiders && view_.server.clients > (another ? 0U : 1U);
-  if (!view_.has_several_replicas() || !too_many || now < next_ending_) return true;
+  const bool too_many = another ? view_.server.clients > 0 : view_.has_several_replicas() && view_.server.clients > 1;
+  if (!too_many || has_outsiders || now < next_ending_) return true;
   next_ending_ = now + 2 * view_.rules.ack_permit_ttl;
   out.push_back(EndStreams{});
   return false;

@@ -317,10 +317,24 @@ TEST_F(Story, no_commit_waits_for_a_replica_with_a_stale_report) {
   EXPECT_NE(find<CommitBarrier>(look(5s)), nullptr);
 }
 
-TEST_F(Story, of_two_databases_no_connection_is_ended) {
+TEST_F(Story, no_commit_waits_for_a_connection_from_before_the_invitation) {
+  begin("e=1 q=2 p=n1 s=-");
+  make_primary();
+  server_.clients = 1;  // the replica's machine has lost power, and its server has connected again since
+  look(1s);
+  replica_streams(1);
+  const Effects out = look(1s);
+  EXPECT_NE(find<EndStreams>(out), nullptr);
+  EXPECT_EQ(find<CommitBarrier>(out), nullptr);
+  EXPECT_EQ(find<CommitBarrier>(look()), nullptr) << "the server may still count it";
+  EXPECT_NE(find<CommitBarrier>(look(1s)), nullptr);
+}
+
+TEST_F(Story, of_two_databases_no_later_connection_is_ended) {
   begin("e=1 q=2 p=n1 s=-");
   make_primary();
   replica_streams(1);
+  look(1s);
   server_.clients = 2;
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<EndStreams>(look()), nullptr);
 }
@@ -384,7 +398,8 @@ TEST_F(Story, repeatedly_late_barriers_suspend_the_invitation) {
   }
   ASSERT_NE(find<Publish>(out), nullptr);
   EXPECT_EQ(find<Publish>(out)->report.invites, "");
-  EXPECT_NE(find<CommitBarrier>(look(5s)), nullptr);
+  EXPECT_NE(find<EndStreams>(look(5s)), nullptr) << "it is invited again";
+  EXPECT_NE(find<CommitBarrier>(look(1s)), nullptr);
 }
 
 TEST_F(Story, a_replica_replaced_during_a_partition_no_longer_acknowledges) {

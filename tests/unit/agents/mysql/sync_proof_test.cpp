@@ -136,7 +136,7 @@ TEST_F(ProofStory, a_replica_that_connects_after_the_barrier_needs_another_one) 
   begin("e=1 q=0 p=n1 s=-");
   replica_streams(1);
   server_ = {.answers = true, .writable = true, .clients = 1, .readers = {ours(1), outsider(2)}};
-  ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
+  ASSERT_NE(find<CommitBarrier>(run(2s)), nullptr);
   notify(BarrierEnded{true});
   ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
   server_.readers = {ours(3)};
@@ -151,7 +151,7 @@ TEST_F(ProofStory, an_outsider_cannot_stand_in_for_a_disconnected_replica) {
   begin("e=1 q=0 p=n1 s=-");
   replica_streams(1);
   server_ = {.answers = true, .writable = true, .clients = 1, .readers = {ours(1)}};
-  ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
+  ASSERT_NE(find<CommitBarrier>(run(2s)), nullptr);
   notify(BarrierEnded{true});
   ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
   EXPECT_EQ(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {outsider(2)}})), nullptr);
