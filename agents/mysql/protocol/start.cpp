@@ -99,9 +99,9 @@ Reply continue_start(const Instance& instance, const Request& request) {
 }
 
 /// The manager promotes nothing during a start. Returns true if there is no primary, and the next one needs nothing
-/// from this server.
-bool delays_promotion(const Instance& instance, const Record& record) {
-  if (!record.exists() || record.in_sync == instance.self()) return false;
+/// from this server. `creates`: it has no database yet, so it is not the replica that the record may name.
+bool delays_promotion(const Instance& instance, const Record& record, bool creates) {
+  if (!record.exists() || (record.in_sync == instance.self() && !creates)) return false;
   const auto reports = instance.manager.reports(instance.within(1s));
   const auto leads = [](const auto& each) { return each.second.kind == Report::Kind::primary; };
   if (!reports || std::ranges::any_of(*reports, leads)) return false;
@@ -127,7 +127,13 @@ Result<void> await_server(const Instance& instance, Time deadline) {
 /// with all of them, and the comparison of histories finds them.
 Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, const Request& request) {
   const bool creates = instance.server.must_create_database(), is_launched = request.continues && !creates;
-  if (creates && !request.continues && delays_promotion(instance, plan.record))
+  // A start can take minutes, and no probe runs meanwhile.
+  const auto release_writers = [&] {
+    if (plan.record.in_sync == instance.self())
+      leave_sync(instance, WhenToLeave::commits_wait, instance.within(tool_timeout, request.deadline));
+  };
+  release_writers();
+  if (creates && !request.continues && delays_promotion(instance, plan.record, creates))
     return continue_start(instance, request);
   if (!is_launched)
     if (Reply prepared = prepare(instance, lock, plan, request.deadline); !prepared.is_ok()) return prepared;
@@ -137,7 +143,10 @@ Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, 
   const Time end = instance.within(instance.left_until(request.deadline) * 2 / 3);
   bool gave_way = false;
   Launch how = plan.launch;
-  if (!request.continues) how.gives_way = [&] { return gave_way = delays_promotion(instance, plan.record); };
+  how.gives_way = [&] {
+    release_writers();
+    return gave_way = !request.continues && delays_promotion(instance, plan.record, creates);
+  };
   auto launched = is_launched ? await_server(instance, end) : instance.server.launch(lock, how, end);
   if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
     instance.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");

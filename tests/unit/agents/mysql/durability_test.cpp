@@ -224,6 +224,23 @@ TEST_F(Action, a_probe_leaves_sync_only_if_commits_are_waiting) {
   }
 }
 
+TEST_F(Action, a_starting_replica_does_not_keep_commits_waiting) {
+  keep("e=3 q=7 p=n2 s=n1");
+  for (const std::string_view primary : {"primary 3.7", "primary 3.7 stalled"}) {
+    notices_are("down 3.7", std::string(primary));
+    ASSERT_TRUE(plan());
+    EXPECT_EQ(own().read().value().in_sync, primary.ends_with("stalled") ? "" : "n1") << primary;
+  }
+}
+
+TEST_F(Action, an_empty_node_does_not_delay_a_promotion) {
+  keep("e=3 q=7 p=n2 s=n1");
+  notices_are("down 3.7", "replica 3.7");
+  EXPECT_TRUE(plan()) << "the replica in sync may be the next primary";
+  env_["OCF_RESKEY_enable_creation"] = "true";
+  EXPECT_FALSE(plan()) << "its database is made in the background";
+}
+
 TEST_F(Action, defaults_to_the_best_durability_that_the_cluster_supports) {
   EXPECT_EQ(durability(), Durability::crash_safe);
   fake("crm_attribute", "echo true");
