@@ -137,8 +137,13 @@ std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) 
   return std::nullopt;
 }
 
+std::string how_to_join(const std::string& id, const std::string& node) {
+  return fmt::format("on {}, run 'systole mysql join {} --yes'", node, id);
+}
+
 /// Returns what helps if the resource fails again and again, the most probable cure first.
 std::vector<std::string> cures_of(const Situation& now, const Failure& failure) {
+  if (failure.cause == Cause::not_joined) return {how_to_join(failure.resource, failure.node)};
   if (failure.cause == Cause::disk_missing)
     return {fmt::format("on {}, mount the disk; the cluster then starts {}", failure.node, failure.resource)};
   if (failure.cause == Cause::disk_full)
@@ -216,7 +221,7 @@ class Judge {
     return reported == database->second.reports.end() || reported->second.kind == mysql::Report::Kind::down;
   }
 
-  /// Returns true on a machine that replaced another one: its server runs with a database of its own.
+  /// Returns true on a machine whose server runs without the files that `systole mysql join` writes.
   bool has_not_joined(const std::string& id, const std::string& node) const {
     const auto database = now_.databases.find(id);
     if (database == now_.databases.end() || database->second.record.in_sync == node) return false;
@@ -230,10 +235,6 @@ class Judge {
     if (database == now_.databases.end()) return false;
     const auto reported = database->second.reports.find(node);
     return reported != database->second.reports.end() && reported->second.wants_copy;
-  }
-
-  static std::string how_to_join(const std::string& id, const std::string& node) {
-    return fmt::format("on {}, run 'systole mysql join {} --yes'", node, id);
   }
 
   bool continues(const std::string& id) const {
@@ -503,7 +504,7 @@ Recovery recovery_of(const Situation& now, const Failure& failure) {
             .advice = std::move(cures)};
   // What could not be started, for example because of an invalid option, will probably fail again.
   if (failure.operation != "start") cures.front() = "if it does not run after that: " + cures.front();
-  const bool hopeless = failure.cause >= Cause::disk_full;
+  const bool hopeless = failure.cause >= Cause::not_joined;
   return {.text = fmt::format("{}; the cluster tries again{}", failure.text, when),
           .advice = std::move(cures),
           .heals = !hopeless};

@@ -16,6 +16,7 @@
 #include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/policy/init_file.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
@@ -212,7 +213,14 @@ Result<void> end_process(Call& call, const Settings& settings, const ServerProce
 
 }  // namespace
 
+bool is_new_machine(const Settings& settings) {
+  if (!settings.awaits_join) return false;
+  const auto identity = database_identity(settings);
+  return identity && *identity == no_database;
+}
+
 Result<ServerProcess> find_server(const Settings& settings, const Program& program) {
+  if (is_new_machine(settings)) return Error{Errc::not_found, std::string(not_joined)};
   ServerPlace place = settings.place();
   auto found = ServerProcess::find(place);
   if (program.knows_datadir || program.configuration_fault.empty() || !is_absent(found)) return found;
@@ -400,7 +408,8 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
   if (call_.action() == "stop")
     agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
   for (const std::string& file : {settings_.pid, settings_.socket})
-    if (const auto gone = Owner(settings_).remove_file(file); !gone) call_.log().info("{}", gone.error().what);
+    if (const auto gone = is_new_machine(settings_) ? Result<void>() : Owner(settings_).remove_file(file); !gone)
+      call_.log().info("{}", gone.error().what);
   if (const auto ended = end_proxy(call_); !ended) call_.log().info("{}", ended.error().what);
   cluster_.withdraw();
   return {};

@@ -31,6 +31,10 @@ struct Program {
   std::optional<OcfCode> (*routine_monitor)(Environment) = nullptr;
 };
 
+/// Returns whether `systole mysql join` has not prepared this machine, and its datadir has never been the cluster's.
+/// The machine has replaced another one of the same name. A server on it is not the resource's, and is left alone.
+bool is_new_machine(const Settings& settings);
+
 /// Like ServerProcess::find(), but if the datadir is unknown, every server on this machine may be the right one.
 Result<ServerProcess> find_server(const Settings& settings, const Program& program);
 

@@ -11,6 +11,7 @@
 #include "agents/mysql/helper/long_start.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server.hpp"
@@ -65,7 +66,7 @@ ValidationFault first_fault(const Settings& settings, bool may_be_made) {
 /// it could not be started again.
 OcfCode before_monitor(const Settings& settings, Call& call) {
   const ValidationFault fault = first_fault(settings, true);
-  if (fault.code == OcfCode::ok || !ServerProcess::find(settings.place())) return OcfCode::ok;
+  if (fault.code == OcfCode::ok || !find_server(settings, {})) return OcfCode::ok;
   return call.fail(OcfCode::error, "the server is running, but could not be restarted: {}", fault.what);
 }
 
@@ -90,6 +91,7 @@ OcfCode MysqlAgent::validate(Call& call) {
   if (const auto faults = value_faults(settings, call.params()); !faults.empty())
     return call.explain(OcfCode::not_configured, join(faults, "; "));
   const bool starts = prepares_server(call.action());
+  if (call.action() == "start" && is_new_machine(settings)) return call.explain(OcfCode::not_installed, not_joined);
   if (call.action() == "copy") settings.enable_creation = true;  // this action needs no database
   // A running server may accept the agent's login all the same. If not, the action reports it.
   if (!starts) settings.credentials_fault.reset();

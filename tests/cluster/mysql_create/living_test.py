@@ -169,13 +169,18 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.pair.sql("n1", rights), of_a_new_account)
 
     def test_a_reinstalled_machine_gets_a_new_copy(self):
-        # In standby, because otherwise the cluster's agent would stop the server that the package starts.
         self.pair.at("n2", "systole", "standby", "n1", "--force", "--wait")
         for path in (DROP_IN, CREDENTIALS):
             self.pair.rig.disk("n1", path).unlink()
         self.pair.at("n1", "sh", "-c", f"rm -rf /{DATADIR}/*")
         self.pair.install("n1")
+        own_server = "SELECT @@read_only, @@log_bin"
         self.pair.at("n2", "systole", "standby", "n1", "--off")
+        self.pair.at("n2", "systole", "cleanup", "db")  # a probe, as after the machine's first boot
+        self.wait_for_cluster(1, "run 'systole mysql join db --yes'", 60)
+        self.pair.at("n2", "systole", "wait", check=False)
+        self.assertEqual(self.pair.sql("n1", own_server), [["0", "0"]], "the machine's own server is left alone")
+        self.assertTrue(self.pair.service_runs("n1"))
         backup = self.pair.at("n1", "which", "mariadb-backup").stdout.strip()
         self.pair.at("n1", "mount", "--bind", "/dev/null", backup)
         code, said = self.systole("n1", "join", "--yes")
