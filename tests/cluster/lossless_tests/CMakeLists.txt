@@ -37,7 +37,7 @@ lossless_notices(stale_reads stale "reads: stale read" --mode none --durability 
 # The other tests have a longer deadtime and disks in memory. This sample runs as the product is shipped, and therefore alone.
 # It runs first, when it need not wait for others to end.
 add_test(NAME lossless_as_shipped COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../lossless --build ${product} --prefix test-l-shipped
-  --logs ${CMAKE_BINARY_DIR}/lossless-as-shipped --page ${CMAKE_BINARY_DIR}/lossless-as-shipped.md --mode witness --compare
+  --logs ${CMAKE_BINARY_DIR}/lossless-as-shipped --page ${CMAKE_BINARY_DIR}/lossless-as-shipped.md --mode witness
   --only kill-server power-primary power-replica cut-all switch-over)
 set_tests_properties(lossless_as_shipped PROPERTIES COST 5000 LABELS full TIMEOUT 900 RUN_SERIAL ON ENVIRONMENT SYSTOLE_RIG_IN_MEMORY=0)
 
