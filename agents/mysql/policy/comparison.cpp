@@ -14,6 +14,8 @@ namespace {
 
 constexpr Duration check_again_after = 1s;
 constexpr Duration range_target = 50ms;
+// The snapshots of busy servers rarely meet. An urgent pass makes more of each meeting, or a table could outgrow it.
+constexpr unsigned urgency = 8;
 // Reading fewer than rows_usual takes no less time. So a range is smaller only after the server aborted a larger one.
 constexpr unsigned rows_min = 16, rows_usual = 1000, rows_max = 100'000;
 constexpr int rest_per_work = 9, rest_per_work_if_busy = 30;
@@ -220,8 +222,9 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
   switch (range.match) {
     case Match::equal: {
       suspicion_.clear();
-      const auto fits = range.took <= Duration::zero() ? 2.0 : std::chrono::duration<double>(range_target) / range.took;
-      state_.rows = std::clamp(static_cast<unsigned>(state_.rows * std::clamp(fits, 0.25, 2.0)),
+      const double haste = only_.empty() ? 1 : urgency, most = 2 * haste;
+      const auto fits = range.took <= Duration::zero() ? most : haste * range_target / range.took;
+      state_.rows = std::clamp(static_cast<unsigned>(state_.rows * std::clamp(fits, 0.25, most)),
                                std::min(state_.rows, rows_usual), rows_max);
       state_.after = range.upto;
       if (range.upto.empty()) next_table(now);
@@ -231,7 +234,8 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
       return suspect(fmt::format("table {} differs", state_.table->words()));
     case Match::apart:
       pause_ = std::max(pause_, check_again_after);
-      state_.rows = std::min(state_.rows, rows_usual);  // a short query is more likely to run between two writes
+      // Without a snapshot, a short query is more likely to run between two writes.
+      if (tables_.at(*state_.table) != Reading::snapshot) state_.rows = std::min(state_.rows, rows_usual);
       if (++apart_ >= apart_max) leave_out(now, "it is written to too often");
       return;
     case Match::too_long:

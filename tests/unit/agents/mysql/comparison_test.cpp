@@ -186,6 +186,20 @@ TEST(Comparison, rests_longer_on_a_busy_server_also_without_result) {
   }
 }
 
+TEST(Comparison, an_urgent_pass_overtakes_a_table_that_grows) {
+  constexpr std::int64_t rows_per_s = 500, meets_every_s = 10;
+  Comparison comparison = Comparison::urgent({ComparedTable{"shop", "orders"}.key()});
+  std::int64_t compared = 0;
+  for (std::int64_t now = 1; comparison.state().finished == 0; ++now) {
+    ASSERT_LT(now, 60);
+    const unsigned rows = range_of(comparison, now).rows;
+    RangeEnded range{.match = now % meets_every_s == 0 ? Match::equal : Match::apart, .took = rows * 10us};
+    if (range.match == Match::equal && (compared += rows) < 20'000 + now * rows_per_s) range.upto = {"7"};
+    comparison.ended(now, range);
+  }
+  EXPECT_TRUE(comparison.unread().empty());
+}
+
 TEST(Comparison, leaves_out_what_cannot_be_read_and_says_so) {
   Comparison comparison({});
   range_of(comparison, 1000);
