@@ -4,16 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <vector>
 
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
-#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
-#include "agents/mysql/server/server.hpp"
-#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
@@ -59,16 +55,6 @@ CopyFacts LocalRepairPort::copy_facts() {
           .set_aside = CopyPlaces(settings_).count_set_aside(),
           .policy = settings_.reseed,
           .is_undecided = UndecidedMark(settings_).may_be_set()};
-}
-
-Result<std::string> LocalRepairPort::uncopied_tables(Time deadline) {
-  auto server = LocalServer::connect(settings_, Deadline(deadline));
-  if (!server) return server.error();
-  const auto tables = server->ask(std::string(server->dialect()[Phrase::uncloned_tables]), Deadline(deadline));
-  if (!tables) return tables.error();
-  std::vector<std::string> names;
-  for (const auto& row : tables->rows) names.push_back(without_controls(row.at(0).value_or("")));
-  return named(names);
 }
 
 Result<void> LocalRepairPort::check_room() {

@@ -20,7 +20,6 @@ class LocalRepairPort final : public RepairPort {
   Facts facts(const std::string& primary, Time deadline) override;
   Result<std::string> roll_back(const Lock& lock, const std::string& primary, const Progress& progress) override;
   CopyFacts copy_facts() override;
-  Result<std::string> uncopied_tables(Time deadline) override;
   Result<void> check_room() override;
   Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                           const std::function<void()>& begins) override;

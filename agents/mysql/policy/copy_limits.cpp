@@ -38,10 +38,6 @@ std::string why_copy_waits(const CopyFacts& facts) {
   if (facts.set_aside >= set_aside_max && !is_disposable(facts))
     return fmt::format("the next copy waits until you remove one of {} replaced databases (*.systole-old*)",
                        facts.set_aside);
-  const bool is_recent_copy = after_copy(facts.series, facts.now_s, facts.epoch).count > 1;
-  if (is_recent_copy && !facts.uncopied.empty())
-    return fmt::format("convert these tables to InnoDB on the primary, because each copy lacks their rows: {}",
-                       facts.uncopied);
   if (facts.series.count < copies_without_pause) return {};
   const unsigned doublings = std::min(facts.series.count - copies_without_pause, 10U);
   const std::int64_t pause_s = std::min(first_copy_pause_s << doublings, last_copy_pause_s);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Limits automatic copies. An application can make a replica differ from its primary again and again, for example with
-// random values. Each copy loads the primary, and the database that it replaces takes disk space. Pure.
+// a MEMORY table. Each copy loads the primary, and the database that it replaces takes disk space. Pure.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,6 @@ struct CopyFacts {
   bool asked = false;         // a person wants this copy
   CopyPolicy policy = CopyPolicy::automatic;
   bool is_undecided = false;  // the database may have rows that the primary lacks
-  std::string uncopied = {};  // if the applier misses a row: the tables that each copy has without their rows
 };
 
 /// Returns why the agent must not make this copy by itself; "": it may.

@@ -23,7 +23,6 @@ constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms,
 constexpr Duration follow_timeout = 60s, peer_timeout = 2s, catch_up_timeout = 2s, stop_timeout = 5s;
 // The first attempts of a rejoin fail while the new primary is being promoted, which needs no attention.
 constexpr Duration short_obstacle = 5s;
-constexpr unsigned er_row_not_found = 1032;
 constexpr std::string_view requested = "an administrator requested it";
 
 Result<void> check_serves(const Instance& instance, const std::string& primary) {
@@ -79,7 +78,6 @@ class CopyingJob {
     const auto own = instance_.state.read();
     facts.epoch = own ? own->epoch : 0;  // without an epoch, no database is disposable
     facts.asked = wants_copy();
-    facts.uncopied = uncopied_;
     return facts;
   }
 
@@ -115,7 +113,7 @@ class CopyingJob {
 
   const Instance& instance_;
   RepairPort& port_;
-  std::string primary_, uncopied_;
+  std::string primary_;
   RepairProgress progress_;
 };
 
@@ -296,11 +294,6 @@ class RepairJob : CopyingJob {
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
     if (!progress_.is_under_way()) publish(Step::rejoining, cause.substr(0, cause.find(". ")));
     if (cause_ != RepairCause::requested) await_monitor();
-    if (facts.replication && facts.replication->sql_errno == er_row_not_found) {
-      const auto tables = port_.uncopied_tables(instance_.within(follow_timeout));
-      if (!tables) instance_.warn("it is unknown whether a copy helps: " + tables.error().what);
-      uncopied_ = tables ? *tables : "";
-    }
     rejoin();
   }
 

@@ -40,8 +40,6 @@ class RepairPort {
 
   /// The caller sets CopyFacts::epoch and CopyFacts::asked.
   virtual CopyFacts copy_facts() = 0;
-  /// Returns the names of the tables that a copy has without their rows, such as MEMORY tables; "": none.
-  virtual Result<std::string> uncopied_tables(Time deadline) = 0;
   /// Fails if the disk has no room for a second database of this size, or if that could not replace this one.
   virtual Result<void> check_room() = 0;
   /// Receives a copy beside the running server. `begins` is called when the donor starts to send.

@@ -338,18 +338,17 @@ class Copies(Case):
 
 
 class MemoryTables(Case):
-    def test_updates_cost_one_copy_and_the_cure_is_named(self):
+    def test_the_named_cure_is_enough(self):
         self.as_owner(self.primary, "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY; INSERT demo.cache VALUES (1)")
         self.wait(lambda: self.cluster.sql(self.replica, "SELECT * FROM demo.cache"), "the row")
         self.sql(self.replica, "SHUTDOWN")
 
         def is_named():
             self.as_owner(self.primary, "UPDATE demo.cache SET a = a + 1")
-            self.assertLess(self.copies(self.replica), 2)
-            return "each copy lacks their rows: demo.cache" in self.status()
+            return self.copies(self.replica) > 0 and "demo.cache (MEMORY, updates stop" in self.status()
         self.wait(is_named, "the finding")
         self.as_owner(self.primary, "ALTER TABLE demo.cache ENGINE=InnoDB")
-        self.cluster.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.wait(lambda: "demo.cache" not in self.status(), "a copy with the converted table")
         self.wait_for_redundancy()
 
 

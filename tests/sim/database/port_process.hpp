@@ -167,7 +167,6 @@ class PortProcess final : public Process,
   mysql::Facts facts(const std::string& primary, Time deadline) override;
   Result<std::string> roll_back(const Lock& lock, const std::string& primary, const Progress& progress) override;
   mysql::CopyFacts copy_facts() override { return {}; }
-  Result<std::string> uncopied_tables(Time) override { return std::string(); }
   Result<void> check_room() override { return {}; }
   Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                           const std::function<void()>& begins) override;

@@ -22,15 +22,6 @@ TEST(CopyLimits, pauses_double_up_to_an_hour) {
   EXPECT_EQ(why_copy_waits(facts), "");
 }
 
-TEST(CopyLimits, memory_tables_cost_only_one_copy) {
-  CopyFacts facts{.uncopied = "shop.cache"};
-  EXPECT_EQ(why_copy_waits(facts), "");
-  facts.series = after_copy(facts.series, 0, 1);
-  EXPECT_NE(why_copy_waits(facts).find("shop.cache"), std::string::npos);
-  facts.asked = true;
-  EXPECT_EQ(why_copy_waits(facts), "");
-}
-
 TEST(CopyLimits, only_a_copy_of_the_present_primary_is_disposable) {
   const CopyFacts again{.series = {.count = 1, .epoch = 7}, .epoch = 7, .set_aside = 3};
   EXPECT_TRUE(is_disposable(again));
