@@ -28,34 +28,56 @@ std::string key_part(std::string_view name) {
   return key.substr(0, name_bytes_max);
 }
 
+/// How a server divides a statement depends on the session's sql_mode and character set.
+struct Lexing {
+  std::string_view escaping = "'\"";  // the quotes inside which a backslash escapes
+  std::string_view blanks = {};       // beside the control characters
+};
+
+bool is_blank(char c, const Lexing& lexing) {
+  return static_cast<unsigned char>(c) <= ' ' || c == '\x7f' || lexing.blanks.find(c) != lexing.blanks.npos;
+}
+
 /// Returns the length of the comment that begins the text; 0 if there is none. The server runs what is in /*! … */, so
 /// of such a comment only the beginning and the end count.
-std::size_t comment_length(std::string_view text) {
+std::size_t comment_length(std::string_view text, const Lexing& lexing) {
   if (text.starts_with("/*!") || text.starts_with("/*M!"))
     return text.find_first_not_of("0123456789", text.find('!') + 1);
   if (text.starts_with("/*")) return std::min(text.find("*/", 2), text.size()) + 2;
   if (text.starts_with("*/") && !text.starts_with("*/*")) return 2;
-  const bool has_dashes = text.starts_with("--") && text.size() > 2 && static_cast<unsigned char>(text[2]) <= ' ';
+  const bool has_dashes = text.starts_with("--") && text.size() > 2 && is_blank(text[2], lexing);
   return has_dashes || text.starts_with('#') ? text.find('\n') : 0;
 }
 
-std::size_t token_length(std::string_view text) {
+std::size_t token_length(std::string_view text, const Lexing& lexing) {
   const char first = text.front();
   if (first == '`' || first == '"' || first == '\'') {
     for (std::size_t at = 1; at < text.size(); ++at) {
       if (text[at] == first && !text.substr(at + 1).starts_with(first)) return at + 1;
-      if (text[at] == first || (text[at] == '\\' && first != '`')) ++at;
+      if (text[at] == first || (text[at] == '\\' && lexing.escaping.find(first) != text.npos)) ++at;
     }
     return text.size();
   }
-  const auto is_letter = [](char c) { return is_plain_letter(c) || c == '?' || (c & 0x80) != 0; };
+  const auto is_letter = [&](char c) {
+    return is_plain_letter(c) || c == '?' || ((c & 0x80) != 0 && !is_blank(c, lexing));
+  };
   return std::max<std::size_t>(1, static_cast<std::size_t>(std::ranges::find_if_not(text, is_letter) - text.begin()));
 }
 
+std::string_view take_token(std::string_view& text, const Lexing& lexing) {
+  std::string_view token;
+  while (!text.empty() && token.empty()) {
+    const std::size_t skipped = is_blank(text.front(), lexing) ? 1 : comment_length(text, lexing);
+    if (skipped == 0) token = text.substr(0, token_length(text, lexing));
+    text.remove_prefix(std::min(skipped + token.size(), text.size()));
+  }
+  return token;
+}
+
 /// Quoted names and strings keep their quotes, so that they are never taken for keywords.
-std::vector<std::string_view> sql_tokens(std::string_view text) {
+std::vector<std::string_view> sql_tokens(std::string_view text, const Lexing& lexing) {
   std::vector<std::string_view> all;
-  for (std::string_view token; all.size() < tokens_max && !(token = take_sql_token(text)).empty();)
+  for (std::string_view token; all.size() < tokens_max && !(token = take_token(text, lexing)).empty();)
     all.push_back(token);
   return all;
 }
@@ -77,8 +99,9 @@ std::string_view without_context(std::string_view text) {
 
 class StatementReader {
  public:
-  StatementReader(std::string_view text, StatementEffects& effects, const TableSet& unproven, const TableSet& indirect)
-      : text_(text), tokens_(sql_tokens(text)), effects_(effects), unproven_(unproven), indirect_(indirect) {}
+  StatementReader(std::vector<std::string_view> tokens, StatementEffects& effects, const TableSet& unproven,
+                  const TableSet& indirect)
+      : tokens_(std::move(tokens)), effects_(effects), unproven_(unproven), indirect_(indirect) {}
 
   void read() {
     skip_context();
@@ -158,8 +181,6 @@ class StatementReader {
 
   /// Returns whether an ALTER TABLE only removes or renames something, or adds an index or a column with a constant.
   bool keeps_values() const {
-    // Where such a string ends depends on sql_mode.
-    if (text_.find("\\'") != text_.npos || text_.find("\\\"") != text_.npos) return false;
     int depth = 0;
     for (std::size_t at = 0; at < tokens_.size(); ++at) {
       if (is(at, {"ignore", "serial", "timestamp", "as", "versioning", "engine"})) return false;
@@ -205,7 +226,6 @@ class StatementReader {
     add_tables(effects_.tables, tables);
   }
 
-  const std::string_view text_;
   const std::vector<std::string_view> tokens_;
   StatementEffects& effects_;
   const TableSet &unproven_, &indirect_;
@@ -263,19 +283,22 @@ TableSet tables_in_report(std::string_view text) {
   return all;
 }
 
+/// The list of events does not show how the statement is divided. A client can even have the two servers divide it
+/// differently, so every way counts.
 void add_effects(StatementEffects& effects, std::string_view statement, const TableSet& unproven,
                  const TableSet& indirect) {
-  StatementReader(statement, effects, unproven, indirect).read();
+  constexpr std::string_view wide_blanks = "\xa0\xff";  // of latin1 and of cp850
+  for (const std::string_view blanks : {std::string_view(), wide_blanks}) {
+    if (!blanks.empty() && statement.find_first_of(blanks) == statement.npos) break;
+    for (const std::string_view escaping : {"'\"", "'", ""}) {
+      StatementReader(sql_tokens(statement, {escaping, blanks}), effects, unproven, indirect).read();
+      if (statement.find('\\') == statement.npos) break;
+    }
+  }
 }
 
 std::string_view take_sql_token(std::string_view& text) {
-  std::string_view token;
-  while (!text.empty() && token.empty()) {
-    const std::size_t skipped = static_cast<unsigned char>(text.front()) <= ' ' ? 1 : comment_length(text);
-    if (skipped == 0) token = text.substr(0, token_length(text));
-    text.remove_prefix(std::min(skipped + token.size(), text.size()));
-  }
-  return token;
+  return take_token(text, {});
 }
 
 std::string_view without_quotes(std::string_view token) {

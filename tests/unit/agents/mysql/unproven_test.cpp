@@ -35,6 +35,11 @@ TEST(Unproven, after_statements_that_compute_rows) {
         "ALTER TABLE t ADD a INT COMMENT '\\' DEFAULT RAND()",
         "set foreign_key_checks=1; SET STATEMENT sql_mode='' FOR ALTER TABLE t MODIFY a INT",
         "CREATE OR REPLACE TABLE t AS SELECT UUID()",
+        "CREATE TABLE t (a INT) COMMENT '\\' SELECT a FROM u -- '",
+        "CREATE TABLE t (\"a\\\" INT) COMMENT '\\'' SELECT 1 -- \"",
+        "ALTER TABLE t ADD a DOUBLE\xa0"
+        "DEFAULT\xa0(RAND())",
+        "ALTER TABLE t ADD a DOUBLE --\x7f '\n DEFAULT (RAND()) -- '",
         "REPAIR TABLE t",
         "INSERT IGNORE t SELECT a FROM u LIMIT 1",
         "REPLACE INTO s.t VALUES ('a_view')",
@@ -47,7 +52,8 @@ TEST(Unproven, after_statements_that_compute_rows) {
 TEST(Unproven, are_all_tables_if_a_statement_hides_them) {
   for (const char* const statement :
        {"UPDATE t JOIN u SET u.a = 1", "DELETE x FROM t AS x", "SELECT `s`.`f`()", "INSERT INTO a_view VALUES (1)",
-        "UPDATE t SET a = a_function()", "ANALYZE DELETE FROM t", "MERGE INTO t"})
+        "UPDATE t SET a = a_function()", "ANALYZE DELETE FROM t", "MERGE INTO t",
+        "CREATE TABLE t (a INT) COMMENT '\\' SELECT a_function() a -- '"})
     EXPECT_EQ(unproven_by(statement), any_table) << statement;
 }
 
