@@ -24,6 +24,7 @@
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/server/sessions.hpp"
 #include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
@@ -328,9 +329,13 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
 }
 
 Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
-  auto unproven = with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    return flavor_.check_recovery(server, settings_, is_replica, end);
-  });
+  auto unproven = [&]() -> Result<TableSet> {
+    auto server = LocalServer::connect(settings_, Deadline(deadline));  // the check may change its session's settings
+    if (!server) return server.error();
+    SessionGuard guard(settings_, call_.log(), "the start");
+    const Precedence precedence(*server, settings_, guard, rejoin_grace);
+    return flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline));
+  }();
   if (!unproven) {
     call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",
                         unproven.error().what);

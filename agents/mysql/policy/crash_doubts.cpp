@@ -29,6 +29,20 @@ bool ends_with_shutdown(const LogFile& log) {
   return is_stop(19) || is_stop(23);  // with a checksum
 }
 
+/// Only DDL that changes something flushes InnoDB's log, so other DDL must not hide a write to the sequence.
+bool may_redefine(const LogEvent& event, const TableName& sequence) {
+  if (event.type != event_query) return true;  // it is compressed
+  const std::string_view text = statement_of(event).text;
+  const Opening opening = opening_of(text);
+  if (opening.verb == "create" && !opening.replaces) return false;
+  const bool is_on_schema = has({"database", "schema"}, opening.object);
+  const std::string name = table_key("", is_on_schema ? sequence.first : sequence.second);
+  for (std::string_view rest : {text, text.substr(0, text.size() - 4)})  // a checksum may follow the last name
+    while (!rest.empty())
+      if (table_key("", without_quotes(take_sql_token(rest))) == name) return true;
+  return false;
+}
+
 /// A sequence has eight columns. Its writes are logged apart from any transaction, and end with the statement COMMIT.
 class SequenceReader {
  public:
@@ -45,7 +59,8 @@ class SequenceReader {
     if ((event.type == event_write_rows || event.type == event_write_rows_compressed) && body.size() > columns_at &&
         body[columns_at] == 8 && maps_.contains(id))
       if (const auto table = table_of(maps_[id].first)) open_[*table] = {format_, maps_[id].second, bytes};
-    if (may_mention(event, "sequence table database schema")) committed_.clear();
+    if (may_mention(event, "sequence table database schema"))
+      std::erase_if(committed_, [&](const auto& each) { return may_redefine(event, each.first); });
     if (event.type == event_query && ends_transaction(event))
       for (const auto& [table, write] : open_) committed_[table] = write;
   }

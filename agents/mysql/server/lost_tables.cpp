@@ -66,28 +66,27 @@ Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, st
 }
 
 /// A sequence never moves back, because concurrent writes can be logged in another order than they were made.
-Result<void> restore_sequences(const Settings& settings, const SequenceWrites& writes, Deadline deadline) {
+Result<void> restore_sequences(LocalServer& server, const SequenceWrites& writes, Deadline deadline) {
   if (writes.empty()) return {};
-  auto server = LocalServer::connect(settings, deadline);  // BINLOG changes the settings of its session
-  auto done = server ? server->run("SET NAMES utf8mb4, sql_log_bin = 0", deadline) : server.error();
+  auto done = server.run("SET NAMES utf8mb4, sql_log_bin = 0", deadline);
   for (const auto& [table, statements] : writes) {
     if (!done) break;
     const auto is_sequence =
-        server->ask(fmt::format("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME "
-                                "= {} AND TABLE_TYPE = 'SEQUENCE'",
-                                server->quoted(table.first), server->quoted(table.second)),
-                    deadline);
+        server.ask(fmt::format("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME "
+                               "= {} AND TABLE_TYPE = 'SEQUENCE'",
+                               server.quoted(table.first), server.quoted(table.second)),
+                   deadline);
     if (!is_sequence) return is_sequence.error();
     if (is_sequence->value() == "0") continue;
     const std::string name = sql_identifier(table.first) + "." + sql_identifier(table.second);
     const auto recovered =
-        server->ask("SELECT CONCAT(next_not_cached_value, ', 0, ', cycle_count) FROM " + name, deadline);
+        server.ask("SELECT CONCAT(next_not_cached_value, ', 0, ', GREATEST(cycle_count, 0)) FROM " + name, deadline);
     if (!recovered) return recovered.error();
     for (const std::string& each : statements)
-      if (done) done = server->run(each, deadline);
-    if (done) done = server->run(fmt::format("DO SETVAL({}, {})", name, recovered->value()), deadline);
+      if (done) done = server.run(each, deadline);
+    if (done) done = server.run(fmt::format("DO SETVAL({}, {})", name, recovered->value()), deadline);
   }
-  return done ? server->run("FLUSH LOCAL ENGINE LOGS", deadline) : done;
+  return done ? server.run("FLUSH LOCAL ENGINE LOGS", deadline) : done;
 }
 
 /// An applier notes a definition in gtid_slave_pos only after its commit, so that shows whether it was interrupted.
@@ -247,7 +246,7 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
   auto done = check_for_lost_xa(server, settings, last, deadline);
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
   if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);
-  if (const auto restored = done ? restore_sequences(settings, doubts->sequences, deadline) : Result<void>(); !restored)
+  if (const auto restored = done ? restore_sequences(server, doubts->sequences, deadline) : Result<void>(); !restored)
     done = IncompleteMark(settings).set_once("a crash may have set a sequence back: " + restored.error().what);
   auto unproven = done ? tables_made_after(settings, doubts->unlogged_after_s) : done.error();
   if (unproven && !std::ranges::all_of(doubts->definitions, &LastDefinition::is_atomic))

@@ -185,6 +185,18 @@ class ServerFaults(unittest.TestCase):
         self.assertEqual(self.pair.sql(self.primary, "SELECT next_not_cached_value - 1 FROM demo.s"), [last])
         self.assertNotIn("set a sequence back", self.pair.log_of(self.primary))
 
+    def test_a_client_cannot_keep_a_sequence_from_being_restored(self):
+        self.session(self.primary, "CREATE SEQUENCE demo.s NOCACHE", "GRANT LOCK TABLES ON demo.* TO checker",
+                     "INSERT demo.s VALUES (9, 1, 99, 1, 1, 0, 0, -1)", "FLUSH LOCAL ENGINE LOGS")
+        self.pair.client("locker", "sh", "-c", f"while :; do mariadb -h {self.pair.rig.address(self.primary)} "
+                         "--connect-timeout=1 -uchecker -pchecker demo -e 'LOCK TABLES s READ; DO SLEEP(999)'; done")
+        self.pair.signal_server(self.primary, signal.SIGKILL)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.wait(lambda: self.pair.role(self.primary) == "replica", "the start")
+        self.pair.end_children("locker")
+        self.wait(self.pair.redundant, "a replica in sync")
+        self.assertNotIn("set a sequence back", self.pair.log_of(self.primary))
+
     def test_a_crashed_primary_is_compared_before_it_comes_in_sync(self):
         self.allow_comparisons()
         self.session(self.primary, "CREATE TABLE demo.p (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 1",

@@ -54,7 +54,10 @@ TEST(CrashDoubts, a_sequence_is_written_again_until_something_flushes_it) {
   EXPECT_EQ(count(log.gtid(7, 2).table("d", "s").rows(event_write_rows, 8, "x")), 0U);
   EXPECT_EQ(count(log.statement("COMMIT").transaction(7, 3)), 1U);
   EXPECT_EQ(count(log.gtid(7, 4, true).statement("CREATE USER a")), 1U);
-  EXPECT_EQ(count(LogMaker(log).gtid(7, 5, true).statement("ALTER SEQUENCE s RESTART")), 0U);
+  for (const char* const ddl : {"ALTER SEQUENCE s RESTART", "CREATE OR REPLACE SEQUENCE S", "DROP DATABASE d"})
+    EXPECT_EQ(count(LogMaker(log).gtid(7, 5, true).statement(ddl)), 0U) << ddl;
+  for (const char* const ddl : {"CREATE SEQUENCE IF NOT EXISTS s", "DROP TABLE IF EXISTS `other`", "DROP SCHEMA e"})
+    EXPECT_EQ(count(LogMaker(log).gtid(7, 5, true).statement(ddl)), 1U) << ddl;
   EXPECT_EQ(count(log.event(event_stop, 7, "")), 0U);
 }
 
