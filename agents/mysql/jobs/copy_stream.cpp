@@ -22,6 +22,7 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
@@ -179,6 +180,15 @@ Result<void> allow_many_files() {
   return ::setrlimit(RLIMIT_NOFILE, &files) == 0 ? Result<void>() : errno_error("cannot raise the limit of open files");
 }
 
+/// mariadb-backup leaves out a table whose tablespace was discarded since the last checkpoint, even if another one has
+/// been imported. Older releases cannot be asked for a checkpoint, and a busy server soon makes one by itself.
+void request_checkpoint(const Settings& settings) {
+  const Deadline deadline = Deadline::in(silence_max / 3);
+  if (auto server = LocalServer::connect(settings, deadline))
+    static_cast<void>(
+        server->run("SET STATEMENT max_statement_time = 10 FOR SET GLOBAL innodb_log_checkpoint_now = ON", deadline));
+}
+
 /// Runs mariadb-backup on this node's server. `meanwhile` returns the deadline for its exit.
 Result<void> run_backup(const Settings& settings, const std::string& scratch, const std::vector<std::string>& target,
                         Fd output, const std::function<Result<Time>()>& meanwhile) {
@@ -200,6 +210,7 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
                   .as = *user};
   command.argv.insert(command.argv.end(), target.begin(), target.end());
   if (auto allowed = allow_many_files(); !allowed) return allowed;
+  request_checkpoint(settings);
   Child backup;
   if (const auto begun = backup.begin(command, {null.get(), output.get(), messages->get()}); !begun)
     return not_started(command.argv.front(), begun.error());

@@ -293,6 +293,20 @@ class Defects(Inspected):
         self.addCleanup(self.pair.at, "n2", "rm", "/var/lib/mysql/demo/saved.ibd")
         self.assertRegex(" ".join(self.back_up(code=1).split()), "demo/saved.ibd .*move the stray copy")
 
+    def test_an_imported_tablespace_is_not_left_out(self):
+        if self.product == "mysql":
+            self.skipTest("a clone does not read the redo log's history")
+        self.sql("n1", "CREATE TABLE demo.imported (id INT PRIMARY KEY); INSERT demo.imported VALUES (1)")
+        self.addCleanup(self.sql, "n1", "DROP TABLE demo.imported")
+        wait_until(lambda: self.pair.sql("n2", "SELECT * FROM demo.imported"), PATIENCE, "the row")
+        file, alter = "/var/lib/mysql/demo/imported.ibd", "SET sql_log_bin = 0; ALTER TABLE demo.imported"
+        self.sql("n2", "FLUSH LOCAL TABLES demo.imported FOR EXPORT")
+        self.pair.at("n2", "cp", "-a", file, "/var/saved.ibd")
+        self.sql("n2", f"{alter} DISCARD TABLESPACE")
+        self.pair.at("n2", "mv", "/var/saved.ibd", file)
+        self.sql("n2", f"{alter} IMPORT TABLESPACE")
+        self.back_up()  # its test restore reads each table
+
     def test_a_frozen_or_blocking_backup_is_ended(self):
         def back_up_with(tar):
             self.pair.at("n1", "install", "-D", "/dev/stdin", "/var/slow/tar", data=f"#!/bin/sh\n{tar}\n")
