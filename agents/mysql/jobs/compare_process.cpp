@@ -226,6 +226,12 @@ class Comparer {
       done = read_log(applied_);
       next_applied_ = boot_time() + quiet_log;
     }
+    if (done && !(evidence_.damaged.empty() && evidence_.damaged_on_primary.empty()) && boot_time() >= next_reopen_) {
+      next_reopen_ = boot_time() + reopen_after;
+      done = reopen(here_->connection());
+      if (done) done = connect_primary();
+      if (done) done = reopen(*there_);
+    }
     if (done) proof_.advance(boot_time().time_since_epoch() / 1s);
     for (const auto& [table, error] : evidence_.damaged_on_primary)
       if (!evidence_.damaged.contains(table)) proof_.forget_damaged(table.key());
@@ -241,13 +247,6 @@ class Comparer {
     proof_.attempted(boot_time().time_since_epoch() / 1s, done);
     if (!done || pass != nullptr) return done;
 
-    if (!(evidence_.damaged.empty() && evidence_.damaged_on_primary.empty()) && boot_time() >= next_reopen_) {
-      next_reopen_ = boot_time() + reopen_after;
-      done = reopen(here_->connection());
-      if (done) done = connect_primary();
-      if (done) done = reopen(*there_);
-      if (!done) return done;
-    }
     if (boot_time() >= definitions_expire_ && (is_in_round() || !evidence_.other_definitions.empty()))
       are_definitions_due_ = true;
     if (are_definitions_due_ && boot_time() >= next_definitions_) return check_definitions();

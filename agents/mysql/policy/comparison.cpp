@@ -431,6 +431,7 @@ std::string sum_question(const TableShape& shape, const std::vector<std::string>
   std::vector<std::string> cells, bounds;
   for (const Column& column : shape.columns)
     if (!column.computed) cells.push_back(hashed(column, hash));
+  if (cells.empty()) cells.emplace_back("''");  // the rows can still be counted
   if (!after.empty()) bounds.push_back(beside(shape, after, '>', false));
   if (!upto.empty()) bounds.push_back(beside(shape, upto, '<', true));
   return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",

@@ -200,6 +200,11 @@ TEST(Comparison, an_urgent_pass_overtakes_a_table_that_grows) {
   EXPECT_TRUE(comparison.unread().empty());
 }
 
+TEST(Comparison, counts_rows_that_have_only_generated_columns) {
+  const TableShape shape = shape_of({"shop", "sums"}, {{"a", "int", "", true}}, {});
+  EXPECT_NE(sum_question(shape, {}, {}, "MD5({})").find("CONCAT_WS(',', '')"), std::string::npos);
+}
+
 TEST(Comparison, leaves_out_what_cannot_be_read_and_says_so) {
   Comparison comparison({});
   range_of(comparison, 1000);
