@@ -70,7 +70,8 @@ void Observer::add_comparison(SeenServer& seen) {
   if (!evidence_.unread_definitions.empty())
     seen.omitted += (omitted_.empty() ? "" : ", ") + evidence_.unread_definitions;
   if (!seen.why_incomplete.empty()) return;
-  seen.checks.data = {.unproven = words_for_report(report_of_tables(evidence_.unproven_at(std::time(nullptr))))};
+  seen.checks.data = {
+      .unproven = words_for_report(report_of_tables(evidence_.unproven_at(boot_time().time_since_epoch() / 1s)))};
   seen.checks.data.damaged = words_for_report(named(damage_words(evidence_.damaged)));
   if (!sync_.leads()) {
     seen.checks.data.damaged_on_primary = words_for_report(named(damage_words(evidence_.damaged_on_primary)));

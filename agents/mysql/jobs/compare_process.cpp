@@ -648,6 +648,10 @@ class Comparer {
       if (here->text(0, "n") == "1") return RangeEnded{};
       if (is_logged) return RangeEnded{.match = Match::different};
       pause_for(between_reads, never);
+      // Without the privilege PROCESS, this fails, whereas the list of processes would only be empty.
+      if (const auto allowed = there_->query("SELECT 1 FROM information_schema.INNODB_METRICS LIMIT 1", deadline);
+          !allowed)
+        return meaning_of(allowed.error(), *there_, sequence);
       const auto older =
           there_->query(fmt::format("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL "
                                     "AND ID <> CONNECTION_ID() AND TIME_MS >= {}",
@@ -767,7 +771,7 @@ Result<void> ComparedMark::add_unproven(const TableSet& tables) const {
   auto kept = state();
   if (!kept) return kept.error();
   add_tables(kept->evidence.unproven, tables);
-  if (tables.contains(after_crash)) kept->evidence.recovered_s = std::time(nullptr);
+  if (tables.contains(after_crash)) kept->evidence.recovered_s = boot_time().time_since_epoch() / 1s;
   return set(to_text(*kept));
 }
 

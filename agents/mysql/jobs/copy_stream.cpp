@@ -161,7 +161,7 @@ Error with_cause_in_datadir(Error error, const Settings& settings) {
   auto names = rights ? list_folder(settings.datadir) : rights.error();
   if (!names) return error;
   if (const std::string twins = twin_tablespaces(settings.datadir, *names); !twins.empty())
-    error.what = twins + " are the same tablespace: move the stray copy out of the datadir";
+    error.what = twins + " are the same tablespace: move the stray copy out of the datadir; " + error.what;
   std::erase_if(*names, [&](const std::string& name) {
     const std::string path = settings.datadir + "/" + name;
     return name == "lost+found" || !is_folder(path) || list_folder(path);

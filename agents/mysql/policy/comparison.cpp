@@ -99,7 +99,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ComparisonState, finished, rest_
 
 TableSet DataEvidence::unproven_at(std::int64_t now_s) const {
   TableSet tables = unproven;
-  if (std::abs(now_s - recovered_s) >= recovery_proof_max_s) tables.erase(after_crash);  // the clock may be set back
+  if (std::abs(now_s - recovered_s) >= recovery_proof_max_s) tables.erase(after_crash);  // a reboot resets the clock
   return tables;
 }
 

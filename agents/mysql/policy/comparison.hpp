@@ -122,7 +122,7 @@ struct DataEvidence {
   std::string unread_definitions = {};  // that were left out, with the reason
   std::string inherited = {};           // what was last taken over from a primary's report
   DamagedTables damaged = {}, damaged_on_primary = {};
-  std::int64_t recovered_s = 0;  // when after_crash was added, in seconds since 1970
+  std::int64_t recovered_s = 0;  // when after_crash was added, in seconds since the boot
   /// Returns `unproven`, but after_crash only for ten minutes. That limit needs no process and no write.
   TableSet unproven_at(std::int64_t now_s) const;
   /// Returns whether the comparison has work to do on a primary.

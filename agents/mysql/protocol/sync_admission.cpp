@@ -115,8 +115,8 @@ void Admission::back_off(Time now) {
 }
 
 /// Selects the replica to bring in sync, and returns whether it is ready. An acknowledging connection from before the
-/// invitation may be dead, or that of another replica, so all connections are closed first. With three instances, that
-/// is repeated while the server counts more than one. No writer waits for any of them.
+/// invitation may be dead, or that of another replica, so all connections are closed first, unless an outsider has one.
+/// With three instances, that is repeated while the server counts more than one. No writer waits for any of them.
 bool Admission::invite(Time now, bool has_outsiders, SyncEffects& out) {
   const std::string chosen = candidate(now);
   const bool another = chosen != invited_;
