@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/observer.hpp"
 
-#include <ctime>
 #include <utility>
 
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/lifecycle/cluster.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "common/base/text.hpp"
@@ -70,8 +70,7 @@ void Observer::add_comparison(SeenServer& seen) {
   if (!evidence_.unread_definitions.empty())
     seen.omitted += (omitted_.empty() ? "" : ", ") + evidence_.unread_definitions;
   if (!seen.why_incomplete.empty()) return;
-  seen.checks.data = {
-      .unproven = words_for_report(report_of_tables(evidence_.unproven_at(boot_time().time_since_epoch() / 1s)))};
+  seen.checks.data = {.unproven = words_for_report(report_of_tables(evidence_.unproven_at(boot_seconds())))};
   seen.checks.data.damaged = words_for_report(named(damage_words(evidence_.damaged)));
   if (!sync_.leads()) {
     seen.checks.data.damaged_on_primary = words_for_report(named(damage_words(evidence_.damaged_on_primary)));

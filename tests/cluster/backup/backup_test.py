@@ -285,7 +285,7 @@ class Defects(Inspected):
 
     def test_a_stray_copy_of_a_tablespace_is_named(self):
         if self.product == "mysql":
-            self.skipTest("a clone ignores such a file")
+            self.skipTest("this is a fault of mariadb-backup, which MySQL does not use")
         self.sql("n1", "CREATE TABLE demo.twin (id INT PRIMARY KEY)")
         self.addCleanup(self.sql, "n1", "DROP TABLE demo.twin")
         wait_until(lambda: self.pair.sql("n2", "FLUSH LOCAL TABLES demo.twin FOR EXPORT") == [], PATIENCE, "the table")
@@ -295,7 +295,7 @@ class Defects(Inspected):
 
     def test_an_imported_tablespace_is_not_left_out(self):
         if self.product == "mysql":
-            self.skipTest("a clone does not read the redo log's history")
+            self.skipTest("this is a fault of mariadb-backup, which MySQL does not use")
         self.sql("n1", "CREATE TABLE demo.imported (id INT PRIMARY KEY); INSERT demo.imported VALUES (1)")
         self.addCleanup(self.sql, "n1", "DROP TABLE demo.imported")
         wait_until(lambda: self.pair.sql("n2", "SELECT * FROM demo.imported"), PATIENCE, "the row")
