@@ -7,6 +7,7 @@
 #include <set>
 
 #include "common/base/text.hpp"
+#include "common/wire/request_event.hpp"
 
 namespace systole::chronicle {
 
@@ -19,6 +20,7 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
     const wire::ChronicleEntry& entry = *each;
     if (entry.at_ms < now_ms - window_ms || entry.what == Happened::configured || entry.what == Happened::shuts_down)
       break;
+    if (entry.what == Happened::noted && wire::parse_request_event(entry.operation)) break;
     if (entry.what != Happened::in_service && (entry.what != Happened::done || entry.operation != "migrate_from"))
       continue;
     std::vector<std::string>& nodes = stations[entry.resource];

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/wire/request_event.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::chronicle {
@@ -37,6 +38,17 @@ TEST_F(Flapping, names_resources_that_move_together_in_one_sentence) {
 TEST_F(Flapping, counts_live_migrations) {
   for (const char* const node : {"n1", "n2", "n1", "n2", "n1"})
     add({.what = wire::Happened::done, .node = node, .resource = "vm", .operation = "migrate_from"});
+  EXPECT_EQ(found().size(), 1U);
+}
+
+TEST_F(Flapping, does_not_count_requested_switchovers) {
+  for (const char* const node : {"1", "2", "1", "2", "1"}) {
+    add(wire::entry_of({.kind = "switch", .by = "root"}, "n1", "db"));
+    visits("db", node);
+  }
+  EXPECT_TRUE(found().empty());
+  visits("db", "2121");
+  add({.what = wire::Happened::noted, .why = "n2 is in sync"});
   EXPECT_EQ(found().size(), 1U);
 }
 
