@@ -82,29 +82,37 @@ std::vector<std::string_view> sql_tokens(std::string_view text, const Lexing& le
   return all;
 }
 
-std::string next_word(std::string_view text) {
-  return lower(take_sql_token(text));
+std::string next_word(std::string_view text, const Lexing& lexing = {}) {
+  return lower(take_token(text, lexing));
 }
 
-std::string_view without_context(std::string_view text) {
-  for (std::string_view rest = text; has({"use", "set"}, lower(take_sql_token(rest))); text = rest) {
-    const std::string_view end = next_word(rest) == "statement" ? "for" : ";";
+/// Removes "use `shop`;", "set foreign_key_checks=1;" and "SET STATEMENT … FOR". Returns the schema; "" if none.
+std::string_view take_context(std::string_view& text, const Lexing& lexing) {
+  std::string_view schema;
+  for (std::string_view rest = text; has({"use", "set"}, lower(take_token(rest, lexing))); text = rest) {
+    const std::string_view first = take_token(rest, lexing);
+    const bool is_use = next_word(text, lexing) == "use";
+    if (is_use) schema = without_quotes(first);
+    const std::string_view end = !is_use && lower(first) == "statement" ? "for" : ";";
     int depth = 0;
     for (std::string token; !rest.empty() && (depth > 0 || token != end); depth += (token == "(") - (token == ")"))
-      token = lower(take_sql_token(rest));
-    if (next_word(rest).empty()) break;  // this is the statement itself, such as SET PASSWORD
+      token = lower(take_token(rest, lexing));
+    if (next_word(rest, lexing).empty()) break;  // this is the statement itself, such as SET PASSWORD
   }
-  return text;
+  return schema;
 }
 
 class StatementReader {
  public:
-  StatementReader(std::vector<std::string_view> tokens, StatementEffects& effects, const TableSet& unproven,
+  StatementReader(std::string_view text, const Lexing& lexing, StatementEffects& effects, const TableSet& unproven,
                   const TableSet& indirect)
-      : tokens_(std::move(tokens)), effects_(effects), unproven_(unproven), indirect_(indirect) {}
+      : schema_(take_context(text, lexing)),
+        tokens_(sql_tokens(text, lexing)),
+        effects_(effects),
+        unproven_(unproven),
+        indirect_(indirect) {}
 
   void read() {
-    skip_context();
     if (at_ >= tokens_.size() || take({"begin", "commit", "rollback", "savepoint", "release", "xa"})) return;
     if (take({"flush", "optimize", "truncate"}) || (is(at_, {"analyze"}) && is(at_ + 1, {"table", "tables"}))) return;
     if (!is(at_, {"create", "alter", "rename", "repair", "drop", "grant", "revoke", "set"})) return read_write();
@@ -148,14 +156,6 @@ class StatementReader {
     for (std::size_t at = at_; at < tokens_.size(); ++at)
       if (is(at, words)) all.insert(name_at(at + 1));
     return all;
-  }
-
-  /// Skips "use `shop`;", "set foreign_key_checks=1;" and "SET STATEMENT … FOR".
-  void skip_context() {
-    while (is(at_, {"use", "set"}) && !is(at_ + 1, {"password", "default"})) {
-      if (take({"use"})) schema_ = unquoted(at_);
-      while (at_ < tokens_.size() && !take({";", "for"})) ++at_;
-    }
   }
 
   /// In row format, CREATE TABLE is logged without its query.
@@ -226,11 +226,11 @@ class StatementReader {
     add_tables(effects_.tables, tables);
   }
 
-  const std::vector<std::string_view> tokens_;
+  const std::string_view schema_;
+  const std::vector<std::string_view> tokens_;  // after the context
   StatementEffects& effects_;
   const TableSet &unproven_, &indirect_;
   std::size_t at_ = 0;
-  std::string_view schema_;
 };
 
 }  // namespace
@@ -291,7 +291,7 @@ void add_effects(StatementEffects& effects, std::string_view statement, const Ta
   for (const std::string_view blanks : {std::string_view(), wide_blanks}) {
     if (!blanks.empty() && statement.find_first_of(blanks) == statement.npos) break;
     for (const std::string_view escaping : {"'\"", "'", ""}) {
-      StatementReader(sql_tokens(statement, {escaping, blanks}), effects, unproven, indirect).read();
+      StatementReader(statement, {escaping, blanks}, effects, unproven, indirect).read();
       if (statement.find('\\') == statement.npos) break;
     }
   }
@@ -309,7 +309,7 @@ Opening opening_of(std::string_view text, std::string_view default_schema) {
   static const auto objects = words(
       "database schema table tables index view sequence trigger function procedure package "
       "event user role server tablespace instance");
-  text = without_context(text);
+  take_context(text, {});
   Opening found{.verb = lower(take_sql_token(text)), .schema = default_schema};
   std::string_view name = take_sql_token(text);
   for (; found.verb != "truncate" && !name.empty() && found.object.empty(); name = take_sql_token(text)) {

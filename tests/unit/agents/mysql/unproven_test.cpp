@@ -34,6 +34,7 @@ TEST(Unproven, after_statements_that_compute_rows) {
         "/* it's */ -- a\n#b\nALTER TABLE \"t\" CHANGE a b INT",
         "ALTER TABLE t ADD a INT COMMENT '\\' DEFAULT RAND()",
         "set foreign_key_checks=1; SET STATEMENT sql_mode='' FOR ALTER TABLE t MODIFY a INT",
+        "SET STATEMENT sql_mode=SUBSTRING('' FROM 1 FOR TRUNCATE(0, 0)) FOR ALTER TABLE t MODIFY a INT",
         "CREATE OR REPLACE TABLE t AS SELECT UUID()",
         "CREATE TABLE t (a INT) COMMENT '\\' SELECT a FROM u -- '",
         "CREATE TABLE t (\"a\\\" INT) COMMENT '\\'' SELECT 1 -- \"",
