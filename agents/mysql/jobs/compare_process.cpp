@@ -62,6 +62,7 @@ class Comparer {
       // After a change of roles, a copy must wait for the proof that it destroys no rows.
       if (!redefined_.empty() && round_.primary_is_right() && !is_primary_in_doubt())
         return report_difference("these definitions differ: " + redefined_, false);
+      if (!lost_table_.empty()) return report_difference(lost_table_, false);
       for (const Comparison* const each : {proof_.pass(), &round_})
         if (each != nullptr && !each->difference().empty()) return report_rows(*each);
     }
@@ -152,6 +153,23 @@ class Comparer {
     return {};
   }
 
+  /// Notes a table that only the primary can open. It may just have been repaired there, so this server is asked last.
+  Result<void> find_lost_table() {
+    for (const auto& [table, error] : DamagedTables(evidence_.damaged)) {
+      if (!says_damaged_files(error)) continue;
+      const auto there = open_table(*there_, table);
+      if (!there) return there.error();
+      if (*there != 0) continue;
+      if (const auto reached = require_caught_up(); !reached) return reached;
+      const auto here = open_table(here_->connection(), table);
+      const auto steady = here ? were_definitions_steady() : here.error();
+      if (!steady) return steady.error();
+      if (*steady && *here == error)
+        lost_table_ = fmt::format("only the primary can open table {} (error {})", table.words(), error);
+    }
+    return {};
+  }
+
   Result<void> find_damaged_tables() {
     if (const auto set = here_->run(time_limit_statement(catalog_limit_s), Deadline::in(answer_timeout)); !set)
       return set;
@@ -231,6 +249,7 @@ class Comparer {
       done = reopen(here_->connection());
       if (done) done = connect_primary();
       if (done) done = reopen(*there_);
+      if (done && round_.primary_is_right() && !is_primary_in_doubt()) done = find_lost_table();
     }
     if (done) proof_.advance(boot_time().time_since_epoch() / 1s);
     for (const auto& [table, error] : evidence_.damaged_on_primary)
@@ -744,6 +763,7 @@ class Comparer {
   bool are_definitions_due_ = true;  // at first, because a crash does not restore all of them
   std::uint64_t redefinitions_ = 0;  // counts the pages of the log with such a statement
   std::string redefined_;            // the definitions that were equal, and no longer are
+  std::string lost_table_;           // see find_lost_table()
   bool doubts_definitions_ = false;  // the primary's may be damaged
   bool has_judged_definitions_ = false;
   bool is_undone_ = false;  // a crash explains why they differ

@@ -151,6 +151,13 @@ RangeEnded::Match match_of_error(unsigned number) {
   return std::ranges::count(redefined, number) > 0 ? RangeEnded::Match::changed : RangeEnded::Match::failed;
 }
 
+bool says_damaged_files(unsigned number) {
+  // The definition or the partitions are invalid; a file or a tablespace is missing or discarded; data is corrupt.
+  constexpr std::array<unsigned, 14> all{1033, 1696, 1017, 1030, 1812, 1814, 1932,
+                                         144,  145,  1034, 1194, 1195, 1712, 1877};
+  return std::ranges::count(all, number) > 0;
+}
+
 Comparison Comparison::urgent(TableSet tables) {
   Comparison comparison({});
   comparison.only_ = std::move(tables);

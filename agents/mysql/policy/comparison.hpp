@@ -174,6 +174,8 @@ struct RangeEnded {
 
 /// Returns what an error of the server means for the table that was being read.
 RangeEnded::Match match_of_error(unsigned number);
+/// Returns whether a table cannot be opened because of its own files, so that a copy of them would help.
+bool says_damaged_files(unsigned number);
 
 class Comparison {
  public:

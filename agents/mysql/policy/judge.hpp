@@ -38,7 +38,7 @@ Verdict judge(const Facts& facts, const Limits& limits);
 
 /// Returns whether this error of an applier means that the rows or tables here differ from the primary's.
 bool says_other_data(unsigned sql_errno);
-/// Returns whether an applier's error comes from the circumstances, so that a new copy would not help.
+/// Returns whether an applier's error usually comes from the circumstances, and then passes without a new copy.
 bool is_passing(unsigned sql_errno);
 
 }  // namespace systole::mysql

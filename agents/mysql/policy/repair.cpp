@@ -317,7 +317,7 @@ class RepairJob : CopyingJob {
   bool cannot_continue(const Facts& facts) {
     if (!facts.replication) return false;
     const Replication& before = *facts.replication;
-    if (says_other_data(before.sql_errno) || applier_fails_again(facts)) return true;
+    if (says_other_data(before.sql_errno) || applier_keeps_failing(facts)) return true;
     if (!cannot_be_served(before) || !before.sql_running || !start_thread(Repair::start_io)) return false;
     for (const Time end = instance_.within(peer_timeout); instance_.host.pause(50ms, end);) {
       const auto now = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
@@ -327,20 +327,36 @@ class RepairJob : CopyingJob {
     return false;
   }
 
-  /// Starts an applier that has failed. Its cause may be gone, and a new applier also has the server's present
-  /// settings.
-  bool applier_fails_again(const Facts& facts) {
-    constexpr Duration longest_statement = 10min;
+  /// The cause of an applier's error may be gone, and a new applier also has the server's present settings. A cause
+  /// that usually passes gets a minute of attempts, and any number while a copy is impossible, as with a full disk.
+  bool applier_keeps_failing(const Facts& facts) {
+    constexpr int attempts_if_passing = 12;
     const Replication& before = *facts.replication;
-    // Without a receiver, that would delete what was received.
-    if (before.sql_errno == 0 || before.sql_running || before.io == IoThread::stopped) return false;
-    if (cause_ != RepairCause::requested || !start_thread(Repair::start_sql) || is_passing(before.sql_errno))
+    if (before.sql_errno == 0 || cause_ != RepairCause::requested) return false;
+    if (!is_passing(before.sql_errno)) return applier_fails_again(facts);
+    for (int attempt = 1;; ++attempt) {
+      const bool counts = allows_copies(instance_, port_) && port_.check_room();
+      if (!applier_fails_again(facts) || !counts || wants_copy()) return false;
+      if (attempt == attempts_if_passing) return check_serves(instance_, primary_).has_value();
+      instance_.host.pause(5s, never);
+    }
+  }
+
+  /// Starts the applier, and returns whether it stops with the same error at the same transaction.
+  bool applier_fails_again(const Facts& failed) {
+    constexpr Duration longest_statement = 10min;
+    const auto sample = [&] { return port_.facts(primary_, instance_.within(instance_.sql_timeout)); };
+    // Without a receiver, a start would delete what was received.
+    if (const auto threads = sample().replication;
+        !threads || threads->sql_running || threads->io == IoThread::stopped || !start_thread(Repair::start_sql))
       return false;
     for (const Time end = instance_.within(longest_statement); instance_.host.pause(200ms, end);) {
-      const Facts now = port_.facts(primary_, instance_.within(instance_.sql_timeout));
+      const Facts now = sample();
       if (!now.replication || now.replication->io != IoThread::running) return false;
-      if (!now.replication->sql_running) return now.replication->sql_errno == before.sql_errno;
-      if (now.variables->position() != facts.variables->position()) return false;
+      const History position = now.variables->position();
+      if (position != failed.variables->position()) return false;
+      if (!now.replication->sql_running) return now.replication->sql_errno == failed.replication->sql_errno;
+      if (contains(position, now.replication->all_received())) return false;
     }
     return false;
   }

@@ -61,7 +61,7 @@ DEFINITIONS = {
 }
 
 
-class Cases:
+class Fixture:
     @classmethod
     def setUpClass(cls):
         machines = type("Shop", (BareMachines,), {"product": cls.product})
@@ -164,6 +164,8 @@ class Cases:
         for node in NODES:
             self.assertNotIn("differ", self.log(node))
 
+
+class Cases(Fixture):
     def test_a_harmless_migration_costs_no_copy(self):
         self.replicate(MIGRATION + "CREATE TABLE brief (a INT); ALTER TABLE brief MODIFY a TEXT; DO SLEEP(0.03); "
                                    "DROP TABLE brief; CREATE USER brief; DO SLEEP(0.03); DROP USER brief;" * 40)
@@ -370,6 +372,33 @@ class OnMariaDB(Cases, unittest.TestCase):
 class OnMySQL(Cases, unittest.TestCase):
     product, settings = "mysql", "binlog-transaction-compression = ON\nloose-mysql-native-password = ON\n"
     randomize = "UPDATE {} SET a = UUID()"  # it refuses such a default
+
+
+class FilesOnMariaDB(Fixture, unittest.TestCase):
+    """The replica lacks a file of the primary. These tests have their own cluster, because repeated copies wait."""
+    product, settings = "mariadb", ""
+
+    def import_on_primary(self, table, is_logged, why):
+        self.create(table)
+        file = f"/var/lib/mysql/shop/{table}.ibd"
+        self.sql(self.primary, f"FLUSH LOCAL TABLES {table} FOR EXPORT")
+        self.shop.at(self.primary, "cp", "-a", file, "/var/saved.ibd")
+        self.replicate(f"ALTER TABLE {table} DISCARD TABLESPACE")
+        self.shop.at(self.primary, "mv", "/var/saved.ibd", file)
+        self.sql(self.primary, f"SET sql_log_bin = {is_logged}; ALTER TABLE {table} IMPORT TABLESPACE")
+        self.wait(lambda: "needs a new copy" in self.log(self.replica), "the verdict")
+        self.until_copied(self.replica, why)
+        self.assertEqual(self.sql(self.replica, f"SELECT SUM(id) FROM {table}"), "3\n")
+
+    def test_an_applier_is_not_retried_for_good(self):
+        self.import_on_primary("logged", True, "replication stopped")
+
+    def test_a_table_that_only_the_primary_opens_is_copied(self):
+        self.import_on_primary("unlogged", False, "shop.unlogged")
+
+
+class FilesOnMySQL(FilesOnMariaDB):
+    product = "mysql"
 
 
 if __name__ == "__main__":
