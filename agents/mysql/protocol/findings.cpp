@@ -17,7 +17,7 @@ struct CheckWords {
   std::string_view name, subject;
 };
 // In the order of the enumeration.
-constexpr std::array<CheckWords, 10> check_words{{{"row_images", "the format of the binary log"},
+constexpr std::array<CheckWords, 11> check_words{{{"row_images", "the format of the binary log"},
                                                   {"log_expiry", "the expiry of binary logs"},
                                                   {"log_readers", "the readers of the binary log"},
                                                   {"host_names", "the lookup of host names"},
@@ -25,6 +25,7 @@ constexpr std::array<CheckWords, 10> check_words{{{"row_images", "the format of 
                                                   {"open_accounts", "the passwords of accounts"},
                                                   {"engines", "the engines of tables"},
                                                   {"primary_keys", "the primary keys of tables"},
+                                                  {"sequences", "the caches of sequences"},
                                                   {"replica", "the capacity of the replica"},
                                                   {"settings", "the settings of the servers"}}};
 

@@ -23,6 +23,7 @@ enum class Check {
   open_accounts,
   engines,
   keys,
+  sequences,
   replica,
   settings
 };

@@ -248,6 +248,35 @@ Result<void> check_keys(const CheckedServer& server, Findings& all) {
   return outcome;
 }
 
+/// MariaDB logs the refill of a cache when that statement ends, but other sessions commit numbers from it at once. One
+/// statement can refill it any number of times, so a new primary cannot know how many numbers to skip.
+Result<void> check_sequences(const CheckedServer& server, Findings& all) {
+  if (server.dialect.is_mysql()) return {};
+  const auto sequences = select_from_catalog(
+      server,
+      "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'SEQUENCE' ORDER BY 1, 2", 2);
+  if (!sequences) return sequences.error();
+  Finding finding{Check::sequences, Severity::note, ""};
+  Result<void> outcome;
+  for (const auto& row : *sequences) {
+    if (finding.subjects.size() == server.subjects_max) break;
+    const std::string name = row[0] + "." + row[1], quoted = quoted_table(row[0], row[1]);
+    const auto is_cached = select_row(server, fmt::format("SELECT cache_size > 1 FROM {} {}", quoted, never_a_view), 1);
+    if (!is_cached) outcome = is_cached.error();
+    if (is_cached && is_cached->front() == "1")
+      add_subject(finding, name,
+                  {"turn off the cache of " + name,
+                   "The numbers in the cache are skipped. Afterwards, each number can cost as much as a commit.",
+                   {fmt::format("ALTER SEQUENCE {} NOCACHE", quoted)}});
+  }
+  finding.text = fmt::format(
+      "these sequences have a cache, so they can repeat numbers if the primary fails during a statement that uses "
+      "them: {}",
+      named(finding.subjects));
+  if (!finding.subjects.empty()) all.push_back(std::move(finding));
+  return outcome;
+}
+
 /// An archiver is known by its schema; see Connection::read_log().
 Result<void> check_log_readers(const CheckedServer& server, Findings& all) {
   const auto readers = select_rows(
@@ -284,6 +313,7 @@ constexpr std::array listed_checks{
     ListedCheck{.check = Check::open_accounts, .run = check_open_accounts},
     ListedCheck{.check = Check::engines, .run = check_engines, .is_serious = true},
     ListedCheck{.check = Check::keys, .run = check_keys, .is_serious = true},
+    ListedCheck{.check = Check::sequences, .run = check_sequences},
 };
 
 // A new key has three steps (ADR 78): a column that orders the rows, their numbers, and the key itself. That

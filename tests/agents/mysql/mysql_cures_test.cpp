@@ -111,6 +111,7 @@ TEST_P(Cures, remove_their_findings) {
   insert_in_different_orders();
   run("n1", "SET GLOBAL binlog_expire_logs_seconds = 7200, GLOBAL binlog_row_image = 'NOBLOB'");
   run("n1", "CREATE USER `b'oss`@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO `b'oss`@'%'; CREATE ROLE reader");
+  if (!is_mysql()) run("n1", "CREATE SEQUENCE d.cached; CREATE SEQUENCE d.plain NOCACHE");
 
   const std::vector<Finding> findings = check();
   std::map<Check, std::string> subjects;
@@ -121,6 +122,7 @@ TEST_P(Cures, remove_their_findings) {
       {Check::engines, "d.old (MyISAM)"},
       {Check::keys, fmt::format("d.counter, d.log, d.nullable, d.{}, d.parts", without_controls(odd_name))}};
   if (!is_mysql()) expected[Check::privileged_accounts] = "'b'oss'@'%'";
+  if (!is_mysql()) expected[Check::sequences] = "d.cached";
   ASSERT_EQ(subjects, expected) << tools::findings_text(findings);
   EXPECT_EQ(tools::findings_code(findings), 1);
   EXPECT_TRUE(comes_true([&] { return has_facts(status(), {"d.log", "d.parts", "d.old (MyISAM)"}); })) << status();

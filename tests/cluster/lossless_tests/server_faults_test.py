@@ -185,6 +185,16 @@ class ServerFaults(unittest.TestCase):
         self.assertEqual(self.pair.sql(self.primary, "SELECT next_not_cached_value - 1 FROM demo.s"), [last])
         self.assertNotIn("set a sequence back", self.pair.log_of(self.primary))
 
+    def test_a_sequence_without_its_cache_repeats_no_number(self):
+        self.session(self.primary, "CREATE SEQUENCE demo.s", "DO NEXTVAL(demo.s)", "ALTER SEQUENCE demo.s NOCACHE")
+        self.session(self.primary).send(0, b"\x03SELECT SLEEP(MAX(NEXTVAL(demo.s))) FROM demo.seq_1_to_2500")
+        self.wait(lambda: self.pair.sql(self.primary, "SELECT 1 FROM information_schema.PROCESSLIST "
+                                                      "WHERE STATE = 'User sleep'"), "the long statement")
+        (taken,), = self.pair.sql(self.primary, "INSERT demo.t VALUES (NEXTVAL(demo.s)) RETURNING id", PATIENCE)
+        self.pair.rig.poweroff(self.primary)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.assertEqual(self.pair.sql(self.replica, f"SELECT NEXTVAL(demo.s) > {taken}", PATIENCE), [["1"]])
+
     def test_a_client_cannot_keep_a_sequence_from_being_restored(self):
         self.session(self.primary, "CREATE SEQUENCE demo.s NOCACHE", "GRANT LOCK TABLES ON demo.* TO checker",
                      "INSERT demo.s VALUES (9, 1, 99, 1, 1, 0, 0, -1)", "FLUSH LOCAL ENGINE LOGS")
