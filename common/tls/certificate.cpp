@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The key is an elliptic-curve key (P-256): the database's clients see this certificate, too, and not all of their
-// libraries support Ed25519.
 #include "common/tls/certificate.hpp"
 
 #include <fmt/format.h>
@@ -10,6 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
+#include <openssl/rsa.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
@@ -42,13 +41,15 @@ Error failure() {
   return {Errc::io, fmt::format("the server's certificate cannot be made: {}", text.data())};
 }
 
-Key make_key() {
-  const KeyMaker maker(EVP_PKEY_CTX_new_id(EVP_PKEY_EC, nullptr));
+Key make_key(KeyType type) {
+  const KeyMaker maker(EVP_PKEY_CTX_new_id(type == KeyType::rsa_2048 ? EVP_PKEY_RSA : EVP_PKEY_EC, nullptr));
+  if (!maker || EVP_PKEY_keygen_init(maker.get()) != 1) return {};
+  const bool is_ready = type == KeyType::rsa_2048
+                            ? EVP_PKEY_CTX_set_rsa_keygen_bits(maker.get(), 2048) == 1
+                            : EVP_PKEY_CTX_set_ec_paramgen_curve_nid(maker.get(), NID_X9_62_prime256v1) == 1 &&
+                                  EVP_PKEY_CTX_set_ec_param_enc(maker.get(), OPENSSL_EC_NAMED_CURVE) == 1;
   EVP_PKEY* made = nullptr;
-  if (maker && EVP_PKEY_keygen_init(maker.get()) == 1 &&
-      EVP_PKEY_CTX_set_ec_paramgen_curve_nid(maker.get(), NID_X9_62_prime256v1) == 1 &&
-      EVP_PKEY_CTX_set_ec_param_enc(maker.get(), OPENSSL_EC_NAMED_CURVE) == 1)
-    EVP_PKEY_keygen(maker.get(), &made);
+  if (is_ready) EVP_PKEY_keygen(maker.get(), &made);
   return Key(made);
 }
 
@@ -99,8 +100,8 @@ std::string text_of(const Text& memory) {
 
 }  // namespace
 
-Result<Certificate> make_certificate(const std::vector<std::string>& hosts) {
-  const Key key = make_key();
+Result<Certificate> make_certificate(const std::vector<std::string>& hosts, KeyType type) {
+  const Key key = make_key(type);
   const Signed certificate(X509_new());
   const Text shown(BIO_new(BIO_s_mem())), secret(BIO_new(BIO_s_secmem()));
   if (!key || !certificate || !shown || !secret || !fill(certificate.get(), key.get(), hosts) ||

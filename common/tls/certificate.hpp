@@ -16,9 +16,11 @@ struct Certificate {
   std::string certificate, key;  // PEM
 };
 
+enum class KeyType { p256, rsa_2048 };
+
 /// Returns a certificate for a server that other nodes reach at `hosts`, which are names or addresses (see is_host()).
 /// The certificate never expires, because a wrong clock must not stop replication.
-Result<Certificate> make_certificate(const std::vector<std::string>& hosts);
+Result<Certificate> make_certificate(const std::vector<std::string>& hosts, KeyType type = KeyType::p256);
 
 /// Returns when the first certificate in a PEM text expires, in seconds since 1970; nullopt if there is none.
 std::optional<std::int64_t> certificate_end(std::string_view pem);

@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
@@ -29,15 +31,23 @@ std::vector<std::string> hosts_of(const std::string& address, Cluster& cluster) 
   return hosts;
 }
 
-/// Makes a new certificate if the hosts have changed. They are in the first line of the file, which TLS libraries skip.
-Result<std::string> kept_certificate(const Settings& settings, const std::vector<std::string>& hosts) {
-  const std::string path = settings.peers.own_file(), first_line = join(hosts, " ") + "\n";
+/// The servers make RSA keys for themselves, so a value of ssl_cipher that has worked may allow no other.
+KeyType key_type_for(const std::string& ciphers) {
+  const auto allows_curves = [](const std::string& cipher) { return cipher.starts_with("ECDHE-ECDSA-"); };
+  return ciphers.empty() || std::ranges::any_of(split(ciphers, ':'), allows_curves) ? KeyType::p256 : KeyType::rsa_2048;
+}
+
+/// Makes a new certificate if the hosts or the type have changed. They are in the first line of the file, which TLS
+/// libraries skip.
+Result<std::string> kept_certificate(const Settings& settings, const std::vector<std::string>& hosts, KeyType type) {
+  const std::string path = settings.peers.own_file();
+  const std::string first_line = join(hosts, " ") + (type == KeyType::rsa_2048 ? " (RSA)\n" : "\n");
   if (const auto known = read_file(path);
       known && known->starts_with(first_line) && known->find(key_begin) != std::string::npos)
     return known;
   if (!is_host(hosts.front()))
     return Error{Errc::invalid, fmt::format("'{}' is not a valid host name or address", hosts.front())};
-  const auto made = make_certificate(hosts);
+  const auto made = make_certificate(hosts, type);
   if (!made) return made.error();
   std::string text = first_line + made->certificate + made->key;
   if (const auto folder = make_folder(folder_of(path)); !folder) return folder.error();
@@ -60,14 +70,16 @@ Result<void> give_to_server(const Settings& settings, const std::string& text) {
 /// Returns what the server offers. If it uses the agent's certificate, it first gets the present one.
 Result<TlsOffer> offer_of(const Settings& settings, LocalServer& server, const std::vector<std::string>& hosts,
                           Deadline deadline) {
-  const auto answer = server.ask(
-      fmt::format("SELECT {} AS tls, @@global.ssl_cert AS file", server.dialect()[Phrase::has_tls]), deadline);
+  const auto answer =
+      server.ask(fmt::format("SELECT {} AS tls, @@global.ssl_cert AS file, @@global.ssl_cipher AS ciphers",
+                             server.dialect()[Phrase::has_tls]),
+                 deadline);
   if (!answer) return answer.error();
   TlsOffer offer{.host = hosts.front()};
   if (answer->text(0, "tls") != "1") return offer;
   offer.kind = TlsOffer::Kind::own;
   if (answer->text(0, "file") != settings.peers.server_file()) return offer;
-  const auto text = kept_certificate(settings, hosts);
+  const auto text = kept_certificate(settings, hosts, key_type_for(answer->text(0, "ciphers")));
   if (!text) return text.error();
   const auto given = read_file(settings.peers.server_file());
   if (!given || *given != *text) {
@@ -91,7 +103,8 @@ Result<std::string> provide_certificate(const Settings& settings, const std::vec
   if (configures_tls(configured)) return std::string{};
   // A server without a certificate would need a restart, but announce_tls() replaces one that lacks the address.
   const auto address = cluster.own_address();
-  const auto text = kept_certificate(settings, hosts_of(address ? *address : cluster.self(), cluster));
+  const auto text = kept_certificate(settings, hosts_of(address ? *address : cluster.self(), cluster),
+                                     key_type_for(option_value(configured, "ssl-cipher").value_or("")));
   if (!text) return text.error();
   if (const auto given = give_to_server(settings, *text); !given) return given.error();
   return settings.peers.server_file();

@@ -251,6 +251,22 @@ TEST_F(MysqlTls, uses_the_administrators_certificate) {
   EXPECT_FALSE(wire.hears(secret_row));
 }
 
+TEST_F(MysqlTls, makes_a_key_that_the_configured_ciphers_allow) {
+  for (const std::string key : {"ECDSA", "RSA"}) {
+    const std::string cipher = "ECDHE-" + key + "-AES128-GCM-SHA256";
+    start("n1", "--tls-version=TLSv1.2 --ssl-cipher=" + cipher);
+    const sql::Endpoint endpoint{.socket = {},
+                                 .host = rig.address("n1"),
+                                 .port = rig.port(),
+                                 .tls = {.required = true, .ca = {}, .cert = {}, .key = {}}};
+    const Environment env = rig.environment("n2", "start");
+    const Settings settings = settings_of(agents::Call(about_mysql(), env, "start", boot_time()));
+    const auto connection = sql::Connection::open(endpoint, settings.replication, Deadline::in(30s));
+    EXPECT_TRUE(connection) << cipher << ": " << connection.error().what;
+    ASSERT_EQ(rig.call("n1", "stop").code, 0);
+  }
+}
+
 TEST_F(MysqlTls, gets_a_new_certificate_with_a_new_address) {
   start("n1");
   start("n2");

@@ -73,7 +73,7 @@ std::map<std::string, std::string, std::less<>> variables_of(const std::vector<s
                                                       {"skip_name_resolve", "1"}};
   // Without relay_log_basename, the replica connects without a proxy.
   for (const char* const name : {"have_ssl", "init_connect", "innodb_buffer_pool_filename", "innodb_data_home_dir",
-                                 "relay_log_basename", "ssl_cert"})
+                                 "relay_log_basename", "ssl_cert", "ssl_cipher"})
     all[name] = "";
   for (const std::string& option : argv) {
     auto name = between(option, "--", "=");
