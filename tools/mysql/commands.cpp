@@ -62,15 +62,28 @@ Result<std::string> archives_text(const std::string& folder, const std::string& 
     const std::string headline = summary ? mysql::summary_headline(*summary) : std::string{};
     text += fmt::format("{}\n  {}\n", name, headline.empty() ? "its summary cannot be read" : headline);
   }
-  if (text.empty()) return std::string("No transactions were ever rolled back on this node.\n");
+  if (text.empty())
+    return fmt::format("No transactions{} were ever rolled back on this node.\n",
+                       resource.empty() ? "" : fmt::format(" of a resource '{}'", resource));
   return text + fmt::format("\nComplete archives, with the rows and the commands that apply them again: {}/\n", folder);
 }
 
 constexpr std::string_view mysql_tool = "systole mysql";
 constexpr Duration stall_timeout = 3s;
 
+/// Refuses a word that the cluster knows not to be a database, because an unknown one looks as if it had no primary.
+Result<std::string> checked_name(const std::string& name) {
+  if (const auto recorded = recorded_databases(); !recorded || has(*recorded, name)) return name;
+  const auto found = query_cib("//resources//primitive[@type='mysql' or @type='mariadb']");
+  const auto known = cib::select(found ? *found : "", "//primitive", "id");
+  if (known.empty() || has(known, name)) return name;
+  return Error{Errc::invalid, fmt::format("'{}' is not a database resource; this cluster has {}. A node, a schema or "
+                                          "an action needs an option: see --help",
+                                          name, join(known, ", "))};
+}
+
 Result<std::string> resource_of(const MysqlOptions& options) {
-  if (!options.resource.empty()) return options.resource;
+  if (!options.resource.empty()) return checked_name(options.resource);
   auto names = recorded_databases();
   if (names && names->empty()) names = configured_databases();
   if (!names) return names.error();

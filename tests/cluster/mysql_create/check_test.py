@@ -35,6 +35,10 @@ class Check(PairTest):
                                                 data=answer + "\n").stdout)
         self.wait_for_cluster(0, "All is well.", 120)
         self.assertEqual(self.systole("n1", "check"), (0, "No findings.\n"))
+        for command in ("check", "status", "switch", "reseed", "force", "backup"):
+            code, said = self.systole("n1", command, "n2")
+            self.assertEqual(code, 64, said)
+            self.assertIn("'n2' is not a database resource; this cluster has db", said)
 
         self.pair.at("n1", "mariadb", data="SET GLOBAL binlog_expire_logs_seconds = 3600; "
                      "GRANT ALL ON *.* TO boss IDENTIFIED BY 'boss'")
