@@ -54,8 +54,10 @@ std::string applications_text(const std::string& address, const Result<Rows>& ac
       "\nCHANGE YOUR APPLICATIONS before the first switchover: set their database host to {}.\n"
       "Through this machine's own address or localhost, they fail when the primary moves. They use these accounts:\n"
       "  {}\n"
-      "An account that is limited to localhost must be allowed from the network. 'systole status' shows who is left.\n",
-      address, join(lines, "\n  "));
+      "An account that is limited to localhost must be allowed from the network. 'systole status' shows who is "
+      "left.\n{}",
+      address, join(lines, "\n  "),
+      seen.empty() ? "" : "The server was read-only for a moment after its restart: check that they still run.\n");
 }
 
 }  // namespace systole::tools

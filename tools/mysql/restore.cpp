@@ -134,7 +134,11 @@ int mysql_restore(const MysqlOptions& options, const std::string& resource, cons
     if (!options.node.empty() && options.node != view->record.primary)
       return refuse("restore", {"--table reads the primary's backups: switch to that node, or use --beside there"});
     if (view->record.primary == view->self) return inspect_backups(wanted, resource);
-    return show_answer(ask_job(*view, manager, view->record.primary, order, true));
+    const int code = show_answer(ask_job(*view, manager, view->record.primary, order, true));
+    if (code == exit_code::ok)
+      say(fmt::format("Continue on {}, the primary. Do not write to the server on {}.\n", view->record.primary,
+                      view->self));
+    return code;
   }
   const auto known = check_accounted_for(check_cluster(manager, mysql::OwnCopy(agents::paths_from(env), resource),
                                                        boot_time() + tool_timeout, mysql::Asker::command));
