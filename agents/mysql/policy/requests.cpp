@@ -21,7 +21,7 @@ constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, rep
 constexpr Duration repeat_after = 10s, upgrade_again = 5s;
 constexpr Duration reload_timeout = 5s;   // until all nodes have the same parameters
 constexpr std::int64_t late_step_s = 10;  // a running helper notices a timeout within this time
-constexpr std::int64_t long_lag_s = 10, demotion_due_s = 20;
+constexpr std::int64_t long_lag_s = 10, demotion_due_s = 20, refused_login_s = 60;
 constexpr std::string_view helper_user = "systole@";
 
 /// The helper files no request while the result of another one is kept, so this delays the repetition of its own.
@@ -293,7 +293,8 @@ class RequestSteps {
     if (report->streams && report->tasks.awaits_restart && node != facts_.self && !is_upgrade())
       return enter(Stage::waiting);
     if (!is_upgrade() && is_older(releases_, node, record_.primary)) return fail_for_series(node);
-    if (is_upgrade() ? !report->release.running : !has_caught_up(node)) return wait(node + " does not replicate again");
+    if (is_upgrade() ? !report->release.running : !has_caught_up(node))
+      return wait_for_replica(node + " does not replicate again");
     request_.restarted.push_back(node);
     return is_upgrade() ? enter(Stage::following, node) : finish(node);
   }
@@ -310,7 +311,7 @@ class RequestSteps {
     if (is_older(releases_, node, record_.primary)) return fail_for_series(node);
     if (!report.why_incomplete.empty())
       return fail(fmt::format("{} needs a new copy: {}", node, report.why_incomplete));
-    return has_caught_up(node) && report.behind_s == 0 ? finish(node) : wait(node + " has not caught up");
+    return has_caught_up(node) && report.behind_s == 0 ? finish(node) : wait_for_replica(node + " has not caught up");
   }
 
   AdminRequest fail_for_series(const std::string& node) {
@@ -425,6 +426,16 @@ class RequestSteps {
   bool is_overdue() const { return facts_.now_s - request_.since_s > timeout_s(request_); }
 
   AdminRequest wait(const std::string& why) { return is_overdue() ? fail(why) : request_; }
+
+  /// A replica may need long to catch up, but no waiting cures a login that is still refused after a minute.
+  AdminRequest wait_for_replica(const std::string& why) {
+    for (const std::string& node : {request_.node, record_.primary})
+      if (const Report* const report = report_from(database_, node); report != nullptr && report->fault &&
+                                                                     report->fault->kind == Fault::Kind::login &&
+                                                                     facts_.now_s - request_.since_s > refused_login_s)
+        return fail(fmt::format("{}, because {} cannot log in to the other server: see 'systole status'", why, node));
+    return wait(why);
+  }
 
   AdminRequest fail(const std::string& why) {
     request_.why = why;

@@ -191,6 +191,17 @@ TEST_F(AdminRequests, for_an_upgrade_wait_for_a_replica_that_lags) {
   advance_to(Stage::done);
 }
 
+TEST_F(AdminRequests, do_not_wait_long_for_a_refused_login) {
+  request.kind = AdminRequest::Kind::upgrade;
+  request.restarted = {"n1", "n2"};
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  const char *const alone = "e=3 q=2 p=n1 s=-", *const refused = "replica 3.2 fault=login%20denied";
+  for (int steps = 0; steps < 2; ++steps) EXPECT_EQ(step(alone, "primary 3.2", refused), Stage::following);
+  facts.now_s += 61;
+  EXPECT_EQ(step(alone, "primary 3.2", "replica 3.2 streams behind=5"), Stage::following);
+  EXPECT_EQ(step(alone, "primary 3.2", refused), Stage::failed);
+}
+
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
