@@ -13,6 +13,7 @@
 #include "common/os/local_time.hpp"
 #include "health/incidents.hpp"
 #include "health/outages.hpp"
+#include "health/requests.hpp"
 
 namespace systole::alerts {
 namespace {
@@ -49,11 +50,19 @@ std::string verdict_words(const health::StatusView& now, const Informed& known, 
 }
 
 /// Returns the headline of the incident with the last new alarm or else outage, without what people did themselves.
+/// The result of a repeated request replaces that of the failed one.
 std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Informed& known) {
   std::erase_if(entries, [](const auto& entry) { return entry.what == wire::Happened::configured; });
   std::int64_t alarm_ms = 0;
-  for (const wire::ChronicleEntry& entry : health::noteworthy(entries))
-    if (is_alarm(entry) && entry.at_ms > known.until_ms) alarm_ms = entry.at_ms;
+  std::optional<health::Request> alarming;
+  for (const wire::ChronicleEntry& entry : health::noteworthy(entries)) {
+    const auto request = health::request_in(entry);
+    const bool is_retry = request && alarming && request->kind == alarming->kind &&
+                          request->resource == alarming->resource && !request->is_running();
+    if (entry.at_ms <= known.until_ms || !(is_alarm(entry) || is_retry)) continue;
+    alarm_ms = entry.at_ms;
+    alarming = request;
+  }
   std::string headline;
   for (const health::Incident& incident : health::incidents_of(entries))
     if (alarm_ms == 0 ? incident.outage && incident.outage->to_ms > known.until_ms : incident.at_ms <= alarm_ms)

@@ -3,6 +3,7 @@
 #include "services/alerts/message.hpp"
 
 #include "common/client/json.hpp"
+#include "common/wire/request_event.hpp"
 #include "services/control/commands.hpp"
 #include "tests/unit/health/shop.hpp"
 
@@ -53,6 +54,18 @@ TEST(Message, has_the_verdict_first_and_no_commands_of_people) {
   view.findings = {};
   view.findings.add({.kind = Kind::stopped, .text = std::string(300, 'x')});
   EXPECT_EQ(message_about(view, entries, {}).subject.size(), 100U);
+}
+
+TEST(Message, names_the_last_attempt_of_a_request) {
+  using enum wire::RequestEvent::Stage;
+  Shop shop;
+  std::vector<wire::ChronicleEntry> entries;
+  for (const auto& [stage, words] : {std::pair(failed, "root could not restore db"), {done, "root restored db"}}) {
+    entries.push_back(wire::entry_of({stage, "restore", "root"}, "n1", "db"));
+    entries.back().at_ms = at_ms + std::ssize(entries) * 37'000;
+    const std::string subject = message_about(shop.view(), entries, {}).subject;
+    EXPECT_NE(subject.find(words), std::string::npos) << subject;
+  }
 }
 
 TEST(Message, about_a_long_night_is_short) {
