@@ -35,6 +35,7 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
       "SELECT @@global.character_set_server AS `character-set-server`, @@global.collation_server AS "
       "`collation-server`, "
       "@@global.character_set_filesystem AS `character-set-filesystem`, "
+      "@@global.max_allowed_packet < 2097152 AS small_packets, "
       "(SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN "
       "('SELECT', 'BACKUP_ADMIN') AND REPLACE(GRANTEE, \"'\", '') = CURRENT_USER()) AS rights, "
       "(SELECT SUM(DATA_LENGTH + INDEX_LENGTH) FROM information_schema.TABLES) AS bytes, "
@@ -48,6 +49,8 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
   if (facts->text(0, "rights") != "2")
     return Error{Errc::refused, fmt::format("for a copy, user '{}' needs SELECT and BACKUP_ADMIN ON *.* on {}",
                                             settings.replication.user, from.donor)};
+  if (facts->text(0, "small_packets") == "1")
+    return Error{Errc::refused, fmt::format("for a copy, max_allowed_packet must be at least 2M on {}", from.donor)};
   if (const std::string others = facts->text(0, "others"); !others.empty() && !from.may_lack_rows)
     return Error{
         Errc::refused,
@@ -84,7 +87,8 @@ Result<PrivateServer> start_recipient(const std::string& home, const Settings& s
                                    "--relay-log=relay",  "--relay-log-index=relay.index",
                                    "--skip-general-log", "--skip-slow-query-log"};
   for (std::string& option : flat_layout_options()) options.push_back(std::move(option));
-  options.insert(options.end(), {"--innodb-directories=", "--loose-innodb-redo-log-capacity=100M"});
+  options.insert(options.end(),
+                 {"--innodb-directories=", "--loose-innodb-redo-log-capacity=100M", "--max-allowed-packet=64M"});
   options.emplace_back("--default-time-zone=SYSTEM");  // a new database knows no names of zones
   options.insert(options.end(), donor.options.begin(), donor.options.end());
   for (std::string& option : storage_options(settings)) options.push_back(std::move(option));

@@ -23,6 +23,7 @@ constexpr std::string_view
     truncated = "a replica would truncate values to fit its columns if they differ from the primary's",
     by_statement = "a statement can have another result on the replica (UUID(), LIMIT without ORDER BY, triggers)",
     other_engine = "tables with other engines can differ after a crash, and a replica would use its own default",
+    never_purged = "relay logs would fill a replica's disk",
     read_early = "clients would read writes that can still be lost";
 constexpr std::string_view longest_wait = "9223372036854775807";  // commit_wait_ms
 
@@ -45,6 +46,7 @@ constexpr std::array guarded{
                    "a replica would apply the changes of triggers twice"},
     GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
+    GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},
 
     GuardedSetting{"sync-binlog", AtStart::fixed, true, "1", unflushed},
     GuardedSetting{"innodb-flush-log-at-trx-commit", AtStart::fixed, true, "1", unflushed},
@@ -69,6 +71,7 @@ constexpr std::array guarded_on_mysql{
                    "neither clients nor replicas could log in; use 'systole standby' instead"},
     GuardedSetting{"binlog-error-action", AtStart::overruled, true, "ABORT_SERVER", unlogged},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
+    GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},
 
     GuardedSetting{"sync-binlog", AtStart::fixed, true, "1", unflushed},
     GuardedSetting{"innodb-flush-log-at-trx-commit", AtStart::fixed, true, "1", unflushed},
