@@ -74,11 +74,14 @@ Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServ
   if (!here) return here.error();
   auto outcome = seen.writable ? ComparedProfiles{} : compare_with_primary(*server, *here, settings, deadline);
   if (!outcome) return outcome;
+  const auto channels = seen.writable ? server->channels(deadline) : std::vector<std::string>();
+  if (!channels) return channels.error();
   const auto pid = static_cast<pid_t>(seen.pid);
   const auto needs = read_needs(checked, *here, settings, pid, parse_summary(seen.checks.unit)["$LD_PRELOAD"]);
   const auto confined = needs ? take_rights_of_server(settings, pid) : needs.error();
-  const auto dependencies = confined ? examine_needs(*needs) : confined.error();
+  auto dependencies = confined ? examine_needs(*needs) : confined.error();
   if (!dependencies) return dependencies.error();
+  if (!channels->empty()) (*dependencies)[outside_replication] = {defined_by_sql};
   outcome->dependencies += dependencies_text(*dependencies);
   return outcome;
 }

@@ -38,6 +38,16 @@ std::string damaged_tables(const DatabaseFacts& facts, const std::string& node) 
   return tables;
 }
 
+/// Returns "" if the primary has no source of its own.
+std::string outside_replication_words(const DatabaseFacts& facts) {
+  const auto primary = facts.reports.find(facts.record.primary);
+  if (primary == facts.reports.end() ||
+      !parse_dependencies(primary->second.checks.dependencies).contains(outside_replication))
+    return {};
+  return fmt::format("{} replicates from a server outside the cluster, and no other primary would continue that",
+                     primary->first);
+}
+
 void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
   const std::string& primary = facts.record.primary;
   const Capacity &own = facts.reports.at(node).checks.capacity, &other = facts.reports.at(primary).checks.capacity;
@@ -104,6 +114,12 @@ std::string uncovered_words(std::string_view tables) {
 std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
   if (!facts.reports.contains(facts.record.primary)) return {could_not_check(Check::replica, "no primary runs")};
   std::vector<Finding> all;
+  if (const std::string words = outside_replication_words(facts); !words.empty())
+    all.push_back(
+        {Check::settings,
+         Severity::serious,
+         words + ". Remove that channel with RESET REPLICA ALL, and write through the cluster's address instead",
+         {facts.record.primary}});
   bool has_replica = false;
   for (const auto& [node, report] : facts.reports) {
     UnitSummary unit = parse_summary(report.checks.unit);
@@ -161,7 +177,7 @@ std::string why_switchover_risks_data(const DatabaseFacts& facts, const std::str
   const DataReport& data = facts.reports.at(node).checks.data;
   if (!data.damaged.empty() && data.damaged != damaged_tables(facts, facts.record.primary))
     return fmt::format("{} cannot open {}", node, data.damaged);
-  if (data.why_unproven.empty()) return {};
+  if (data.why_unproven.empty()) return outside_replication_words(facts);
   return fmt::format("{}. They cannot be compared, and a switchover keeps those of {}", unproven_words(facts, node),
                      node);
 }

@@ -249,6 +249,15 @@ Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
   return replication(Phrase::show_replication, deadline);
 }
 
+Result<std::vector<std::string>> LocalServer::channels(Deadline deadline) {
+  const auto all = ask(std::string(dialect_[Phrase::show_connections]), deadline);
+  if (!all) return all.error();
+  std::vector<std::string> names;
+  for (std::size_t row = 0; row < all->rows.size(); ++row)
+    names.push_back(all->text(row, dialect_.is_mysql() ? "Channel_Name" : "Connection_name"));
+  return names;
+}
+
 Result<std::optional<Replication>> LocalServer::replication(Phrase statement, Deadline deadline) {
   const auto answer = ask(std::string(dialect_[statement]), deadline);
   if (!answer) return answer.error();

@@ -49,6 +49,16 @@ class Cases:
         self.cluster.sql(self.primary, "DROP SERVER far", PATIENCE)
         self.wait_for_status(r"All is well\.")
 
+    def test_replication_from_outside_is_named_before_it_ends(self):
+        self.cluster.sql(self.primary, "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'erp' FOR CHANNEL 'erp'"
+                         if self.product == "mysql" else "CHANGE MASTER 'erp' TO MASTER_HOST = 'erp'", PATIENCE)
+        self.wait_for_status(f"{self.primary} replicates from a server outside")
+        switch = self.primary, "systole", "mysql", "switch"
+        self.assertIn("outside the cluster", self.cluster.at(*switch, check=False).stderr)
+        self.cluster.at(*switch, "--yes")
+        self.wait_for_status(r"All is well\.")
+        self.assertEqual(self.cluster.primary(), self.replica)
+
     def variables(self):
         return {row[0]: "".join(row[1:]) for row in self.cluster.sql(
             self.replica, "SET sql_select_limit = 9999, sql_big_selects = 1; SHOW GLOBAL VARIABLES", PATIENCE)}
