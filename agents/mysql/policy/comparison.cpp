@@ -153,8 +153,7 @@ RangeEnded::Match match_of_error(unsigned number) {
 
 bool says_damaged_files(unsigned number) {
   // The definition or the partitions are invalid; a file or a tablespace is missing or discarded; data is corrupt.
-  constexpr std::array<unsigned, 14> all{1033, 1696, 1017, 1030, 1812, 1814, 1932,
-                                         144,  145,  1034, 1194, 1195, 1712, 1877};
+  constexpr std::array<unsigned, 13> all{1033, 1696, 1017, 1812, 1814, 1932, 144, 145, 1034, 1194, 1195, 1712, 1877};
   return std::ranges::count(all, number) > 0;
 }
 

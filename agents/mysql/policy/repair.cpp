@@ -327,36 +327,35 @@ class RepairJob : CopyingJob {
     return false;
   }
 
-  /// The cause of an applier's error may be gone, and a new applier also has the server's present settings. A cause
-  /// that usually passes gets a minute of attempts, and any number while a copy is impossible, as with a full disk.
+  /// The cause of an applier's error may be gone, and a new applier also has the server's present settings.
   bool applier_keeps_failing(const Facts& facts) {
-    constexpr int attempts_if_passing = 12;
-    const Replication& before = *facts.replication;
-    if (before.sql_errno == 0 || cause_ != RepairCause::requested) return false;
-    if (!is_passing(before.sql_errno)) return applier_fails_again(facts);
-    for (int attempt = 1;; ++attempt) {
-      const bool counts = allows_copies(instance_, port_) && port_.check_room();
-      if (!applier_fails_again(facts) || !counts || wants_copy()) return false;
-      if (attempt == attempts_if_passing) return check_serves(instance_, primary_).has_value();
+    constexpr unsigned engine_error = 1030, engine_attempts = 12;
+    const unsigned error = facts.replication->sql_errno;
+    if (error == 0 || cause_ != RepairCause::requested) return false;
+    if (!is_passing(error)) return restart_applier() && fails_again(facts);
+    // An engine's error can mean a full disk or a missing tablespace, so it counts after a minute with room.
+    for (unsigned attempt = 1;; ++attempt) {
+      const bool counts = error == engine_error && allows_copies(instance_, port_) && port_.check_room();
+      if (!restart_applier() || !counts || !fails_again(facts) || wants_copy()) return false;
+      if (attempt == engine_attempts) return check_serves(instance_, primary_).has_value();
       instance_.host.pause(5s, never);
     }
   }
 
-  /// Starts the applier, and returns whether it stops with the same error at the same transaction.
-  bool applier_fails_again(const Facts& failed) {
+  /// Without a receiver, a start would delete what was received.
+  bool restart_applier() {
+    const auto threads = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
+    return threads && !threads->sql_running && threads->io != IoThread::stopped && start_thread(Repair::start_sql);
+  }
+
+  /// Returns whether the applier stops with the same error before it has applied anything.
+  bool fails_again(const Facts& failed) {
     constexpr Duration longest_statement = 10min;
-    const auto sample = [&] { return port_.facts(primary_, instance_.within(instance_.sql_timeout)); };
-    // Without a receiver, a start would delete what was received.
-    if (const auto threads = sample().replication;
-        !threads || threads->sql_running || threads->io == IoThread::stopped || !start_thread(Repair::start_sql))
-      return false;
     for (const Time end = instance_.within(longest_statement); instance_.host.pause(200ms, end);) {
-      const Facts now = sample();
+      const Facts now = port_.facts(primary_, instance_.within(instance_.sql_timeout));
       if (!now.replication || now.replication->io != IoThread::running) return false;
-      const History position = now.variables->position();
-      if (position != failed.variables->position()) return false;
+      if (now.variables->position() != failed.variables->position()) return false;
       if (!now.replication->sql_running) return now.replication->sql_errno == failed.replication->sql_errno;
-      if (contains(position, now.replication->all_received())) return false;
     }
     return false;
   }
