@@ -13,6 +13,7 @@
 #include "agents/mysql/protocol/unit_summary.hpp"
 #include "agents/mysql/server/dependency_check.hpp"
 #include "agents/mysql/server/profile.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -81,7 +82,8 @@ Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServ
   const auto confined = needs ? take_rights_of_server(settings, pid) : needs.error();
   auto dependencies = confined ? examine_needs(*needs) : confined.error();
   if (!dependencies) return dependencies.error();
-  if (!channels->empty()) (*dependencies)[outside_replication] = {defined_by_sql};
+  if (!channels->empty())
+    (*dependencies)[outside_replication] = {join(channel_removal(*server, channels->front()), "; ")};
   outcome->dependencies += dependencies_text(*dependencies);
   return outcome;
 }

@@ -279,7 +279,10 @@ void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
   if (!server) return;
   const auto soon = [&] { return Deadline(deadline).within(settings_.sql_timeout); };
   [[maybe_unused]] const auto ended = (*server)->disconnect_clients(soon(), false);
-  if (was_writable) keep_event_states(**server, settings_, soon(), call_.log());
+  if (!was_writable) return;
+  if (const auto removed = remove_named_channels(**server, soon(), call_.log()); !removed)
+    call_.log().warning("replication from outside the cluster may continue: {}", removed.error().what);
+  keep_event_states(**server, settings_, soon(), call_.log());
 }
 
 /// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.

@@ -41,11 +41,11 @@ std::string damaged_tables(const DatabaseFacts& facts, const std::string& node) 
 /// Returns "" if the primary has no source of its own.
 std::string outside_replication_words(const DatabaseFacts& facts) {
   const auto primary = facts.reports.find(facts.record.primary);
-  if (primary == facts.reports.end() ||
-      !parse_dependencies(primary->second.checks.dependencies).contains(outside_replication))
-    return {};
-  return fmt::format("{} replicates from a server outside the cluster, and no other primary would continue that",
-                     primary->first);
+  if (primary == facts.reports.end()) return {};
+  const Dependencies all = parse_dependencies(primary->second.checks.dependencies);
+  if (!all.contains(outside_replication)) return {};
+  return fmt::format("{} has a source outside the cluster, which no other primary would follow. To remove it, run {}",
+                     primary->first, all.at(outside_replication).state);
 }
 
 void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
@@ -115,11 +115,7 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
   if (!facts.reports.contains(facts.record.primary)) return {could_not_check(Check::replica, "no primary runs")};
   std::vector<Finding> all;
   if (const std::string words = outside_replication_words(facts); !words.empty())
-    all.push_back(
-        {Check::settings,
-         Severity::serious,
-         words + ". Remove that channel with RESET REPLICA ALL, and write through the cluster's address instead",
-         {facts.record.primary}});
+    all.push_back({Check::settings, Severity::serious, words, {facts.record.primary}});
   bool has_replica = false;
   for (const auto& [node, report] : facts.reports) {
     UnitSummary unit = parse_summary(report.checks.unit);

@@ -198,6 +198,7 @@ class SqlFollowSteps final : public FollowSteps {
   }
 
   Result<void> change_primary(const Variables& own) override {
+    if (const auto removed = remove_named_channels(server_, deadline_, log_); !removed) return removed;
     const auto via = upstream_.route(primary_);
     if (!via) return via.error();
     const std::string change =
@@ -247,6 +248,25 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
   for (const std::string_view option : {dialect[Phrase::keep_trying], key})
     if (!option.empty()) text += fmt::format(", {}", option);
   return text;
+}
+
+Result<void> remove_named_channels(LocalServer& server, Deadline deadline, Log& log) {
+  const auto channels = server.channels(deadline);
+  if (!channels) return channels.error();
+  for (const std::string& name : *channels) {
+    if (name.empty()) continue;
+    log.warning("removing the replication channel '{}': a replica follows only its primary", without_controls(name));
+    for (const std::string& statement : channel_removal(server, name))
+      if (const auto done = server.run(statement, deadline); !done) return done;
+  }
+  return {};
+}
+
+std::vector<std::string> channel_removal(LocalServer& server, const std::string& name) {
+  const std::string quoted = server.quoted(name);
+  if (server.dialect().is_mysql())
+    return {"STOP REPLICA FOR CHANNEL " + quoted, "RESET REPLICA ALL FOR CHANNEL " + quoted};
+  return {"STOP SLAVE " + quoted, "RESET SLAVE " + quoted + " ALL"};
 }
 
 bool caught_up(LocalServer& server, const History& position, Deadline deadline) {

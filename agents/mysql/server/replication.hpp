@@ -52,6 +52,11 @@ Result<MappedLogs> map_logs(const std::string& index_path, const Settings& setti
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline,
                                    std::size_t newest = SIZE_MAX);
+/// Removes the replication connections that the agent has not made. Their appliers would ignore read_only.
+Result<void> remove_named_channels(LocalServer& server, Deadline deadline, Log& log);
+/// Returns the statements that remove one.
+std::vector<std::string> channel_removal(LocalServer& server, const std::string& name);
+
 /// Has the server list up to `count` events of one file. `log` is BINLOG or RELAYLOG.
 Result<std::vector<ListedEvent>> listed_events(sql::Connection& server, std::string_view log, const Coordinates& from,
                                                std::size_t count, Deadline deadline);

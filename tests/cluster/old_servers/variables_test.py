@@ -50,14 +50,17 @@ class Cases:
         self.wait_for_status(r"All is well\.")
 
     def test_replication_from_outside_is_named_before_it_ends(self):
-        self.cluster.sql(self.primary, "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'erp' FOR CHANNEL 'erp'"
-                         if self.product == "mysql" else "CHANGE MASTER 'erp' TO MASTER_HOST = 'erp'", PATIENCE)
-        self.wait_for_status(f"{self.primary} replicates from a server outside")
+        self.cluster.sql(self.primary, "CHANGE MASTER 'erp' TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1; "
+                         "START SLAVE 'erp'" if self.product == "mariadb" else
+                         "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = 1, SOURCE_USER = 'u' "
+                         "FOR CHANNEL 'erp'; START REPLICA FOR CHANNEL 'erp'", PATIENCE)
+        self.wait_for_status(f"{self.primary} has a source outside .* RESET .*'erp'")
         switch = self.primary, "systole", "mysql", "switch"
         self.assertIn("outside the cluster", self.cluster.at(*switch, check=False).stderr)
         self.cluster.at(*switch, "--yes")
         self.wait_for_status(r"All is well\.")
         self.assertEqual(self.cluster.primary(), self.replica)
+        self.assertNotIn("needs a new copy", self.cluster.log_of(self.primary))
 
     def variables(self):
         return {row[0]: "".join(row[1:]) for row in self.cluster.sql(

@@ -316,15 +316,7 @@ class MysqlFlavor final : public Flavor {
   }
 
   Result<void> change_primary(LocalServer& server, const Settings& settings, const Variables& own,
-                              const std::string& change, Deadline deadline, Log& log) const override {
-    const auto channels = server.channels(deadline);
-    if (!channels) return channels.error();
-    for (const std::string& name : *channels) {
-      if (name.empty()) continue;
-      log.warning("removing the replication channel '{}': a replica follows only its primary", name);
-      if (const auto removed = server.run("RESET REPLICA ALL FOR CHANNEL " + server.quoted(name), deadline); !removed)
-        return removed;
-    }
+                              const std::string& change, Deadline deadline, Log&) const override {
     if (const auto reset = server.run("RESET REPLICA", deadline); !reset) return reset;
     const auto id = server.take_fresh_server_id(deadline);
     const auto noted = id ? ReadOnlyIds(settings).add({own.server_id, *id}) : id.error();
