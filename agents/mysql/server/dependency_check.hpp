@@ -19,10 +19,13 @@ struct ServerNeeds {
   Rows pam_accounts = {};                                   // user and service
   std::optional<std::string> mapped = {};                   // the process's files, if the kernel shows them
   bool lacks_tls = false;
+  std::string x_protocol = {};  // see x_protocol_state(); "" on MariaDB
 };
 
 /// Returns the absolute path in each variable that names a file which the server reads.
 Profile::Values files_in(const Profile& profile);
+/// Says whether clients of MySQL's X Protocol can reach the server through the cluster's address.
+std::string x_protocol_state(const Profile& profile);
 /// Leaves out the agent's own files. `preloaded` is the value of LD_PRELOAD.
 Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profile, const Settings& settings, pid_t pid,
                                const std::string& preloaded);

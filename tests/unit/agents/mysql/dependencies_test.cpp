@@ -92,6 +92,17 @@ TEST_F(NeededFiles, self_signed_certificates_must_be_the_same) {
   EXPECT_TRUE(differ("ssl_cert", one, make_certificate({"db"}).value().certificate));
 }
 
+TEST_F(NeededFiles, the_x_protocol_is_open_on_both_or_neither) {
+  const auto bound = [&](const char* address, const char* port = "33060") {
+    return examine(
+        {.x_protocol = x_protocol_state({.variables = {{"mysqlx_bind_address", address}, {"mysqlx_port", port}}})});
+  };
+  EXPECT_NE(differing(bound("127.0.0.1"), bound("*")), "");
+  EXPECT_NE(differing(bound("*", "33070"), bound("*")), "");
+  EXPECT_EQ(differing(bound("0.0.0.0"), bound("*")), "");
+  EXPECT_EQ(differing(bound("127.0.0.1"), examine({.x_protocol = x_protocol_state({})})), "");
+}
+
 TEST_F(NeededFiles, a_library_must_be_loaded) {
   ServerNeeds needs{.libraries = {put("udf.so", "")}, .preloaded = {"libm.so.4"}, .mapped = "/udf.so\n/libm.so.4.1\n"};
   const Dependencies loaded = examine(needs);
