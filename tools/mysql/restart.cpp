@@ -44,7 +44,8 @@ Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, 
 
 int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes};
-  if (const auto target = switch_target(view, ""); !target) return refuse("restart", {target.error().what});
+  if (const auto serves = switch_target(view, view.record.primary); !serves)
+    return refuse("restart", {serves.error().what});
   if (const auto possible = may_begin(request, facts_of(view)); !possible)
     return refuse("restart", {possible.error().what});
   const InterruptMark mark;

@@ -229,8 +229,9 @@ class RequestSteps {
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     const auto target = switch_target(database_, "", "");
     for (const auto& [node, report] : database_.reports) {
-      // Its old options may be what keeps it from getting in sync.
-      const bool may_be_stuck = record_.in_sync.empty() && report.streams && report.tasks.awaits_restart;
+      // Its old options or certificates may be what keeps it from getting in sync.
+      const bool may_be_stuck = record_.in_sync.empty() && report.streams &&
+                                (report.tasks.awaits_restart || is_refused_login(record_.primary));
       if (report.kind == Report::Kind::replica && needs_restart(node) && (target || may_be_stuck)) return restart(node);
     }
     if (!target) return wait(target.error().what);
@@ -421,6 +422,10 @@ class RequestSteps {
   bool runs(const std::string& node) const {
     return database_.reports.contains(node) && database_.reports.at(node).kind != Report::Kind::down;
   }
+  bool is_refused_login(const std::string& node) const {
+    const Report* const report = report_from(database_, node);
+    return report != nullptr && report->fault && report->fault->kind == Fault::Kind::login;
+  }
   bool has_caught_up(const std::string& node) const { return is_replicating(database_, node) && is_redundant(); }
   bool is_redundant() const { return switch_target(database_, "", "").has_value(); }
   bool is_overdue() const { return facts_.now_s - request_.since_s > timeout_s(request_); }
@@ -429,10 +434,9 @@ class RequestSteps {
 
   /// A replica may need long to catch up, but no waiting cures a login that is still refused after a minute.
   AdminRequest wait_for_replica(const std::string& why) {
+    if (is_replicating(database_, request_.node) && database_.reports.at(request_.node).behind_s > 0) return wait(why);
     for (const std::string& node : {request_.node, record_.primary})
-      if (const Report* const report = report_from(database_, node); report != nullptr && report->fault &&
-                                                                     report->fault->kind == Fault::Kind::login &&
-                                                                     facts_.now_s - request_.since_s > refused_login_s)
+      if (is_refused_login(node) && facts_.now_s - request_.since_s > refused_login_s)
         return fail(fmt::format("{}, because {} cannot log in to the other server: see 'systole status'", why, node));
     return wait(why);
   }

@@ -327,8 +327,13 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
     return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", report.held_up_by, node), "", true};
   if (report.behind_s > 0)
     return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, report.behind_s), "", true};
-  if (const Fault* const primary = find(facts, record.primary); primary != nullptr && !spares_primary(*primary))
-    return explain(*primary, resource, record.primary, node);
+  if (const Fault* const primary = find(facts, record.primary); primary != nullptr && !spares_primary(*primary)) {
+    Obstacle obstacle = explain(*primary, resource, record.primary, node);
+    if (primary->kind == Fault::Kind::login && report.streams)  // a server without TLS refuses the account, too
+      obstacle.advice += fmt::format(
+          ". If that does not help, check the certificate on {}, and run 'systole mysql restart {}'", node, resource);
+    return obstacle;
+  }
   if (own != nullptr) return unless_repaired(explain(*own, resource, node, record.primary));
   if (!report.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
   if (report.checks.data.is_proving_recovery())

@@ -394,7 +394,14 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
       if (const auto quiet = made.query("SET sql_log_off = 1, min_examined_row_limit = 4294967295", deadline);
           !quiet && made.is_broken())
         return quiet.error();
-    if (const auto set = made.query(std::string(session_settings), deadline); !set) return set.error();
+    constexpr unsigned init_connect_failed = 1184;
+    const auto set = made.query(std::string(session_settings), deadline);
+    if (!set && set.error().number == init_connect_failed)
+      return Error{set.error().code,
+                   fmt::format("error {}: init_connect at {} fails for '{}'. Let it call a procedure that does nothing "
+                               "for this account, which must also log in to replicas",
+                               init_connect_failed, place(endpoint), account.user)};
+    if (!set) return set.error();
     return made;
   }
   Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));

@@ -106,7 +106,8 @@ class Cases:
 
     def test_settings_that_stop_new_clients_are_named(self):
         for statement, undoing, words in (("TRANSACTION READ ONLY", "TRANSACTION READ WRITE", "tx_read_only is on"),
-                                          ("init_connect = 'DELETE FROM no.t'", "init_connect = ''", "error 1184")):
+                                          ("init_connect = 'DELETE FROM no.t'", "init_connect = ''",
+                                           "error 1184.*call a procedure")):
             with self.session("SET GLOBAL " + statement) as admin:
                 self.until(words)
                 admin.run("SET GLOBAL " + undoing)

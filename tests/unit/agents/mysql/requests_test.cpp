@@ -202,6 +202,13 @@ TEST_F(AdminRequests, do_not_wait_long_for_a_refused_login) {
   EXPECT_EQ(step(alone, "primary 3.2", refused), Stage::failed);
 }
 
+TEST_F(AdminRequests, restart_a_replica_that_refuses_the_primary) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 fault=login%20denied", "replica 3.2 streams"), Stage::restarting);
+  EXPECT_EQ(request.node, "n2");
+}
+
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
