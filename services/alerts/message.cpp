@@ -58,7 +58,8 @@ std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Infor
   for (const wire::ChronicleEntry& entry : health::noteworthy(entries)) {
     const auto request = health::request_in(entry);
     const bool is_retry = request && alarming && request->kind == alarming->kind &&
-                          request->resource == alarming->resource && !request->is_running();
+                          request->resource == alarming->resource && !request->is_running() &&
+                          (request->event.subject.empty() || request->event.subject == alarming->event.subject);
     if (entry.at_ms <= known.until_ms || !(is_alarm(entry) || is_retry)) continue;
     alarm_ms = entry.at_ms;
     alarming = request;
@@ -158,7 +159,10 @@ Message message_about(const health::StatusView& now, const std::vector<wire::Chr
   std::vector<health::Incident> incidents = health::incidents_of(entries);
   std::erase_if(incidents,
                 [&](const health::Incident& incident) { return incident.lines.back().at_ms <= known.until_ms; });
-  const std::string reason = now.health() == health::Health::well ? last_incident(entries, known) : main_reason(now);
+  const bool is_well = now.health() == health::Health::well;
+  const bool is_known_problem = now.health() == health::Health::problems && known.topic == condition_of(now).topic;
+  std::string reason = is_well || is_known_problem ? last_incident(entries, known) : "";
+  if (reason.empty() && !is_well) reason = main_reason(now);
   Message message{.cluster = now.cluster.cluster,
                   .subject = subject_of(now.cluster.cluster,
                                         verdict_words(now, known, had_outage(entries, known.until_ms)), reason),

@@ -68,6 +68,17 @@ TEST(Message, names_the_last_attempt_of_a_request) {
   }
 }
 
+TEST(Message, names_a_new_incident_before_a_known_problem) {
+  Shop shop;
+  StatusView view = shop.view();
+  view.findings.add({.kind = Kind::backup_damaged, .text = "a backup is damaged"});
+  const std::vector<wire::ChronicleEntry> entries{{.at_ms = at_ms, .by = "n1", .what = Happened::lost, .node = "n2"}};
+  const Informed known{.health = Health::problems, .topic = condition_of(view).topic};
+  EXPECT_EQ(message_about(view, entries, {}).subject, "shop: PROBLEM: a backup is damaged");
+  EXPECT_EQ(message_about(view, {}, known).subject, "shop: PROBLEM: a backup is damaged");
+  EXPECT_EQ(message_about(view, entries, known).subject, "shop: PROBLEM: n2 was lost");
+}
+
 TEST(Message, about_a_long_night_is_short) {
   Shop shop;
   const auto failures = [&](std::int64_t apart_ms) {
