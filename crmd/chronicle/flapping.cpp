@@ -20,7 +20,8 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
     const wire::ChronicleEntry& entry = *each;
     if (entry.at_ms < now_ms - window_ms || entry.what == Happened::configured || entry.what == Happened::shuts_down)
       break;
-    if (entry.what == Happened::noted && wire::parse_request_event(entry.operation)) break;
+    const auto request = entry.what == Happened::noted ? wire::parse_request_event(entry.operation) : std::nullopt;
+    if (request && has({"switch", "restart", "upgrade", "restore"}, request->kind)) break;
     if (entry.what != Happened::in_service && (entry.what != Happened::done || entry.operation != "migrate_from"))
       continue;
     std::vector<std::string>& nodes = stations[entry.resource];

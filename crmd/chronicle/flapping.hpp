@@ -12,7 +12,7 @@
 namespace systole::chronicle {
 
 /// Returns a sentence for those that have moved four times within the last hour. Moves before the last change of the
-/// configuration, request or orderly shutdown do not count: an operator was at work then.
+/// configuration, switchover or orderly shutdown do not count: an operator was at work then.
 std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& entries, std::int64_t now_ms);
 
 }  // namespace systole::chronicle

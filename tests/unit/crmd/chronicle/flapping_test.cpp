@@ -48,7 +48,7 @@ TEST_F(Flapping, does_not_count_requested_switchovers) {
   }
   EXPECT_TRUE(found().empty());
   visits("db", "2121");
-  add({.what = wire::Happened::noted, .why = "n2 is in sync"});
+  add(wire::entry_of({.kind = "password", .by = "root"}, "n1", "db"));
   EXPECT_EQ(found().size(), 1U);
 }
 
