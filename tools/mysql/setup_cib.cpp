@@ -32,7 +32,8 @@ std::string database_xml(const SetupNames& names, unsigned extra_port, const std
                     {"promoted-max", "promoted-max", "1"},
                     {"clone-max", "clone-max", "1"},
                     {"stickiness", "resource-stickiness", "100"},
-                    {"migration-threshold", "migration-threshold", "3"},
+                    // One crash of a primary can count twice: as a failed monitor, and as a failed demotion.
+                    {"migration-threshold", "migration-threshold", "5"},
                     {"failure-timeout", "failure-timeout", "60s"}}) +
          fmt::format(R"(<primitive id="{}" class="ocf" provider="systole" type="mysql">)", names.resource) +
          pairs_xml("instance_attributes", names.resource + "-params", parameters) +
