@@ -213,9 +213,10 @@ class Living(PairTest, Scenarios):
             self.assertEqual(code, 0, said)
 
     def test_status_names_a_replica_that_cannot_take_over(self):
-        # Not an existing table: the data would differ, and the replica would get a new copy automatically.
-        self.pair.at("n1", "chmod", "555", f"/{DATADIR}/demo")
-        self.pair.sql("n2", "CREATE TABLE demo.x (a INT)")
+        # A lack of resources may pass, so unlike other errors, it causes no automatic copy.
+        self.pair.sql("n2", "CREATE TABLE demo.x (a INT PRIMARY KEY)")
+        self.pair.sql("n1", "SET GLOBAL binlog_cache_size = 4096, GLOBAL max_binlog_cache_size = 4096; STOP SLAVE", 60)
+        self.pair.sql("n2", "INSERT demo.x SELECT seq FROM demo.seq_1_to_9000", 60)
         self.wait_for_cluster(1, "systole mysql reseed db")
         self.assertIn("replication on n1 stopped: error ", self.cluster_status()[1])
         done = self.pair.at("n2", "systole", "standby", "n2", check=False)
