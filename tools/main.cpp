@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <array>
 #include <cstdlib>
+#include <map>
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
@@ -294,6 +295,7 @@ void describe_founding(CLI::App& app, Command& command) {
       ->delimiter(',')
       ->allow_extra_args(false);
   init->add_option("--deadtime", command.deadtime_ms, "milliseconds of silence after which a node is considered dead")
+      ->transform(CLI::AsNumberWithUnit(std::map<std::string, int>{{"ms", 1}, {"s", 1000}}).description(""))
       ->check(CLI::Range(100, 600'000))
       ->capture_default_str();
   init->add_option("--port", founding.port, "the UDP port for communication between the nodes")

@@ -25,11 +25,6 @@ namespace ipc = wire::ipc;
 
 constexpr std::size_t piece_bytes = 256 << 10;
 
-/// Returns false if SYSTOLE_RUNDIR selects another daemon, whose cluster.conf is unknown.
-bool is_in_no_cluster() {
-  return std::getenv("SYSTOLE_RUNDIR") == nullptr && ::access("/etc/systole/cluster.conf", F_OK) != 0;
-}
-
 std::string explain_refusal(const std::string& path) {
   if (::access(path.c_str(), F_OK) != 0)
     return fmt::format(
@@ -66,6 +61,10 @@ std::string value_of(const char* name) {
 }
 
 }  // namespace
+
+bool is_in_no_cluster() {
+  return std::getenv("SYSTOLE_RUNDIR") == nullptr && ::access("/etc/systole/cluster.conf", F_OK) != 0;
+}
 
 std::string SocketLink::default_run_directory() {
   const char* const said = std::getenv("SYSTOLE_RUNDIR");

@@ -54,4 +54,7 @@ std::string sandbox_file();
 /// Fails if the environment selects a sandbox. The text says how to reach the running cluster.
 Result<void> check_no_sandbox();
 
+/// Returns false if SYSTOLE_RUNDIR selects another daemon, whose cluster.conf is unknown.
+bool is_in_no_cluster();
+
 }  // namespace systole

@@ -697,8 +697,8 @@ void Leader::decision_failed(Now now, const std::string& why) {
   cover("no decision");
   not_before_ = now.at + undecided_pause;
   const std::string problem = fmt::format(
-      "the cluster cannot decide what to run, so all resources stay as they are: {}. Undo the last change of the "
-      "configuration ({})",
+      "the cluster cannot decide what to run, so all resources stay as they are: {}. If this lasts and the machine is "
+      "not overloaded, undo the last change of the configuration ({})",
       why, state_.configuration->last_change);
   if (std::exchange(decision_error_, problem) != problem) out_.note(Level::warning, problem);
   // The scheduler cannot say what is active, but the history can, unless a result is missing.

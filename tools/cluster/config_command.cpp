@@ -126,7 +126,8 @@ Result<void> check_option(cib::Option::Scope scope, const std::string& name, con
     return Error{Errc::not_found, fmt::format("there is no setting '{}'. A cluster with one database has backup.to, "
                                               "backup.at and backup.keep; with several, write RESOURCE.backup.to",
                                               name)};
-  const std::string meant = nearest(name, known);
+  std::string meant = nearest(name, known);
+  if (meant.empty() && name.find('_') != name.npos) meant = fmt::format("RESOURCE.server.{}", name);
   return Error{Errc::not_found,
                fmt::format("there is no setting '{}'{}", name, meant.empty() ? "" : "; did you mean " + meant + "?")};
 }

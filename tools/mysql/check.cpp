@@ -39,7 +39,7 @@ std::vector<mysql::Finding> compare_with_node(const OwnServer& server, const std
 }
 
 std::vector<mysql::Finding> check_other_nodes(const OwnServer& server, const Result<std::string>& resource) {
-  if (!resource && resource.error().code == Errc::not_found) return {};
+  if (!resource && (resource.error().code == Errc::not_found || !may_be_in_cluster())) return {};
   if (!resource) return {mysql::could_not_check(mysql::Check::replica, resource.error().what)};
   const Environment env = process_environment();
   Log log;

@@ -222,6 +222,8 @@ void check_mysql(Creation& it, const MysqlClient& client) {
       "SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_NAME RLIKE 'rpl_semi_sync_(master|slave)'");
   if (old && *old != "0")
     it.faults.push_back(fmt::format("the server has the old semi-sync plugins: {}", mysql::old_plugins_advice));
+  if (required_answer(it, client, "SELECT @@global.max_allowed_packet < 2097152") == "1")
+    it.faults.emplace_back("MySQL cannot copy this database to another node: set max_allowed_packet to at least 2M");
 }
 
 void inspect_server(Creation& it) {

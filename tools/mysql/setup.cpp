@@ -13,6 +13,7 @@
 #include "agents/mysql/store/state_file.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/client/daemon_link.hpp"
 #include "common/client/manager.hpp"
 #include "common/client/tool.hpp"
 #include "common/config/cluster_conf.hpp"
@@ -169,6 +170,10 @@ Result<LockFile> lock_setup() {
 
 Result<mysql::Lock> lock_instance(const std::string& resource) {
   return mysql::StateFile(agents::paths_from(process_environment()), resource).lock_instance();
+}
+
+bool may_be_in_cluster() {
+  return !is_in_no_cluster() || may_exist(corosync_conf);
 }
 
 std::string numbered(const std::vector<std::string>& lines) {

@@ -88,6 +88,9 @@ Result<LockFile> lock_setup();
 /// Takes the lock of this machine's instance of the database.
 Result<mysql::Lock> lock_instance(const std::string& resource);
 
+/// Returns false if neither crmd nor Corosync has been set up on this machine.
+bool may_be_in_cluster();
+
 /// Formats a numbered list: "\n  1. …\n  2. …\n".
 std::string numbered(const std::vector<std::string>& lines);
 /// Prints the problems and returns the exit code.

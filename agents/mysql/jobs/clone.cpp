@@ -35,7 +35,6 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
       "SELECT @@global.character_set_server AS `character-set-server`, @@global.collation_server AS "
       "`collation-server`, "
       "@@global.character_set_filesystem AS `character-set-filesystem`, "
-      "@@global.max_allowed_packet < 2097152 AS small_packets, "
       "(SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN "
       "('SELECT', 'BACKUP_ADMIN') AND REPLACE(GRANTEE, \"'\", '') = CURRENT_USER()) AS rights, "
       "(SELECT SUM(DATA_LENGTH + INDEX_LENGTH) FROM information_schema.TABLES) AS bytes, "
@@ -49,8 +48,6 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
   if (facts->text(0, "rights") != "2")
     return Error{Errc::refused, fmt::format("for a copy, user '{}' needs SELECT and BACKUP_ADMIN ON *.* on {}",
                                             settings.replication.user, from.donor)};
-  if (facts->text(0, "small_packets") == "1")
-    return Error{Errc::refused, fmt::format("for a copy, max_allowed_packet must be at least 2M on {}", from.donor)};
   if (const std::string others = facts->text(0, "others"); !others.empty() && !from.may_lack_rows)
     return Error{
         Errc::refused,

@@ -93,9 +93,9 @@ std::vector<Finding> compare_profiles(const Profile& here, const Profile& there,
       Check::settings, Severity::serious,
       fmt::format(
           "this server behaves differently from that on {}, which applications notice after a failover. Make the "
-          "configurations equal, then run 'systole mysql restart'. What INSTALL has added on the primary comes with "
+          "configurations equal{}, then run 'systole mysql restart'. What INSTALL has added on the primary comes with "
           "'systole mysql reseed':",
-          node)};
+          node, here.variables.contains("persisted_globals_load") ? " (some variables need SET PERSIST)" : "")};
   Finding tuning{Check::settings, Severity::note,
                  fmt::format("this server is tuned differently from that on {}:", node)};
   const auto add = [&](Finding& finding, const std::string& subject, const std::string& how) {

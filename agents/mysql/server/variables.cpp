@@ -38,8 +38,8 @@ struct Unsettable {
 };
 constexpr std::array unsettable{
     Unsettable{of_the_data, "the existing data and its replication depend on it"},
-    Unsettable{"*read_only offline_mode event_scheduler *gtid_* rpl_* log_bin log_*_updates server_id",
-               "the cluster controls it"},
+    Unsettable{"event_scheduler", "the cluster controls it, and keeps what SET GLOBAL chooses on the primary"},
+    Unsettable{"*read_only offline_mode *gtid_* rpl_* log_bin log_*_updates server_id", "the cluster controls it"},
     Unsettable{"binlog_row_value_options binlog_checksum binlog_order_commits binlog_alter_two_phase "
                "binlog_transaction_compression log_bin_compress skip_name_resolve require_secure_transport *ssl* *tls*",
                breaks_cluster},
@@ -113,6 +113,7 @@ Result<void> check_settable(const std::string& name, const std::string& value) {
     return Error{Errc::refused, fmt::format("{} cannot be set for all servers: {}", without_controls(name), why)};
   };
   if (!is_variable_name(name)) return refusal("write its name as SHOW VARIABLES does, with underscores");
+  if (name == "default_time_zone") return refusal("that is an option of my.cnf; did you mean time_zone?");
   if (!is_plain_value(value)) return refusal("its value must be printable ASCII, without ; and \\");
   if (is_guarded_variable(name)) return refusal("the cluster controls it");
   // In an option, the server can ignore what precedes a dot.
