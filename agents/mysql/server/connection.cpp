@@ -323,6 +323,23 @@ Result<void> use_tls(MYSQL* mysql, const Tls& tls) {
   return Error{Errc::not_found, "the client library cannot check a certificate's fingerprint"};
 }
 
+Result<void> begin_session(Connection& connection, const Endpoint& endpoint, const Account& account,
+                           Deadline deadline) {
+  constexpr unsigned init_connect_failed = 1184;
+  // With the right to set this, the replication account could also make a replica skip transactions.
+  if (!endpoint.socket.empty())
+    if (const auto quiet = connection.query("SET sql_log_off = 1, min_examined_row_limit = 4294967295", deadline);
+        !quiet && connection.is_broken())
+      return quiet.error();
+  const auto set = connection.query(std::string(session_settings), deadline);
+  if (set) return {};
+  if (set.error().number != init_connect_failed) return set.error();
+  return Error{set.error().code,
+               fmt::format("error {}: init_connect at {} fails for '{}'. Let it call a procedure that does nothing "
+                           "for this account, which must also log in to replicas",
+                           init_connect_failed, place(endpoint), account.user)};
+}
+
 }  // namespace
 
 Result<std::string> fingerprint_of(const std::string& path) {
@@ -349,9 +366,9 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   mysql_options(mysql, MYSQL_OPT_LOCAL_INFILE, &no_files);
   locate_plugins(mysql);
   limit_plugins(mysql, endpoint);
-  // A session on a Unix socket never has TLS, whose state could not be passed to a child process. Since 3.4, the
-  // library verifies certificates by default, which implies TLS.
-  const bool local = !endpoint.socket.empty(), has_tls = !local && endpoint.tls.is_used();
+  // A session on a Unix socket has TLS only if that is required, because its state could not be passed to a child
+  // process. Since 3.4, the library verifies certificates by default, which implies TLS.
+  const bool local = !endpoint.socket.empty(), has_tls = local ? endpoint.tls.required : endpoint.tls.is_used();
   const my_bool off = 0;
   if (local)
     for (const auto option : {MYSQL_OPT_SSL_VERIFY_SERVER_CERT, MYSQL_OPT_SSL_ENFORCE})
@@ -389,19 +406,7 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
                  fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
   }
   if (connected != nullptr) {
-    // With the right to set this, the replication account could also make a replica skip transactions.
-    if (local)
-      if (const auto quiet = made.query("SET sql_log_off = 1, min_examined_row_limit = 4294967295", deadline);
-          !quiet && made.is_broken())
-        return quiet.error();
-    constexpr unsigned init_connect_failed = 1184;
-    const auto set = made.query(std::string(session_settings), deadline);
-    if (!set && set.error().number == init_connect_failed)
-      return Error{set.error().code,
-                   fmt::format("error {}: init_connect at {} fails for '{}'. Let it call a procedure that does nothing "
-                               "for this account, which must also log in to replicas",
-                               init_connect_failed, place(endpoint), account.user)};
-    if (!set) return set.error();
+    if (const auto begun = begin_session(made, endpoint, account, deadline); !begun) return begun.error();
     return made;
   }
   Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));

@@ -14,6 +14,7 @@
 
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/proxy_route.hpp"
+#include "agents/mysql/server/sampler.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -249,6 +250,9 @@ TEST_F(MysqlTls, uses_the_administrators_certificate) {
   ASSERT_NO_FATAL_FAILURE(promote());
   ASSERT_NO_FATAL_FAILURE(replicate_secret());
   EXPECT_FALSE(wire.hears(secret_row));
+  const Environment env = rig.environment("n1", "monitor");
+  const Settings settings = settings_of(agents::Call(about_mysql(), env, "monitor", boot_time()));
+  EXPECT_EQ(Sampler(settings).certificate_end(30s).value(), 253'402'300'799) << "the end of the year 9999";
 }
 
 TEST_F(MysqlTls, makes_a_key_that_the_configured_ciphers_allow) {

@@ -76,7 +76,8 @@ def bad_configuration(cluster, _, replica):
 
 @incident("certificate of db on {replica} expires", "FLUSH LOCAL SSL")
 def certificate_expires(cluster, _, replica):
-    cluster.make_certificate(replica, "/etc/mysql/server.pem", days=5)
+    cluster.at(replica, "sh", "-ec", "cd /etc/mysql; openssl pkey -in server.pem >new.pem;"
+               "openssl x509 -in server.pem -key server.pem -days 5 >>new.pem; cp new.pem server.pem")
     cluster.sql(replica, "FLUSH LOCAL SSL", 60)
 
 
@@ -107,7 +108,10 @@ def start(cluster, name):
         if "disk" in name:
             small_var.give(cluster.rig, node, 300)
         if "certificate" in name:
-            cluster.make_certificate(node, "/etc/mysql/server.pem", days=90)
+            # Self-signed certificates with different keys would be a problem of their own.
+            if node == "n1":
+                cluster.make_certificate(node, "/etc/mysql/server.pem", days=90)
+            cluster.rig.disk(node, "etc/mysql/server.pem").write_text(cluster.file("n1", "etc/mysql/server.pem"))
             add_option(cluster, node, "ssl-cert = /etc/mysql/server.pem\nssl-key = /etc/mysql/server.pem")
     cluster.client("inbox", inbox.__file__)
     primary = cluster.start()
