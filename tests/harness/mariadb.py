@@ -18,6 +18,8 @@ GRANT SELECT ON demo.* TO checker@'%';
 CREATE USER repl@'%' IDENTIFIED BY 'repl';
 GRANT REPLICATION SLAVE ON *.* TO repl@'%';
 """
+# As the setup grants it. Without it, the tables that a crash leaves in doubt prevent each later switchover.
+COMPARISON_SQL = "GRANT SELECT, PROCESS ON *.* TO repl@'%';\n"
 
 
 def client(socket):

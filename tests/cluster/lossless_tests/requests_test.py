@@ -16,6 +16,7 @@ import unittest
 
 from harness.cases import PATIENCE
 from harness.lossless.grounds import CrmdGrounds, PacemakerGrounds
+from harness.mariadb import COMPARISON_SQL
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
@@ -39,6 +40,7 @@ class Case(unittest.TestCase):
             raise unittest.SkipTest(cls.pair.missing())
         cls.pair.product = "mysql" if "--mysql" in KIND else "mariadb"
         cls.pair.settings = {"credentials": CREDENTIALS, "binary": SERVER}
+        cls.pair.database_sql += COMPARISON_SQL
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.prepare()
         cls.pair.make_databases()

@@ -14,7 +14,7 @@ from harness.guarantees import account
 from harness.lists.workload import LISTS_SQL, Workload
 from harness.lossless.grounds import CrmdGrounds
 from harness.lossless.promise import wrong_reads, wrong_rows
-from harness.mariadb import DATABASE_SQL
+from harness.mariadb import COMPARISON_SQL, DATABASE_SQL
 from harness.overlapping.faults import KINDS, PRIMARY, REPLICA, VOTER, numbers
 from harness.programs import find_program
 from harness.rig import Rig, RigError
@@ -48,7 +48,7 @@ class SharedRig(Rig):
 class Pair(CrmdGrounds):
     """Two databases and an address, and in the modes with three votes a third node."""
     database_sql = DATABASE_SQL + ("CREATE USER owner@localhost IDENTIFIED BY 'owner';\n"
-                                   "GRANT ALL ON demo.* TO owner@localhost;\n") + LISTS_SQL
+                                   "GRANT ALL ON demo.* TO owner@localhost;\n") + LISTS_SQL + COMPARISON_SQL
     # A power loss can then zero a sector within one event of a log.
     database_sql += f"ALTER TABLE demo.ledger ADD filler VARCHAR(1500) DEFAULT '{'x' * 1500}';\n"
     settings = {"direct_clients": "owner@localhost"}  # its statements must not keep a switchover from overlapping them
