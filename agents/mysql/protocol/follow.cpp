@@ -15,7 +15,7 @@ struct Compared {
 
 Error divergence(std::string_view errant, const std::string& primary) {
   return {errc::diverged, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
-                                      "follow it. Save what you need, then give this node a new copy of the primary",
+                                      "follow it. Save what you need, then run 'systole mysql reseed' on this node",
                                       errant, primary)};
 }
 

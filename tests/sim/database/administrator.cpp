@@ -193,8 +193,10 @@ void World::allow_copies() {
   for (const Node& each : nodes_) {
     const auto obstacle = obstacle_to_takeover(facts, resource, each.name);
     std::string advice = obstacle ? obstacle->why : "";
+    // After a reset that no helper has seen, the histories have nothing in common, and each start fails.
+    const bool is_unrelated = is_rewind_missed_ && node(n).server.rewound_id != 0 && each.up && !each.server.alive;
     if (each.repairs.progress.kind == mysql::RepairProgress::Kind::awaits_decision ||
-        (each.server.is_damaged && !each.repairs.request.wants_copy)) {
+        ((each.server.is_damaged || is_unrelated) && !each.repairs.request.wants_copy)) {
       if (each.server.why_incomplete.starts_with(mysql::either_may_be_right) && !is_rewind_missed_)
         fail(fmt::format("{} has other data: {}", each.name, each.server.why_incomplete), true);
       if (const auto possible = may_reseed(facts, each.name))
