@@ -261,9 +261,16 @@ Result<void> check_sequences(const CheckedServer& server, Findings& all) {
   for (const auto& row : *sequences) {
     if (finding.subjects.size() == server.subjects_max) break;
     const std::string name = row[0] + "." + row[1], quoted = quoted_table(row[0], row[1]);
-    const auto is_cached = select_row(server, fmt::format("SELECT cache_size > 1 FROM {} {}", quoted, never_a_view), 1);
-    if (!is_cached) outcome = is_cached.error();
-    if (is_cached && is_cached->front() == "1")
+    const auto cache = select_row(
+        server,
+        fmt::format("SELECT cache_size > 1, next_not_cached_value BETWEEN minimum_value AND maximum_value FROM {} {}",
+                    quoted, never_a_view),
+        2);
+    if (!cache) outcome = cache.error();
+    if (!cache || cache->front() != "1") continue;
+    if (cache->back() != "1")
+      add_subject(finding, name + " (all of its numbers are cached: use NOCACHE with RESTART)", {});
+    else
       add_subject(finding, name,
                   {"turn off the cache of " + name,
                    "The numbers in the cache are skipped. Afterwards, each number can cost as much as a commit.",

@@ -134,6 +134,12 @@ TEST_P(Cures, remove_their_findings) {
   EXPECT_EQ(rig_->sql("n2", numbers), rig_->sql("n1", numbers)) << "both servers give a row the same key";
   run("n1", "INSERT INTO d.nullable VALUES (0)");  // the new column is invisible
 
+  if (!is_mysql()) {
+    run("n1", "CREATE SEQUENCE d.few MAXVALUE 900; DO NEXTVAL(d.few)");
+    EXPECT_TRUE(check().at(0).cures.empty()) << "skipping its cache would exhaust it";
+    run("n1", "DROP SEQUENCE d.few");
+  }
+
   run("n1", "SET GLOBAL innodb_buffer_pool_size = 268435456");
   ASSERT_TRUE(comes_true([&] { return has_facts(status(), {"n2 is much weaker", "256 MiB"}); })) << status();
   EXPECT_GT(facts().reports.at("n2").checks.capacity.disk_gib, 0U);

@@ -98,7 +98,7 @@ TEST(Checks, a_check_without_a_valid_answer_is_unknown) {
         }),
         answering([](const std::string&) { return Rows{std::vector<std::string>(9)}; }), late}) {
     const auto findings = run_checks(server, Checks::all);
-    EXPECT_EQ(findings.size(), 8U);
+    EXPECT_EQ(findings.size(), 9U);
     for (const Finding& each : findings) {
       EXPECT_EQ(each.severity, Severity::unknown);
       EXPECT_TRUE(has_facts(each.text, {"could not be checked"}));
