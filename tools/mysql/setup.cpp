@@ -19,6 +19,7 @@
 #include "common/config/cluster_conf.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/local_time.hpp"
 #include "tools/mysql/switch.hpp"

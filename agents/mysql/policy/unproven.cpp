@@ -97,7 +97,7 @@ std::string_view take_context(std::string_view& text, const Lexing& lexing) {
     int depth = 0;
     for (std::string token; !rest.empty() && (depth > 0 || token != end); depth += (token == "(") - (token == ")"))
       token = lower(take_token(rest, lexing));
-    if (next_word(rest, lexing).empty()) break;  // this is the statement itself, such as SET PASSWORD
+    if (!is_use && next_word(rest, lexing).empty()) break;  // this is the statement itself, such as SET PASSWORD
   }
   return schema;
 }

@@ -61,8 +61,10 @@ TEST(Message, names_the_last_attempt_of_a_request) {
   Shop shop;
   std::vector<wire::ChronicleEntry> entries;
   for (const auto& [stage, words] : {std::pair(failed, "root could not restore db"), {done, "root restored db"}}) {
-    entries.push_back(wire::entry_of({stage, "restore", "root"}, "n1", "db"));
-    entries.back().at_ms = at_ms + std::ssize(entries) * 37'000;
+    for (const auto step : {running, stage}) {
+      entries.push_back(wire::entry_of({step, "restore", stage == done ? "root@2" : "root@1"}, "n1", "db"));
+      entries.back().at_ms = at_ms + std::ssize(entries) * 37'000;
+    }
     const std::string subject = message_about(shop.view(), entries, {}).subject;
     EXPECT_NE(subject.find(words), std::string::npos) << subject;
   }
