@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <map>
 #include <span>
 #include <utility>
 
@@ -132,9 +133,12 @@ class Comparer {
     return &server == &here_->connection() ? evidence_.damaged : evidence_.damaged_on_primary;
   }
 
-  /// Notes whether the server can open the table. Returns the number of its error, or 0.
+  /// Notes whether the server can open the table, or read the part that was damaged. Returns the number of its error,
+  /// or 0.
   Result<unsigned> open_table(sql::Connection& server, const ComparedTable& table) {
-    const auto row = server.query(fmt::format("SELECT 1 FROM {} {} LIMIT 1", table.quoted(), never_a_view),
+    const auto row = server.query(damaged_parts_.contains(table)
+                                      ? damaged_parts_.at(table)
+                                      : fmt::format("SELECT 1 FROM {} {} LIMIT 1", table.quoted(), never_a_view),
                                   Deadline::in(answer_timeout));
     if (!row && !concerns_query(row.error(), server)) return row.error();
     const unsigned error = row ? 0 : row.error().number;
@@ -164,8 +168,8 @@ class Comparer {
       const auto here = open_table(here_->connection(), table);
       const auto steady = here ? were_definitions_steady() : here.error();
       if (!steady) return steady.error();
-      if (*steady && *here == error)
-        lost_table_ = fmt::format("only the primary can open table {} (error {})", table.words(), error);
+      if (*steady && says_damaged_files(*here))
+        lost_table_ = fmt::format("only the primary can read table {} (error {})", table.words(), error);
     }
     return {};
   }
@@ -251,6 +255,9 @@ class Comparer {
       if (done) done = reopen(*there_);
       if (done && round_.primary_is_right() && !is_primary_in_doubt()) done = find_lost_table();
     }
+    std::erase_if(damaged_parts_, [&](const auto& each) {
+      return !evidence_.damaged.contains(each.first) && !evidence_.damaged_on_primary.contains(each.first);
+    });
     if (done) proof_.advance(boot_time().time_since_epoch() / 1s);
     for (const auto& [table, error] : evidence_.damaged_on_primary)
       if (!evidence_.damaged.contains(table)) proof_.forget_damaged(table.key());
@@ -684,10 +691,10 @@ class Comparer {
   Result<RangeEnded> compare_sums(const ComparedTable& table, const std::string& question, Deadline deadline) {
     const Time begin = boot_time();
     const auto here = here_->ask(question, deadline);
-    if (!here) return meaning_of(here.error(), here_->connection(), table);
+    if (!here) return meaning_of(here.error(), here_->connection(), table, question);
     const Duration took = boot_time() - begin;
     const auto there = there_->query(question, deadline);
-    if (!there) return meaning_of(there.error(), *there_, table);
+    if (!there) return meaning_of(there.error(), *there_, table, question);
     const bool equal = here->text(0, "n") == there->text(0, "n") && here->text(0, "x") == there->text(0, "x");
     return RangeEnded{.match = equal ? RangeEnded::Match::equal : RangeEnded::Match::different, .took = took};
   }
@@ -705,13 +712,15 @@ class Comparer {
     return {};
   }
 
-  /// Returns the same error if it does not concern the table.
-  Result<RangeEnded> meaning_of(const sql::Failure& error, const sql::Connection& server, const ComparedTable& table) {
+  /// Returns the same error if it does not concern the table. `question` has failed while it read rows.
+  Result<RangeEnded> meaning_of(const sql::Failure& error, const sql::Connection& server, const ComparedTable& table,
+                                const std::string& question = {}) {
     using Match = RangeEnded::Match;
     if (!concerns_query(error, server)) return error;
     const Match match = match_of_error(error.number);
     if (match == Match::too_long) return RangeEnded{.match = match, .took = 2s, .whole = shape_ && shape_->key.empty()};
     shape_.reset();
+    if (!question.empty() && says_damaged_files(error.number)) damaged_parts_[table] = question;
     if (match == Match::failed)
       for (sql::Connection* const each : {&here_->connection(), &*there_})
         if (const auto opened = open_table(*each, table); !opened) return opened.error();
@@ -732,8 +741,9 @@ class Comparer {
     if (!*met) return RangeEnded{.match = Match::apart};
     std::vector<std::string> upto;
     if (!shape_->key.empty()) {
-      const auto bound = here_->ask(bound_question(*shape_, range.after, range.rows), deadline);
-      if (!bound) return meaning_of(bound.error(), here_->connection(), range.table);
+      const std::string question = bound_question(*shape_, range.after, range.rows);
+      const auto bound = here_->ask(question, deadline);
+      if (!bound) return meaning_of(bound.error(), here_->connection(), range.table, question);
       if (!bound->rows.empty()) {
         std::vector<std::string> cells;
         for (const auto& cell : bound->rows.front()) cells.push_back(cell.value_or(""));
@@ -758,6 +768,7 @@ class Comparer {
   DataEvidence evidence_;
   StatementLog applied_{settings_, StatementLog::Source::binary_log, evidence_.cursor};
   StatementLog received_{settings_, StatementLog::Source::relay_log, evidence_.received};
+  std::map<ComparedTable, std::string> damaged_parts_;  // the queries that have met a corrupt page
   TableProof proof_;
   DefinitionCheck definitions_;
   bool are_definitions_due_ = true;  // at first, because a crash does not restore all of them
@@ -800,8 +811,10 @@ Result<void> handle_comparison(agents::Call& call, const Settings& settings, con
   const JobRunner jobs(call);
   if (!is_new_role && jobs.may_be_alive(Job::comparison)) return {};
   const auto child = jobs.start(Job::comparison, settings, [role](agents::Call& own, Settings& copy) {
-    const auto kept = ComparedMark(copy).state();
+    auto kept = ComparedMark(copy).state();
     if (!kept) return 1;  // the helper reports that
+    // Only a round finds a corrupt page again.
+    if (!kept->evidence.damaged.empty() || !kept->evidence.damaged_on_primary.empty()) kept->rest_until = 0;
     Comparer comparer(own, copy, *kept);
     return role.is_primary ? comparer.conclude() : comparer.run(role);
   });

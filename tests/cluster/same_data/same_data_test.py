@@ -374,9 +374,9 @@ class OnMySQL(Cases, unittest.TestCase):
     randomize = "UPDATE {} SET a = UUID()"  # it refuses such a default
 
 
-class FilesOnMariaDB(Fixture, unittest.TestCase):
+class Files(Fixture):
     """The replica lacks a file of the primary. These tests have their own cluster, because repeated copies wait."""
-    product, settings = "mariadb", ""
+    settings = ""
 
     def import_on_primary(self, table, is_logged, why):
         self.create(table)
@@ -397,7 +397,23 @@ class FilesOnMariaDB(Fixture, unittest.TestCase):
         self.import_on_primary("unlogged", False, "shop.unlogged")
 
 
-class FilesOnMySQL(FilesOnMariaDB):
+class FilesOnMariaDB(Files, unittest.TestCase):
+    product = "mariadb"
+
+    def test_a_corrupt_page_on_the_replica_causes_a_copy(self):
+        """The table can still be opened."""
+        self.replicate("CREATE TABLE big (id INT PRIMARY KEY) SELECT seq id, SHA2(seq, 512) FROM seq_1_to_5000")
+        damaged = self.replica
+        self.shop.at("n1", "systole", "standby", damaged, check=False)
+        self.wait(lambda: not self.shop.server(damaged), "the replica to stop")
+        with open(self.shop.rig.disk(damaged, "var/lib/mysql/shop/big.ibd"), "r+b") as file:
+            os.pwrite(file.fileno(), b"?" * 200, 20 * 16384 + 5000)
+        self.shop.at("n1", "systole", "standby", "--off", damaged, check=False)
+        self.until_copied(damaged, "only the primary can read table shop.big")
+        self.assertEqual(self.sql(damaged, "SELECT COUNT(*) FROM big"), "5000\n")
+
+
+class FilesOnMySQL(Files, unittest.TestCase):
     product = "mysql"
 
 
