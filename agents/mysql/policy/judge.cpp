@@ -69,7 +69,10 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
     // There may be errant transactions, so the primary must be asked. Each worker of a parallel applier reports a GTID
     // that is used twice (error 1950) in other words, and errant rows make later changes fail, too.
     verdict.may_have_diverged = true;
-    const bool needs_new_log = replication.sql_errno == er_unreadable_relay_log && !facts.primary_host.empty();
+    // An applier is retried only beside a receiver, which a lost primary may have stopped.
+    const bool cannot_retry = replication.io == IoThread::stopped && is_passing(replication.sql_errno);
+    const bool needs_new_log =
+        (replication.sql_errno == er_unreadable_relay_log || cannot_retry) && !facts.primary_host.empty();
     if (needs_new_log || wrong_primary(facts, replication)) verdict.repair = Repair::follow;
     return verdict;  // starting it again would fail at the same transaction
   }

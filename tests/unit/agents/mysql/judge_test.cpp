@@ -266,5 +266,14 @@ TEST(Judge, suspects_errant_transactions_after_certain_replication_errors) {
   }));
 }
 
+TEST(Judge, follows_again_if_a_failed_applier_has_no_receiver) {
+  Facts facts = replica();
+  facts.replication->sql_running = false;
+  facts.replication->sql_errno = 1205;
+  EXPECT_EQ(judge(facts, {}).repair, Repair::none);
+  facts.replication->io = IoThread::stopped;
+  EXPECT_EQ(judge(facts, {}).repair, Repair::follow);
+}
+
 }  // namespace
 }  // namespace systole::mysql
