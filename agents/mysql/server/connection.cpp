@@ -336,7 +336,7 @@ Result<void> begin_session(Connection& connection, const Endpoint& endpoint, con
   if (set.error().number != init_connect_failed) return set.error();
   return Error{set.error().code,
                fmt::format("error {}: init_connect at {} fails for '{}'. Let it call a procedure that does nothing "
-                           "for this account, which must also log in to replicas",
+                           "for this account, and nothing if @@read_only is set",
                            init_connect_failed, place(endpoint), account.user)};
 }
 
