@@ -83,6 +83,9 @@ std::string let_catch_up(LocalServer& server, const std::string& host, const Set
 std::string objection_to_switchover(const Settings& settings, const std::string& host, Deadline deadline) {
   auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return server.error().what;
+  const auto channels = server->channels(deadline.within(settings.sql_timeout));
+  if (!channels) return channels.error().what;
+  if (!channels->empty()) return "a switchover would end this server's replication from outside the cluster";
   std::vector faults{long_transactions(*server, deadline.within(settings.sql_timeout)),
                      let_catch_up(*server, host, settings, deadline.within(catch_up_timeout))};
   std::erase(faults, "");

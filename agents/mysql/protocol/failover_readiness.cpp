@@ -338,6 +338,10 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
   if (!report.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
   if (report.checks.data.is_proving_recovery())
     return Obstacle{fmt::format("{} compares the tables that were changed just before its crash", node), "", true};
+  // On MariaDB, each transaction from such a source moves gtid_slave_pos, and so ends the proof of sync.
+  if (std::string source = outside_replication_words(facts); !source.empty())
+    return Obstacle{fmt::format("{} is not in sync, perhaps because {} is itself a replica", node, record.primary),
+                    std::move(source)};
   return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
 }
 

@@ -38,16 +38,6 @@ std::string damaged_tables(const DatabaseFacts& facts, const std::string& node) 
   return tables;
 }
 
-/// Returns "" if the primary has no source of its own.
-std::string outside_replication_words(const DatabaseFacts& facts) {
-  const auto primary = facts.reports.find(facts.record.primary);
-  if (primary == facts.reports.end()) return {};
-  const Dependencies all = parse_dependencies(primary->second.checks.dependencies);
-  if (!all.contains(outside_replication)) return {};
-  return fmt::format("{} has a source outside the cluster, which no other primary would follow. To remove it, run {}",
-                     primary->first, all.at(outside_replication).state);
-}
-
 void compare_capacity(const DatabaseFacts& facts, const std::string& node, std::vector<Finding>& all) {
   const std::string& primary = facts.record.primary;
   const Capacity &own = facts.reports.at(node).checks.capacity, &other = facts.reports.at(primary).checks.capacity;
@@ -109,6 +99,15 @@ std::string uncovered_words(std::string_view tables) {
       "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each that stores "
       "its own rows, run ALTER TABLE … ENGINE=InnoDB",
       tables);
+}
+
+std::string outside_replication_words(const DatabaseFacts& facts) {
+  const auto primary = facts.reports.find(facts.record.primary);
+  if (primary == facts.reports.end()) return {};
+  const Dependencies all = parse_dependencies(primary->second.checks.dependencies);
+  if (!all.contains(outside_replication)) return {};
+  return fmt::format("{} has a source outside the cluster, which no other primary would follow. To remove it, run {}",
+                     primary->first, all.at(outside_replication).state);
 }
 
 std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
@@ -173,7 +172,7 @@ std::string why_switchover_risks_data(const DatabaseFacts& facts, const std::str
   const DataReport& data = facts.reports.at(node).checks.data;
   if (!data.damaged.empty() && data.damaged != damaged_tables(facts, facts.record.primary))
     return fmt::format("{} cannot open {}", node, data.damaged);
-  if (data.why_unproven.empty()) return outside_replication_words(facts);
+  if (data.why_unproven.empty()) return {};
   return fmt::format("{}. They cannot be compared, and a switchover keeps those of {}", unproven_words(facts, node),
                      node);
 }

@@ -98,6 +98,9 @@ inline constexpr unsigned large_table_rows = 10'000;
 std::string keyless_words(std::string_view tables);
 std::string uncovered_words(std::string_view tables);
 
+/// Says that the primary has a source of its own, and how to remove it; "" if it has none.
+std::string outside_replication_words(const DatabaseFacts& facts);
+
 /// Compares each replica with the primary. Less than half of its processors or buffer pool is a note; a quarter or less
 /// is serious on the replica in sync.
 std::vector<Finding> check_replicas(const DatabaseFacts& facts);

@@ -198,7 +198,7 @@ class SqlFollowSteps final : public FollowSteps {
   }
 
   Result<void> change_primary(const Variables& own) override {
-    if (const auto removed = remove_named_channels(server_, deadline_, log_); !removed) return removed;
+    if (const auto removed = remove_foreign_channels(server_, false, deadline_, log_); !removed) return removed;
     const auto via = upstream_.route(primary_);
     if (!via) return via.error();
     const std::string change =
@@ -250,11 +250,11 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
   return text;
 }
 
-Result<void> remove_named_channels(LocalServer& server, Deadline deadline, Log& log) {
+Result<void> remove_foreign_channels(LocalServer& server, bool was_promoted, Deadline deadline, Log& log) {
   const auto channels = server.channels(deadline);
   if (!channels) return channels.error();
   for (const std::string& name : *channels) {
-    if (name.empty()) continue;
+    if (name.empty() && !was_promoted) continue;
     log.warning("removing the replication channel '{}': a replica follows only its primary", without_controls(name));
     for (const std::string& statement : channel_removal(server, name))
       if (const auto done = server.run(statement, deadline); !done) return done;

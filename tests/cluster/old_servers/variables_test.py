@@ -50,13 +50,18 @@ class Cases:
         self.wait_for_status(r"All is well\.")
 
     def test_replication_from_outside_is_named_before_it_ends(self):
-        self.cluster.sql(self.primary, "CHANGE MASTER 'erp' TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1; "
-                         "START SLAVE 'erp'" if self.product == "mariadb" else
+        for name in ("'erp'", "''"):
+            self.setUp()
+            self.switch_with_channel(name)
+
+    def switch_with_channel(self, name):
+        self.cluster.sql(self.primary, f"CHANGE MASTER {name} TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, "
+                         f"MASTER_LOG_FILE = 'log.000001'; START SLAVE {name}" if self.product == "mariadb" else
                          "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = 1, SOURCE_USER = 'u' "
-                         "FOR CHANNEL 'erp'; START REPLICA FOR CHANNEL 'erp'", PATIENCE)
-        self.wait_for_status(f"{self.primary} has a source outside .* RESET .*'erp'")
+                         f"FOR CHANNEL {name}; START REPLICA FOR CHANNEL {name}", PATIENCE)
         switch = self.primary, "systole", "mysql", "switch"
         self.assertIn("outside the cluster", self.cluster.at(*switch, check=False).stderr)
+        self.wait_for_status(f"{self.primary} has a source outside .* RESET .*{name}")
         self.cluster.at(*switch, "--yes")
         self.wait_for_status(r"All is well\.")
         self.assertEqual(self.cluster.primary(), self.replica)
