@@ -16,6 +16,8 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <span>
+#include <string_view>
 #include <thread>
 
 #include "agents/mysql/jobs/copy_places.hpp"
@@ -28,6 +30,7 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {
@@ -142,6 +145,30 @@ TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   writer.stop();
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
+}
+
+/// Later releases must accept these bytes from a donor of this one. Do not change them.
+TEST(MysqlCopy, stream_is_stable) {
+  using namespace std::string_view_literals;
+  constexpr auto recorded =
+      "systole-copy 1 1000 10.11\n"
+      "\0\0\0\47XBSTCK01\0P\1\0\0\0t\4\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xa1\xf4\x8b\nrows"
+      "\0\0\0\17XBSTCK01\0E\1\0\0\0t"
+      "\0\0\0\0ok\n"sv;
+  Rig rig({"n1", "n2"});
+  auto listener = listen_for_copy(rig.address("n2"), 0);
+  ASSERT_TRUE(listener);
+  const net::PresharedKey key = new_key();
+  const pid_t donor = ::fork();
+  if (donor == 0) {
+    auto channel = connect_for_copy(rig.address("n2"), listener->port, key, Deadline::in(10s));
+    ::_exit(channel && channel->send(std::as_bytes(std::span(recorded)), Deadline::in(10s)) ? 0 : 1);
+  }
+  const std::string folder = fresh_folder(rig, "copy");
+  const auto taken = take(settings_on(rig, "n2"), *listener, key, folder);
+  ::waitpid(donor, nullptr, 0);
+  ASSERT_TRUE(taken) << taken.error().what;
+  EXPECT_EQ(read_file(folder + "/t").value(), "rows");
 }
 
 TEST(MysqlCopy, rejects_a_peer_with_the_wrong_key) {

@@ -20,6 +20,7 @@ from harness.cluster import VIP
 from harness.debian import USER_SQL, BareMachines
 from harness.delay_line import LongDistance
 from harness.episodes import SEED, Generator, Server
+from harness.own_tables import expect_stable_tables
 from harness.programs import build_folder, logs_of
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import Failure, wait_until
@@ -195,6 +196,7 @@ class MovingIn(Case):
         self.expect_read_only("n1")
         self.assertEqual(self.sql("n2", "SELECT @@group_concat_max_len, @@time_zone"), [["4321", "Shop/Town"]])
         self.assertEqual(self.sql("n2", OLD_ROWS), self.sql("n4", OLD_ROWS))
+        expect_stable_tables(self.server("n2").sql, "canary", "record", "source", "source_state", "source_steps")
 
     @given("following")
     def test_everyday_and_hostile_statements_are_followed(self):
@@ -539,6 +541,7 @@ class LostSite(Remote):
         login = self.invite(primary := self.primary(), "other")
         self.pair.at("cl", *login, "UPDATE systole.remote_other SET fault = 'forged'")
         self.assertEqual(self.sql(primary, "SELECT name FROM systole.remotes WHERE fault = 'forged'"), [["other"]])
+        expect_stable_tables(self.server(primary).sql, "remotes")
         for table in ("remotes", "remote_far"):
             refused = self.pair.at("cl", *login, f"UPDATE systole.{table} SET stage = ''", check=False)
             self.assertIn("UPDATE command denied", refused.stderr)

@@ -9,6 +9,7 @@ import unittest
 
 from harness.cluster import VIP
 from harness.debian import PairTest
+from harness.own_tables import expect_stable_tables
 from harness.programs import build_folder
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
@@ -167,6 +168,7 @@ class Living(PairTest, Scenarios):
                                      "mysql.global_priv WHERE User = 'systole_replication'")
         self.assertEqual(hashes, [["0"]])
         self.assertEqual(self.pair.sql("n1", rights), of_a_new_account)
+        expect_stable_tables(lambda text: self.pair.sql("n2", text), "password")
 
     def test_a_reinstalled_machine_gets_a_new_copy(self):
         self.pair.at("n2", "systole", "standby", "n1", "--force", "--wait")

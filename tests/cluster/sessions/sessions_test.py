@@ -14,6 +14,7 @@ import unittest
 from harness.lossless import harm
 from harness.lossless.grounds import CrmdGrounds
 from harness.mariadb import DATABASE_SQL, MARIADB
+from harness.own_tables import expect_stable_tables
 from harness.programs import build_folder
 from harness.sql_session import Persistent, Session, socket_in
 from harness.waiting import wait_until
@@ -359,6 +360,7 @@ class Events(Case):
         stale = ("SELECT COUNT(*) FROM mysql.event e LEFT JOIN systole.events n ON n.name = BINARY e.name AND "
                  "n.status = BINARY e.status AND n.altered = UNIX_TIMESTAMP(e.modified) WHERE n.name IS NULL")
         self.wait(lambda: self.cluster.sql(self.primary, stale) == [["0"]], "the states to be noted")
+        expect_stable_tables(lambda text: self.cluster.sql(self.primary, text), "events")
 
     def test_events_keep_their_states_on_each_new_primary(self):
         self.session(self.primary, "owner", *(

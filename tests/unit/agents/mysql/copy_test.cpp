@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What two nodes say to each other about a copy of a database, and the key that they agree upon for it.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <latch>
 #include <thread>
@@ -49,6 +52,20 @@ TEST(MysqlCopy, key_is_another_one_for_each_copy_and_each_secret) {
   EXPECT_EQ(copy_key("a", "1"), copy_key("a", "1"));
   EXPECT_NE(copy_key("a", "1"), copy_key("a", "2"));
   EXPECT_NE(copy_key("a", "1"), copy_key("b", "1"));
+}
+
+/// All releases must agree on the same key. With the curve's base point, the shared secret is the own half.
+TEST(MysqlCopy, key_is_stable) {
+  const net::PresharedKey key = copy_key("secret", "1");
+  EXPECT_EQ(fmt::format("{} {:02x} {}", key.identity, fmt::join(key.bytes, ""), key.has_challenge),
+            "systole-copy 323c8c99543da83353290c4e5a179f7837dcbd119e66883cf02edd8d068a4126 false");
+  const KeyHalf own = KeyHalf::draw().value();
+  const std::string base = "09" + std::string(62, '0');
+  std::string shared;
+  for (std::size_t at = 0; at < own.shown().size(); at += 2)
+    shared += static_cast<char>(std::stoi(own.shown().substr(at, 2), nullptr, 16));
+  EXPECT_EQ(own.with(base, "secret").value(),
+            copy_key(shared + "secret", std::min(base, own.shown()) + std::max(base, own.shown())));
 }
 
 TEST(MysqlCopy, key_cannot_be_made_of_what_both_sides_publish) {
