@@ -14,13 +14,25 @@
 
 namespace systole::tools {
 
+namespace {
+
+/// A replica that is not in sync may get there by its restart. Returns "" if there is none.
+std::string next_primary(const MysqlView& view) {
+  if (const auto target = switch_target(view, "")) return *target;
+  for (const auto& [node, report] : view.reports)
+    if (report.kind == mysql::Report::Kind::replica && report.streams) return node;
+  return {};
+}
+
+}  // namespace
+
 Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view) {
   using Stage = mysql::AdminRequest::Stage;
   // Each step has a shorter limit of its own.
   const Duration timeout = wanted.kind == mysql::AdminRequest::Kind::upgrade ? 72h : 1h;
   const SetupNames names{view.resource};
-  if (const auto target = switch_target(view, ""); target && !has(wanted.restarted, view.record.primary))
-    if (const auto fit = check_configuration(view, *target, wanted.skips_checks); !fit) return fit;
+  if (const std::string target = next_primary(view); !target.empty() && !has(wanted.restarted, view.record.primary))
+    if (const auto fit = check_configuration(view, target, wanted.skips_checks); !fit) return fit;
   auto request = file_request(view, std::move(wanted));
   if (!request) return request.error();
   mysql::AdminRequest last;

@@ -294,10 +294,12 @@ class RequestSteps {
     if (report->streams && report->tasks.awaits_restart && node != facts_.self && !is_upgrade())
       return enter(Stage::waiting);
     if (!is_upgrade() && is_older(releases_, node, record_.primary)) return fail_for_series(node);
-    if (is_upgrade() ? !report->release.running : !has_caught_up(node))
-      return wait_for_replica(node + " does not replicate again");
+    // The time for a refused login counts from the end of the restart, which may have cured it.
+    const bool is_refused = runs(node) && (is_refused_login(node) || is_refused_login(record_.primary));
+    if (is_upgrade() ? !report->release.running : !has_caught_up(node) && !is_refused)
+      return wait(node + " does not replicate again");
     request_.restarted.push_back(node);
-    return is_upgrade() ? enter(Stage::following, node) : finish(node);
+    return is_upgrade() || is_refused ? enter(Stage::following, node) : finish(node);
   }
 
   AdminRequest await_following() {

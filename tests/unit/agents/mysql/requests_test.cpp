@@ -207,6 +207,11 @@ TEST_F(AdminRequests, restart_a_replica_that_refuses_the_primary) {
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
   EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 fault=login%20denied", "replica 3.2 streams"), Stage::restarting);
   EXPECT_EQ(request.node, "n2");
+  facts.now_s += 100;  // a large server restarts slowly
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 fault=login%20denied", "replica 3.2 streams pid=9"),
+            Stage::following);
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 fault=login%20denied", "replica 3.2 streams pid=9"),
+            Stage::following);
 }
 
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
