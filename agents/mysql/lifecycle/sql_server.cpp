@@ -274,17 +274,19 @@ Result<bool> SqlServer::close_if_replica(Time deadline) {
 }
 
 void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
-  const auto process = find_server(settings_, program_);
-  const bool was_promoted = process && cluster_.was_promoted(*process);
   note_role(false);
   const auto server = connection(deadline);
   if (!server) return;
   const auto soon = [&] { return Deadline(deadline).within(settings_.sql_timeout); };
   [[maybe_unused]] const auto ended = (*server)->disconnect_clients(soon(), false);
-  if (!was_writable) return;
-  if (const auto removed = remove_foreign_channels(**server, was_promoted, soon(), call_.log()); !removed)
-    call_.log().warning("replication from outside the cluster may continue: {}", removed.error().what);
-  keep_event_states(**server, settings_, soon(), call_.log());
+  if (was_writable) keep_event_states(**server, settings_, soon(), call_.log());
+}
+
+void SqlServer::remove_outside_sources(bool was_primary, Time deadline) {
+  const auto removed = with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    return remove_foreign_channels(server, was_primary, end, call_.log());
+  });
+  if (!removed) call_.log().warning("replication from outside the cluster may continue: {}", removed.error().what);
 }
 
 /// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.

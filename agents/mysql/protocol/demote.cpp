@@ -5,6 +5,7 @@
 
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/operations.hpp"
+#include "agents/mysql/protocol/record_access.hpp"
 #include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"
 
@@ -65,6 +66,7 @@ Reply demote_server(const Instance& instance, const Request& request) {
   if (before->is_writable())
     if (Reply closed = close_for_writers(instance, deadline); !closed.is_ok()) return closed;
   instance.server.dismiss_clients(before->is_writable(), deadline);
+  if (before->is_writable()) remove_outside_sources(instance, soon());
   const auto last = instance.server.applied(soon());
   if (!last) return failure(last.error().what);
   const Time end = instance.within(std::min<Duration>(5s, instance.left_until(deadline) / 2));

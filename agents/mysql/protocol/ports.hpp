@@ -171,6 +171,9 @@ class Server {
   virtual Result<bool> close_if_replica(Time deadline) = 0;
   /// Ends the connections of all clients.
   virtual void dismiss_clients(bool was_writable, Time deadline) = 0;
+  /// Removes the replication connections that others have made. `was_primary`: that includes the default one, because a
+  /// promotion has removed the agent's. A failure is only logged.
+  virtual void remove_outside_sources(bool was_primary, Time deadline) = 0;
   // Scheduled events run only on the primary. A failure is only logged: the database is more important.
   virtual void take_over_events(Time deadline) = 0;
   virtual void hand_over_events(Time deadline) = 0;

@@ -220,6 +220,11 @@ bool has_authoritative_data(const Instance& instance, Time deadline) {
   return !shared || !is_newer(*shared, *own);
 }
 
+void remove_outside_sources(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
+  instance.server.remove_outside_sources(own && own->primary == instance.self(), deadline);
+}
+
 std::optional<Record> valid_confirmation(const Instance& instance, const std::string& identity, Time deadline) {
   const auto confirmed = instance.state.operator_confirmed(identity);
   if (!confirmed || !confirmed->exists() || confirmed->primary == instance.self()) return confirmed;

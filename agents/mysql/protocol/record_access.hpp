@@ -46,6 +46,11 @@ Result<Record> recover_own(const Instance& instance, const Record& shared, Time 
 /// Then its data is authoritative, even if the cluster has demoted it. True if this node's copy cannot be read.
 bool has_authoritative_data(const Instance& instance, Time deadline);
 
+/// Removes what others have set up to replicate into this server, so that nothing takes it for the cluster's writes.
+/// The default connection stays unless this node's copy names it as the primary: the relay log of a replica, even of a
+/// writable one, can have acknowledged writes.
+void remove_outside_sources(const Instance& instance, Time deadline);
+
 /// Returns NodeState::operator_confirmed(). If the primary that it calls dead accepts writes, it is withdrawn instead:
 /// the record may stay the same for months, and it would then promote an outdated database.
 std::optional<Record> valid_confirmation(const Instance& instance, const std::string& identity, Time deadline);

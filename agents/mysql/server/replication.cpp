@@ -250,14 +250,20 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
   return text;
 }
 
-Result<void> remove_foreign_channels(LocalServer& server, bool was_promoted, Deadline deadline, Log& log) {
+Result<void> remove_foreign_channels(LocalServer& server, bool was_primary, Deadline deadline, Log& log) {
   const auto channels = server.channels(deadline);
   if (!channels) return channels.error();
   for (const std::string& name : *channels) {
-    if (name.empty() && !was_promoted) continue;
-    log.warning("removing the replication channel '{}': a replica follows only its primary", without_controls(name));
-    for (const std::string& statement : channel_removal(server, name))
-      if (const auto done = server.run(statement, deadline); !done) return done;
+    if (name.empty() && !was_primary) continue;
+    const std::vector<std::string> statements = channel_removal(server, name);
+    if (const auto stopped = server.run(statements.front(), deadline); !stopped) return stopped;
+    const auto last = server.channel(name, deadline);
+    if (!last) return last.error();
+    if (*last)
+      log.warning("removing the replication channel '{}' from {}:{}, which has applied up to {}:{}",
+                  without_controls(name), without_controls((*last)->host), (*last)->port,
+                  without_controls((*last)->applied_to.file), (*last)->applied_to.position);
+    if (const auto removed = server.run(statements.back(), deadline); !removed) return removed;
   }
   return {};
 }

@@ -53,9 +53,9 @@ Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& se
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline,
                                    std::size_t newest = SIZE_MAX);
 /// Removes the replication connections that the agent has not made. Their appliers would ignore read_only.
-/// `was_promoted`: that includes the default connection, because a promotion has removed the agent's.
-Result<void> remove_foreign_channels(LocalServer& server, bool was_promoted, Deadline deadline, Log& log);
-/// Returns the statements that remove one.
+/// `was_primary`: that includes the default connection, because a promotion has removed the agent's.
+Result<void> remove_foreign_channels(LocalServer& server, bool was_primary, Deadline deadline, Log& log);
+/// Returns the statements that stop and remove one.
 std::vector<std::string> channel_removal(LocalServer& server, const std::string& name);
 
 /// Has the server list up to `count` events of one file. `log` is BINLOG or RELAYLOG.

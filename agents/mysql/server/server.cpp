@@ -258,6 +258,15 @@ Result<std::vector<std::string>> LocalServer::channels(Deadline deadline) {
   return names;
 }
 
+Result<std::optional<Replication>> LocalServer::channel(const std::string& name, Deadline deadline) {
+  const auto all = ask(std::string(dialect_[Phrase::show_connections]), deadline);
+  if (!all) return all.error();
+  for (const auto& row : all->rows)
+    if (auto one = replication_in({.columns = all->columns, .rows = {row}}, dialect_); !one || (*one)->name == name)
+      return one;
+  return std::optional<Replication>();
+}
+
 Result<std::optional<Replication>> LocalServer::replication(Phrase statement, Deadline deadline) {
   const auto answer = ask(std::string(dialect_[statement]), deadline);
   if (!answer) return answer.error();

@@ -72,6 +72,18 @@ TEST(MysqlFailover, applies_what_an_opened_replica_received) {
   EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "") << "it is no longer a replica";
 }
 
+TEST(MysqlFailover, keeps_what_an_opened_replica_received_when_demoted) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  rig.kill_server("n1");
+  ASSERT_EQ(rig.sql("n2", "SET GLOBAL read_only=0"), "");
+  ASSERT_EQ(rig.call("n2", "demote").code, 0);
+  const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
+}
+
 TEST(MysqlFailover, does_not_fail_a_primary_without_free_connections) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));

@@ -9,6 +9,7 @@ import fnmatch
 import json
 import os
 import re
+import signal
 import unittest
 
 from harness.lossless.grounds import CrmdGrounds
@@ -54,11 +55,31 @@ class Cases:
             self.setUp()
             self.switch_with_channel(name)
 
+    def test_replication_from_outside_does_not_outlast_a_crash(self):
+        """No replica can take over, so the same server must be promoted again."""
+        node = self.replica
+        self.cluster.at(node, "systole", "standby", node, "--force", "--wait")
+        self.addCleanup(self.cluster.at, node, "systole", "standby", "--off", node, check=False)
+        ports = {"'feed'": 2, "''": 3}  # MariaDB refuses two connections to one source
+        for name, port in ports.items():
+            self.add_channel(name, port)
+        crashed = self.cluster.server(self.primary)
+        os.kill(crashed, signal.SIGKILL)
+        wait_until(lambda: self.cluster.server(self.primary) not in (None, crashed) and self.cluster.primary(),
+                   PATIENCE, "the promotion", 0.5, self.status)
+        for name, port in ports.items():
+            self.assertIn(f"replication channel {name} from 127.0.0.1:{port}", self.cluster.log_of(self.primary))
+
+    def add_channel(self, name, port=1):
+        statements = (f"CHANGE MASTER {name} TO MASTER_HOST = '127.0.0.1', MASTER_PORT = {port}, "
+                      f"MASTER_LOG_FILE = 'log.000001'; START SLAVE {name}" if self.product == "mariadb" else
+                      f"CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = {port}, "
+                      f"SOURCE_USER = 'u', ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS = LOCAL FOR CHANNEL {name};"
+                      f"START REPLICA FOR CHANNEL {name}")
+        self.assertIsNotNone(self.cluster.sql(self.primary, statements, PATIENCE))
+
     def switch_with_channel(self, name):
-        self.cluster.sql(self.primary, f"CHANGE MASTER {name} TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, "
-                         f"MASTER_LOG_FILE = 'log.000001'; START SLAVE {name}" if self.product == "mariadb" else
-                         "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = 1, SOURCE_USER = 'u' "
-                         f"FOR CHANNEL {name}; START REPLICA FOR CHANNEL {name}", PATIENCE)
+        self.add_channel(name)
         switch = self.primary, "systole", "mysql", "switch"
         self.assertIn("outside the cluster", self.cluster.at(*switch, check=False).stderr)
         self.wait_for_status(f"{self.primary} has a source outside .* RESET .*{name}")
@@ -66,6 +87,7 @@ class Cases:
         self.wait_for_status(r"All is well\.")
         self.assertEqual(self.cluster.primary(), self.replica)
         self.assertNotIn("needs a new copy", self.cluster.log_of(self.primary))
+        self.assertIn(f"channel {name} from 127.0.0.1:1, which has applied up to", self.cluster.log_of(self.primary))
 
     def variables(self):
         return {row[0]: "".join(row[1:]) for row in self.cluster.sql(

@@ -317,7 +317,8 @@ class MysqlFlavor final : public Flavor {
 
   Result<void> change_primary(LocalServer& server, const Settings& settings, const Variables& own,
                               const std::string& change, Deadline deadline, Log&) const override {
-    if (const auto reset = server.run("RESET REPLICA", deadline); !reset) return reset;
+    // Also removes the options that others have set, here or on the donor of a copy.
+    if (const auto reset = server.run(Phrase::forget_replication, deadline); !reset) return reset;
     const auto id = server.take_fresh_server_id(deadline);
     const auto noted = id ? ReadOnlyIds(settings).add({own.server_id, *id}) : id.error();
     return noted ? server.run(change + ", SOURCE_DELAY=0", deadline) : noted;
