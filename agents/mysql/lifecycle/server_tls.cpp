@@ -37,13 +37,17 @@ KeyType key_type_for(const std::string& ciphers) {
   return ciphers.empty() || std::ranges::any_of(split(ciphers, ':'), allows_curves) ? KeyType::p256 : KeyType::rsa_2048;
 }
 
-/// Makes a new certificate if the hosts or the type have changed. They are in the first line of the file, which TLS
-/// libraries skip.
-Result<std::string> kept_certificate(const Settings& settings, const std::vector<std::string>& hosts, KeyType type) {
-  const std::string path = settings.peers.own_file();
-  const std::string first_line = join(hosts, " ") + (type == KeyType::rsa_2048 ? " (RSA)\n" : "\n");
+/// Makes a new certificate if the hosts have changed, or if `ciphers` need another type of key. Both are in the first
+/// line of the file, which TLS libraries skip.
+Result<std::string> kept_certificate(const Settings& settings, const std::vector<std::string>& hosts,
+                                     const std::string& ciphers) {
+  const std::string path = settings.peers.own_file(), with_rsa = join(hosts, " ") + " (RSA)\n";
+  const KeyType type = key_type_for(ciphers);
+  const std::string first_line = type == KeyType::rsa_2048 ? with_rsa : join(hosts, " ") + "\n";
+  // Before a start, the ciphers of SET PERSIST are unknown.
   if (const auto known = read_file(path);
-      known && known->starts_with(first_line) && known->find(key_begin) != std::string::npos)
+      known && (known->starts_with(first_line) || (ciphers.empty() && known->starts_with(with_rsa))) &&
+      known->find(key_begin) != std::string::npos)
     return known;
   if (!is_host(hosts.front()))
     return Error{Errc::invalid, fmt::format("'{}' is not a valid host name or address", hosts.front())};
@@ -79,7 +83,7 @@ Result<TlsOffer> offer_of(const Settings& settings, LocalServer& server, const s
   if (answer->text(0, "tls") != "1") return offer;
   offer.kind = TlsOffer::Kind::own;
   if (answer->text(0, "file") != settings.peers.server_file()) return offer;
-  const auto text = kept_certificate(settings, hosts, key_type_for(answer->text(0, "ciphers")));
+  const auto text = kept_certificate(settings, hosts, answer->text(0, "ciphers"));
   if (!text) return text.error();
   const auto given = read_file(settings.peers.server_file());
   if (!given || *given != *text) {
@@ -104,7 +108,7 @@ Result<std::string> provide_certificate(const Settings& settings, const std::vec
   // A server without a certificate would need a restart, but announce_tls() replaces one that lacks the address.
   const auto address = cluster.own_address();
   const auto text = kept_certificate(settings, hosts_of(address ? *address : cluster.self(), cluster),
-                                     key_type_for(option_value(configured, "ssl-cipher").value_or("")));
+                                     option_value(configured, "ssl-cipher").value_or(""));
   if (!text) return text.error();
   if (const auto given = give_to_server(settings, *text); !given) return given.error();
   return settings.peers.server_file();

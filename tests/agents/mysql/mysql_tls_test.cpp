@@ -17,6 +17,7 @@
 #include "agents/mysql/server/sampler.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
 namespace systole::mysql {
@@ -269,6 +270,11 @@ TEST_F(MysqlTls, makes_a_key_that_the_configured_ciphers_allow) {
     EXPECT_TRUE(connection) << cipher << ": " << connection.error().what;
     ASSERT_EQ(rig.call("n1", "stop").code, 0);
   }
+  const Environment env = rig.environment("n1", "start");
+  const std::string file = settings_of(agents::Call(about_mysql(), env, "start", boot_time())).peers.own_file();
+  const std::string with_rsa = read_file(file).value();
+  start("n1", "");  // as with ciphers that the agent does not see before the start
+  EXPECT_EQ(read_file(file).value(), with_rsa);
 }
 
 TEST_F(MysqlTls, gets_a_new_certificate_with_a_new_address) {
