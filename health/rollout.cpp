@@ -276,9 +276,9 @@ void judge_rollout(const Situation& now, StatusView& view) {
   const Rollout rollout = rollout_in(now.configuration);
   const std::string name = rollout.by.empty() ? "the maintenance window's rollout" : rollout.by + "'s rollout";
   if (rollout.stage == Rollout::Stage::waiting || rollout.stage == Rollout::Stage::working)
-    view.updates.push_back(fmt::format(
-        "{} is under way, and waits for {}. To stop it: systole reboot --cancel", name,
-        rollout.stage == Rollout::Stage::working ? in_words(rollout.step) : "the cluster to be well and idle"));
+    view.updates.push_back(
+        fmt::format("{} is under way, and waits for the cluster to be well {}. To stop it: systole reboot --cancel",
+                    name, rollout.stage == Rollout::Stage::working ? "after " + in_words(rollout.step) : "and idle"));
   else if (!rollout.failure.empty() && now.now_s - rollout.since_s < failure_shown_s)
     view.updates.push_back(fmt::format("{} has stopped: {}", name, rollout.failure));
   for (const auto& [id, facts] : now.databases)
