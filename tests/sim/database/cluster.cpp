@@ -39,7 +39,7 @@ sim::Factory daemon_for(const Plan& plan) {
       R"(<resources><clone id="{0}-clone"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/>)"
       R"(<nvpair id="m2" name="notify" value="true"/><nvpair id="m3" name="clone-max" value="{1}"/>)"
       R"(<nvpair id="m4" name="resource-stickiness" value="100"/>)"
-      R"(<nvpair id="m5" name="migration-threshold" value="3"/><nvpair id="m6" name="failure-timeout" value="{2}s"/>)"
+      R"(<nvpair id="m5" name="migration-threshold" value="5"/><nvpair id="m6" name="failure-timeout" value="{2}s"/>)"
       R"(</meta_attributes><primitive id="{0}" class="ocf" provider="systole" type="mysql"><operations>)"
       R"(<op id="o0" name="promote" interval="0" on-fail="{3}"/>)"
       R"(<op id="o1" name="monitor" interval="1s" role="Promoted"/>)"
