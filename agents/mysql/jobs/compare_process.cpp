@@ -9,7 +9,7 @@
 
 #include <algorithm>
 #include <ctime>
-#include <map>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -19,6 +19,7 @@
 #include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/definitions.hpp"
 #include "agents/mysql/server/manifest.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/store/own_copy.hpp"
@@ -34,8 +35,10 @@ constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
 constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the next process reads again
 constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s;
+constexpr Duration lost_after = 1min;  // a lack of descriptors or of a key can give the errors of damage
 constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
 constexpr unsigned table_denied = 1142;
+constexpr const char* unsteady = "a difference may come from a statement that still runs on the primary";
 
 class Comparer {
  public:
@@ -133,43 +136,44 @@ class Comparer {
     return &server == &here_->connection() ? evidence_.damaged : evidence_.damaged_on_primary;
   }
 
-  /// Notes whether the server can open the table, or read the part that was damaged. Returns the number of its error,
-  /// or 0.
-  Result<unsigned> open_table(sql::Connection& server, const ComparedTable& table) {
-    const auto row = server.query(damaged_parts_.contains(table)
-                                      ? damaged_parts_.at(table)
-                                      : fmt::format("SELECT 1 FROM {} {} LIMIT 1", table.quoted(), never_a_view),
-                                  Deadline::in(answer_timeout));
+  /// Notes whether the server can read the part of the table that is known to be damaged there, or else that of
+  /// `question`, or else its first row. Returns the number of its error, or 0.
+  Result<unsigned> open_table(sql::Connection& server, const ComparedTable& table, std::string question = {}) {
+    DamagedTables& damaged = damaged_on(server);
+    if (damaged.contains(table)) question = damaged.at(table).question;
+    if (question.empty()) question = fmt::format("SELECT 1 FROM {} {} LIMIT 1", table.quoted(), never_a_view);
+    const auto row = server.query(question, Deadline::in(answer_timeout));
     if (!row && !concerns_query(row.error(), server)) return row.error();
     const unsigned error = row ? 0 : row.error().number;
-    DamagedTables& damaged = damaged_on(server);
-    if (row || match_of_error(error) == RangeEnded::Match::changed)
+    if (row || match_of_error(error) == RangeEnded::Match::changed) {
       damaged.erase(table);
-    else if (match_of_error(error) == RangeEnded::Match::failed && row.error().code != Errc::permission &&
-             error != table_denied && damaged.size() < damaged_max)
-      damaged.emplace(table, error);
+    } else if (match_of_error(error) == RangeEnded::Match::failed && row.error().code != Errc::permission &&
+               error != table_denied && damaged.size() < damaged_max && !damaged.contains(table)) {
+      damaged.emplace(table, Damage{error, std::move(question)});
+      last_damage_ = boot_time();
+    }
     return error;
   }
 
   Result<void> reopen(sql::Connection& server) {
-    for (const auto& [table, error] : DamagedTables(damaged_on(server)))
+    for (const auto& [table, damage] : DamagedTables(damaged_on(server)))
       if (const auto opened = open_table(server, table); !opened) return opened.error();
     return {};
   }
 
   /// Notes a table that only the primary can open. It may just have been repaired there, so this server is asked last.
   Result<void> find_lost_table() {
-    for (const auto& [table, error] : DamagedTables(evidence_.damaged)) {
-      if (!says_damaged_files(error)) continue;
-      const auto there = open_table(*there_, table);
+    for (const auto& [table, damage] : DamagedTables(evidence_.damaged)) {
+      if (!says_damaged_files(damage.error)) continue;
+      const auto there = open_table(*there_, table, damage.question);
       if (!there) return there.error();
-      if (*there != 0) continue;
+      if (*there != 0 || boot_time() - last_damage_ < lost_after) continue;
       if (const auto reached = require_caught_up(); !reached) return reached;
       const auto here = open_table(here_->connection(), table);
       const auto steady = here ? were_definitions_steady() : here.error();
       if (!steady) return steady.error();
       if (*steady && says_damaged_files(*here))
-        lost_table_ = fmt::format("only the primary can read table {} (error {})", table.words(), error);
+        lost_table_ = fmt::format("only the primary can read table {} (error {})", table.words(), damage.error);
     }
     return {};
   }
@@ -239,6 +243,8 @@ class Comparer {
     if (written) kept_ = state;
     if (std::exchange(is_stored_, written.has_value()) && !written) call_.log().info("{}", written.error().what);
     state.after.clear();  // it is the users' data
+    for (DamagedTables* const tables : {&state.evidence.damaged, &state.evidence.damaged_on_primary})
+      for (auto& [table, damage] : *tables) damage.question.clear();
     change_state(call_, [&](State& all) { all.comparison = to_text(state); });
   }
 
@@ -255,11 +261,8 @@ class Comparer {
       if (done) done = reopen(*there_);
       if (done && round_.primary_is_right() && !is_primary_in_doubt()) done = find_lost_table();
     }
-    std::erase_if(damaged_parts_, [&](const auto& each) {
-      return !evidence_.damaged.contains(each.first) && !evidence_.damaged_on_primary.contains(each.first);
-    });
     if (done) proof_.advance(boot_time().time_since_epoch() / 1s);
-    for (const auto& [table, error] : evidence_.damaged_on_primary)
+    for (const auto& [table, damage] : evidence_.damaged_on_primary)
       if (!evidence_.damaged.contains(table)) proof_.forget_damaged(table.key());
     Comparison* const pass = proof_.pass();
     if (done && pass != nullptr) {
@@ -363,6 +366,7 @@ class Comparer {
     // After a promotion, the replica may be the only one with the right definition.
     if (needs_copy(found) && !round_.primary_is_right()) evidence_.matched_release.clear();
     if (!found.empty()) next_record_ = {};
+    if (!*steady && !found.empty()) evidence_.unread_definitions = fmt::format("definitions ({})", unsteady);
     const auto certain = *steady ? definitions_.judge(found) : std::nullopt;
     if (!certain) return {};
     are_definitions_due_ = certain->size() < found.size();  // another difference has appeared during the repetitions
@@ -521,12 +525,19 @@ class Comparer {
     if (const auto reached = require_caught_up(); !reached) return reached;
     const auto here = here_->ask(list_question(), Deadline::in(answer_timeout));
     if (!here) return here.error();
-    const std::vector<ListedTable> own = tables_in(*here), other = tables_in(*there);
+    std::vector<ListedTable> own = tables_in(*here);
+    const std::vector<ListedTable> other = tables_in(*there);
     const auto steady =
         std::ranges::equal(own, other, {}, &ListedTable::name, &ListedTable::name) ? true : were_definitions_steady();
     if (!steady) return steady.error();
     shape_.reset();
-    // While tables come and go, one that the primary lacks is noticed when it is read.
+    // While tables come and go, one that a server lacks is noticed when it is read.
+    if (!*steady) {
+      std::set<ComparedTable> listed;
+      for (const ListedTable& each : own) listed.insert(each.name);
+      for (const ListedTable& each : other)
+        if (!each.engine.empty() && !listed.contains(each.name)) own.push_back(each);
+    }
     comparison.listed(now(), own, *steady ? other : own);
     return run_on_both(time_limit_statement());
   }
@@ -565,7 +576,7 @@ class Comparer {
     if (columns != columns_in(*there)) {
       const auto steady = were_definitions_steady();
       if (!steady) return steady.error();
-      return RangeEnded{.match = *steady ? Match::different : Match::apart};
+      return *steady ? RangeEnded{.match = Match::different} : RangeEnded{.match = Match::apart, .why = unsteady};
     }
     if (columns.empty()) return RangeEnded{.match = Match::changed};
     std::vector<std::string> names;
@@ -678,11 +689,10 @@ class Comparer {
       if (const auto allowed = there_->query("SELECT 1 FROM information_schema.INNODB_METRICS LIMIT 1", deadline);
           !allowed)
         return meaning_of(allowed.error(), *there_, sequence);
-      const auto older =
-          there_->query(fmt::format("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL "
-                                    "AND ID <> CONNECTION_ID() AND TIME_MS >= {}",
-                                    to_ms(boot_time() - answered)),
-                        deadline);
+      const auto older = there_->query(
+          fmt::format("SELECT 1 FROM {} WHERE INFO IS NOT NULL AND ID <> CONNECTION_ID() AND TIME_MS >= {}",
+                      process_list, to_ms(boot_time() - answered)),
+          deadline);
       if (!older) return older.error();
       if (!older->rows.empty()) return RangeEnded{.match = Match::apart};
     }
@@ -720,10 +730,10 @@ class Comparer {
     const Match match = match_of_error(error.number);
     if (match == Match::too_long) return RangeEnded{.match = match, .took = 2s, .whole = shape_ && shape_->key.empty()};
     shape_.reset();
-    if (!question.empty() && says_damaged_files(error.number)) damaged_parts_[table] = question;
     if (match == Match::failed)
       for (sql::Connection* const each : {&here_->connection(), &*there_})
-        if (const auto opened = open_table(*each, table); !opened) return opened.error();
+        if (const auto opened = open_table(*each, table, says_damaged_files(error.number) ? question : ""); !opened)
+          return opened.error();
     return RangeEnded{
         .match = match,
         .why = fmt::format("error {} on the {}", error.number, &server == &*there_ ? "primary" : "replica")};
@@ -768,12 +778,12 @@ class Comparer {
   DataEvidence evidence_;
   StatementLog applied_{settings_, StatementLog::Source::binary_log, evidence_.cursor};
   StatementLog received_{settings_, StatementLog::Source::relay_log, evidence_.received};
-  std::map<ComparedTable, std::string> damaged_parts_;  // the queries that have met a corrupt page
   TableProof proof_;
   DefinitionCheck definitions_;
   bool are_definitions_due_ = true;  // at first, because a crash does not restore all of them
   std::uint64_t redefinitions_ = 0;  // counts the pages of the log with such a statement
   std::string redefined_;            // the definitions that were equal, and no longer are
+  Time last_damage_ = boot_time();   // when another damaged table was last found
   std::string lost_table_;           // see find_lost_table()
   bool doubts_definitions_ = false;  // the primary's may be damaged
   bool has_judged_definitions_ = false;
@@ -811,10 +821,8 @@ Result<void> handle_comparison(agents::Call& call, const Settings& settings, con
   const JobRunner jobs(call);
   if (!is_new_role && jobs.may_be_alive(Job::comparison)) return {};
   const auto child = jobs.start(Job::comparison, settings, [role](agents::Call& own, Settings& copy) {
-    auto kept = ComparedMark(copy).state();
+    const auto kept = ComparedMark(copy).state();
     if (!kept) return 1;  // the helper reports that
-    // Only a round finds a corrupt page again.
-    if (!kept->evidence.damaged.empty() || !kept->evidence.damaged_on_primary.empty()) kept->rest_until = 0;
     Comparer comparer(own, copy, *kept);
     return role.is_primary ? comparer.conclude() : comparer.run(role);
   });

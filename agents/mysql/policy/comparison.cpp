@@ -90,6 +90,7 @@ std::optional<std::string> literal_of(const Column& column, const std::string& c
 }  // namespace
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ComparedTable, schema, table)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Damage, error, question)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(LogCursor, file, position, event)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(DataEvidence, cursor, received, unproven, why_unproven, matched_release,
                                                 other_definitions, unread_definitions, inherited, damaged,
@@ -140,7 +141,7 @@ std::string comparison_words(const ComparisonState& state, std::int64_t now) {
 
 std::vector<std::string> damage_words(const DamagedTables& tables) {
   std::vector<std::string> all;
-  for (const auto& [table, error] : tables) all.push_back(fmt::format("{} (error {})", table.words(), error));
+  for (const auto& [table, damage] : tables) all.push_back(fmt::format("{} (error {})", table.words(), damage.error));
   return all;
 }
 
@@ -242,7 +243,7 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
       pause_ = std::max(pause_, check_again_after);
       // Without a snapshot, a short query is more likely to run between two writes.
       if (tables_.at(*state_.table) != Reading::snapshot) state_.rows = std::min(state_.rows, rows_usual);
-      if (++apart_ >= apart_max) leave_out(now, "it is written to too often");
+      if (++apart_ >= apart_max) leave_out(now, range.why.empty() ? "it is written to too often" : range.why);
       return;
     case Match::too_long:
       if (range.whole) return leave_out(now, "it is too large and has no primary key");
@@ -363,9 +364,9 @@ Reading reading_of(std::string_view engine) {
 
 std::vector<std::string> session_statements() {
   // The last setting ends a transaction whose client is gone. Otherwise it would block an ALTER TABLE.
-  // MariaDB runs the comments with M, MySQL those with a version.
+  // A key can be an invalid date. MariaDB runs the comments with M, MySQL those with a version.
   return {"SET NAMES utf8mb4",
-          "SET SESSION sql_mode='', SESSION time_zone='+00:00' /*!80030 , SESSION "
+          "SET SESSION sql_mode='ALLOW_INVALID_DATES', SESSION time_zone='+00:00' /*!80030 , SESSION "
           "show_gipk_in_create_table_and_information_schema=ON */",
           time_limit_statement(), "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
           "SET SESSION /*M! idle_transaction_timeout=5 */ /*!80000 wait_timeout=60 */"};

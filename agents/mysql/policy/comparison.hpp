@@ -50,8 +50,13 @@ struct ListedTable {
   std::string engine;
 };
 
-/// The tables that a server cannot open, with the numbers of the errors.
-using DamagedTables = std::map<ComparedTable, unsigned>;
+/// Why a server cannot open a table, or read a part of it. The table is sound again when `question` succeeds.
+struct Damage {
+  unsigned error = 0;
+  std::string question = {};  // it can contain the users' keys
+  bool operator==(const Damage&) const = default;
+};
+using DamagedTables = std::map<ComparedTable, Damage>;
 std::vector<std::string> damage_words(const DamagedTables& tables);
 
 /// What a query of a table returns, from the best to the worst.

@@ -180,6 +180,27 @@ class Cases(Fixture):
         self.until_compared_again()
         self.assertNotIn("?", self.evidence()["inherited"], "a part of the binary log was not read")
 
+    def test_a_table_with_invalid_dates_is_compared(self):
+        self.replicate("SET sql_mode = ALLOW_INVALID_DATES; CREATE TABLE days (at DATETIME PRIMARY KEY);"
+                       "INSERT days VALUES " + ",".join(f"('2020-02-31 {at // 3600}:{at // 60 % 60}:{at % 60}')"
+                                                        for at in range(9000)) +
+                       "; ALTER TABLE days ENGINE = InnoDB")
+        self.until_compared_again()
+
+    def test_a_long_statement_does_not_hide_a_missing_table(self):
+        """Its text looks like that of a statement that could have created the table."""
+        self.until_compared_again()
+        sleeper = self.shop.background("sleeper", self.primary, *MARIADB, "-ce", "DO SLEEP(9999) /* create it */")
+        question = "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE = 'User sleep'"
+        self.wait(lambda: self.sql(self.primary, question), "the statement")
+        self.sql(self.primary, "SET sql_log_bin = 0; CREATE TABLE unseen (id INT PRIMARY KEY)")
+        self.kill("comparison")
+        self.wait(lambda: "still runs" in self.evidence()["unread_definitions"], "the doubt")
+        self.sql(self.primary, f"SET sql_log_bin = 0; DROP TABLE unseen; KILL {self.sql(self.primary, question)}")
+        sleeper.wait()
+        del self.shop.children["sleeper"]
+        self.until_compared_again()
+
     def test_an_unproven_table_outlasts_a_power_loss(self):
         self.create("tokens")
         self.sql(self.primary, "FLUSH BINARY LOGS")
@@ -409,6 +430,8 @@ class FilesOnMariaDB(Files, unittest.TestCase):
         with open(self.shop.rig.disk(damaged, "var/lib/mysql/shop/big.ibd"), "r+b") as file:
             os.pwrite(file.fileno(), b"?" * 200, 20 * 16384 + 5000)
         self.shop.at("n1", "systole", "standby", "--off", damaged, check=False)
+        self.wait(lambda: "big" in str(self.evidence().get("damaged")), "the damage to be found")
+        self.kill("comparison")  # its successor must not be content with the first row
         self.until_copied(damaged, "only the primary can read table shop.big")
         self.assertEqual(self.sql(damaged, "SELECT COUNT(*) FROM big"), "5000\n")
 
