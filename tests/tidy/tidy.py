@@ -302,6 +302,11 @@ def check_database(name, text):
             yield f"{name}:{first}: {change[0].lstrip('.>')} changes the server: the function needs the instance's Lock"
 
 
+def check_process_list(name, raw):
+    if not name.startswith("tests/") and (match := re.search(r"FROM information_schema\.PROCESSLIST", raw, re.I)):
+        yield f"{name}:{raw.count(chr(10), 0, match.start()) + 1}: this table can fail on MySQL: use process_list"
+
+
 def check_skips(name, text):
     for match in re.finditer(r"\bGTEST_SKIP\s*\(\s*\)\s*(<<)?", text):
         if not match.group(1):
@@ -382,6 +387,7 @@ def check_source(name, raw):
     yield from check_shared_folders(name, raw)
     yield from check_owners(name, text)
     yield from check_database(name, text)
+    yield from check_process_list(name, raw)
 
 
 def check_language(name, raw):

@@ -80,6 +80,9 @@ class Rules(unittest.TestCase):
             self.breaks(name, f"int {name};\n")
         self.holds("int look_up;  // tell the user\n")
 
+    def test_the_servers_own_list_of_processes(self):
+        self.breaks("use process_list", 'auto text = "SELECT ID FROM information_schema.PROCESSLIST";\n')
+
     def test_clocks_sleep_dice_and_shells_outside_the_shell(self):
         for call in ("sleep(1);", "std::this_thread::sleep_for(d);", 'system("x");', "Clock::now();", "time(nullptr);",
                      "clock_gettime(0, &t);", "std::random_device d;", "int x = rand();"):

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "agents/mysql/server/checks.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/text.hpp"
 #include "tools/mysql/steps.hpp"
 
@@ -14,10 +15,9 @@ namespace systole::tools {
 
 Result<Rows> connected_clients(const OwnServer& server) {
   return MysqlClient(control_login(server))
-      .ask(
-          "SELECT USER, HOST FROM information_schema.PROCESSLIST WHERE HOST <> '' AND COMMAND NOT IN ('Connect', "
-          "'Daemon')",
-          tool_timeout);
+      .ask(fmt::format("SELECT USER, HOST FROM {} WHERE HOST <> '' AND COMMAND NOT IN ('Connect', 'Daemon')",
+                       mysql::process_list),
+           tool_timeout);
 }
 
 Result<Rows> login_accounts(const OwnServer& server) {

@@ -8,6 +8,7 @@
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/result.hpp"
@@ -178,10 +179,9 @@ void check_cib(Creation& it) {
 
 /// Even root needs names if it connects to 127.0.0.1.
 void check_names(Creation& it, const MysqlClient& client) {
-  const auto needed = client.value(
-      fmt::format("SELECT ({}) + (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE HOST LIKE 'localhost:%')",
-                  mysql::host_names_question()),
-      tool_timeout);
+  const auto needed = client.value(fmt::format("SELECT ({}) + (SELECT COUNT(*) FROM {} WHERE HOST LIKE 'localhost:%')",
+                                               mysql::host_names_question(), mysql::process_list),
+                                   tool_timeout);
   it.server.names_needed = !needed || *needed != "0" || it.options.has_source;  // its accounts come later
 }
 

@@ -7,6 +7,7 @@
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/text.hpp"
 #include "common/config/key_file.hpp"
 
@@ -174,8 +175,7 @@ void provide_reader(Dialogue& source, const Version& version, const sql::Account
 
 void end_sessions_of(Dialogue& server, const std::string& user, Duration least) {
   const std::string question = fmt::format(
-      "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND ABS(TIME) >= {} AND USER = ",
-      least / 1s);
+      "SELECT ID FROM {} WHERE ID <> CONNECTION_ID() AND ABS(TIME) >= {} AND USER = ", process_list, least / 1s);
   for (const auto& row : server.ask(question + sql_literal(user)).rows)
     static_cast<void>(server.attempt("KILL CONNECTION " + row.front().value_or("")));
 }
@@ -183,8 +183,9 @@ void end_sessions_of(Dialogue& server, const std::string& user, Duration least) 
 void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster) {
   // See client_threads() for the order.
   const sql::Table all = server.ask(
-      "SELECT ID, USER, HOST FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER <> 'system user' "
-      "AND COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID') ORDER BY STATE LIKE '%semi-sync%'");
+      fmt::format("SELECT ID, USER, HOST FROM {} WHERE ID <> CONNECTION_ID() AND USER <> 'system user' "
+                  "AND COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID') ORDER BY STATE LIKE '%semi-sync%'",
+                  process_list));
   std::string ids = "0";
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     const std::string user = all.text(i, "USER");
@@ -193,8 +194,8 @@ void end_client_sessions(Dialogue& server, const Settings& settings, bool is_clu
   }
   // Galera refuses to end a session while it commits.
   for (const Deadline deadline = Deadline::in(short_statement);;) {
-    const sql::Table left = server.ask(fmt::format(
-        "SELECT ID FROM information_schema.PROCESSLIST WHERE ID > 0 AND ID IN ({0}) ORDER BY FIELD(ID, {0})", ids));
+    const sql::Table left = server.ask(
+        fmt::format("SELECT ID FROM {1} WHERE ID > 0 AND ID IN ({0}) ORDER BY FIELD(ID, {0})", ids, process_list));
     if (left.rows.empty()) return;
     for (const auto& row : left.rows) static_cast<void>(server.attempt("KILL CONNECTION " + row.front().value_or("")));
     if (!pause_for(10ms, deadline.at()))

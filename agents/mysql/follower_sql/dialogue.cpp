@@ -5,6 +5,7 @@
 
 #include "agents/mysql/backup/row_copy.hpp"
 #include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -44,10 +45,8 @@ std::string bytes_literal(std::string_view bytes) {
 void take_turn(Dialogue& own, std::string_view name) {
   const Deadline deadline = Deadline::in(own.timeout);
   while (!own.error.is_set() && own.ask(fmt::format("SELECT GET_LOCK('{}', 1)", name)).value() != "1") {
-    const sql::Table other =
-        own.ask(fmt::format("SELECT ID FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK('{}') AND "
-                            "CONCAT(USER, '@', HOST) <> USER()",
-                            name));
+    const sql::Table other = own.ask(fmt::format(
+        "SELECT ID FROM {} WHERE ID = IS_USED_LOCK('{}') AND CONCAT(USER, '@', HOST) <> USER()", process_list, name));
     if (!other.rows.empty()) static_cast<void>(own.attempt("KILL CONNECTION " + other.value()));
     if (deadline.over()) own.error.note({Errc::timeout, fmt::format("another session has the lock '{}'", name)});
   }

@@ -11,6 +11,7 @@
 
 #include "agents/mysql/backup/row_copy.hpp"
 #include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 
@@ -166,7 +167,7 @@ SourcePosition SourceServer::committed() {
 /// reports locks at all, it reports those of the question for them.
 void SourceServer::expect_no_long_statement() {
   const sql::Table running =
-      session.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND TIME > 1");
+      session.ask(fmt::format("SELECT ID FROM {} WHERE INFO IS NOT NULL AND TIME > 1", process_list));
   if (running.rows.empty()) return;
   const auto holders = session.attempt(
       "SELECT PROCESSLIST_ID FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/drain_service.hpp"
 
+#include <fmt/format.h>
 #include <poll.h>
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include <utility>
 
 #include "agents/kit/sessions.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/text.hpp"
 #include "common/wire/codec.hpp"
 
@@ -20,10 +22,8 @@ constexpr Duration drain_served_max = 2s, next_question_within = 200ms, drain_qu
 /// too. InnoDB's list of transactions is a cache, which frequent readers keep from being renewed. The locks are read
 /// last, so that they include those of a statement that has just ended.
 Result<agents::SessionStates> read_session_states(LocalServer& server, const Settings& settings, Deadline deadline) {
-  // On MySQL, Phrase::sessions lacks the ports.
   const auto sessions = server.ask(
-      "SELECT ID, USER, HOST, COMMAND, UPPER(INFO) = 'COMMIT' AS commits FROM information_schema.PROCESSLIST",
-      deadline);
+      fmt::format("SELECT ID, USER, HOST, COMMAND, UPPER(INFO) = 'COMMIT' AS commits FROM {}", process_list), deadline);
   if (!sessions) return sessions.error();
   const auto locks = server.ask(
       "SELECT DISTINCT PROCESSLIST_ID AS id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "

@@ -4,6 +4,7 @@
 #include "agents/mysql/follower_sql/follower_port.hpp"
 #include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/follower_sql/tables.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "common/base/text.hpp"
 
@@ -56,9 +57,8 @@ class SourceSurvey {
   /// Ends the sessions that hold up the follower, and names one until then. Only a cutover ends that of a backup.
   Result<void> clear_the_way(FollowStage stage) {
     if (stage >= FollowStage::open) return {};  // the applications have precedence now
-    const std::string question =
-        fmt::format("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Query' AND ID = IS_USED_LOCK(({}))",
-                    follower_lock_question);
+    const std::string question = fmt::format("SELECT ID FROM {} WHERE COMMAND = 'Query' AND ID = IS_USED_LOCK(({}))",
+                                             process_list, follower_lock_question);
     const auto follower = parse_int<SessionId>(own_->ask(question).value());
     if (!follower) blockers_ = {};
     if (!follower || !(blockers_.holds_up() || check_.is_due())) return {};

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/source_report.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "agents/mysql/server/sessions.hpp"
@@ -166,11 +167,10 @@ Result<void> ClientCensus::read_session_counters(LocalServer& server, ClientSamp
   return {};
 }
 
-/// On MySQL, Phrase::sessions lacks the ports.
 Result<std::vector<ClientCensus::OpenSession>> ClientCensus::read_sessions(LocalServer& server,
                                                                            Deadline deadline) const {
   const auto rows = server.ask(
-      "SELECT ID, USER, HOST FROM information_schema.PROCESSLIST WHERE COMMAND NOT IN ('Connect', 'Daemon')", deadline);
+      fmt::format("SELECT ID, USER, HOST FROM {} WHERE COMMAND NOT IN ('Connect', 'Daemon')", process_list), deadline);
   if (!rows) return rows.error();
   std::vector<OpenSession> all;
   for (std::size_t row = 0; row < rows->rows.size(); ++row) {

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/jobs/client_probe.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agents/mysql/protocol/errors.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/wire/codec.hpp"
 
 namespace systole::mysql {
@@ -18,9 +21,12 @@ constexpr Duration shortest_row_wait = 1500ms;  // of a server that takes 0 for 
 constexpr const char* canary_write = "UPDATE systole.canary SET written = UTC_TIMESTAMP(6) WHERE id = 1";
 constexpr const char* write_of_no_row = "UPDATE systole.canary SET written = NULL WHERE id = 0";
 constexpr const char* table_locks = "SHOW OPEN TABLES FROM systole LIKE 'canary'";
-constexpr const char* unfinished_writes =
-    "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'UPDATE systole.canary %' AND USER = "
-    "SUBSTRING_INDEX(USER(), '@', 1)";
+
+std::string unfinished_writes() {
+  return fmt::format(
+      "SELECT COUNT(*) FROM {} WHERE INFO LIKE 'UPDATE systole.canary %' AND USER = SUBSTRING_INDEX(USER(), '@', 1)",
+      process_list);
+}
 
 /// Returns whether the server refuses only this account or this table, which says nothing about other clients.
 bool concerns_only_canary(const sql::Failure& error) {
@@ -129,7 +135,7 @@ class CanaryClient {
   /// An account that may read the table can lock it or its row. A lock matters only if an earlier commit of the canary
   /// has it.
   Result<void> check_lock_is_foreign(Deadline deadline) {
-    const auto unfinished = connection_->query(unfinished_writes, deadline);
+    const auto unfinished = connection_->query(unfinished_writes(), deadline);
     if (!unfinished || unfinished->value() != "0") return Error{Errc::timeout, "a write does not complete"};
     return {};
   }

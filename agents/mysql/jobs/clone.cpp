@@ -7,6 +7,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -140,7 +141,7 @@ Result<void> run_clone(const std::string& folder, const Settings& settings, cons
   // A donor makes one clone at a time, and its answer has no number of its own for that.
   for (bool was_busy = true; !cloned && cloned.error().number == donor_error && !donor_lost; cloned = attempt()) {
     const auto others =
-        donor.connection.query("SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'clone' AND TIME > 0",
+        donor.connection.query(fmt::format("SELECT 1 FROM {} WHERE COMMAND = 'clone' AND TIME > 0", process_list),
                                deadline.within(donor_silence_max));
     const bool is_busy = others && !others->rows.empty();  // one that has just begun shows only at the next attempt
     if (!(std::exchange(was_busy, is_busy) || is_busy) || !pause_for(2s, deadline.at())) break;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/source_report.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -20,13 +21,20 @@ constexpr Duration apply_timeout = 3s, catch_up_timeout = 10s, close_behind = 20
 /// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none. A remote
 /// copy retries by itself.
 std::string long_transactions(LocalServer& server, Deadline deadline) {
-  const auto found = server.ask(
+  auto found = server.ask(
       fmt::format(
           "SELECT COUNT(*) AS n, MAX(TIMESTAMPDIFF(SECOND, trx_started, NOW())) AS age FROM "
           "information_schema.INNODB_TRX WHERE trx_started < NOW() - INTERVAL {} SECOND AND trx_mysql_thread_id NOT IN "
-          "(SELECT ID FROM information_schema.PROCESSLIST WHERE LOCATE('{}', USER) = 1)",
-          long_transaction_s, follower_prefix),
+          "(SELECT ID FROM {} WHERE LOCATE('{}', USER) = 1)",
+          long_transaction_s, process_list, follower_prefix),
       deadline);
+  if (!found && found.error().number == er_cannot_convert_string)  // the administrator can turn this table off
+    found = server.ask(
+        fmt::format("SELECT COUNT(*) AS n, MAX(TIMER_WAIT DIV 1e12) AS age FROM "
+                    "performance_schema.events_transactions_current JOIN performance_schema.threads USING (THREAD_ID) "
+                    "WHERE STATE = 'ACTIVE' AND TIMER_WAIT > {}e12 AND LOCATE('{}', PROCESSLIST_USER) <> 1",
+                    long_transaction_s, follower_prefix),
+        deadline);
   if (!found) return fmt::format("its transactions cannot be listed: {}", found.error().what);
   if (found->text(0, "n") == "0") return {};
   return fmt::format(

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -150,9 +151,11 @@ std::string guarded_definitions_question(Product product) {
 }
 
 std::string redefining_question() {
-  return "SELECT COUNT(*) AS redefining FROM information_schema.PROCESSLIST WHERE LOWER(INFO) NOT RLIKE "
-         "'^[[:space:]]*(select|insert|update|delete|replace)' AND LOWER(LEFT(INFO, 4000)) RLIKE "
-         "'(create|alter|drop|rename|grant|revoke|truncate|optimize|repair|password|role)[^a-z_]'";
+  return fmt::format(
+      "SELECT COUNT(*) AS redefining FROM {} WHERE LOWER(INFO) NOT RLIKE "
+      "'^[[:space:]]*(select|insert|update|delete|replace)' AND LOWER(LEFT(INFO, 4000)) RLIKE "
+      "'(create|alter|drop|rename|grant|revoke|truncate|optimize|repair|password|role)[^a-z_]'",
+      process_list);
 }
 
 std::string indirect_question() {

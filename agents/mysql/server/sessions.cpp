@@ -7,6 +7,7 @@
 #include <ctime>
 #include <map>
 
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -131,6 +132,15 @@ Result<void> SessionGuard::read_transactions(LocalServer& server, SeenSessions& 
             "information_schema.INNODB_TRX AS other ON other.trx_id = blocking_trx_id AND other.trx_lock_structs > 0",
             server.dialect()[Phrase::lock_waits]),
         deadline);
+    // This shows only the waits, so a session with a snapshot counts as one with locks. The list of all locks can be
+    // too long to read. An implicit lock is listed as the waiter's.
+    if (!answer && answer.error().number == er_cannot_convert_string)
+      answer = server.ask(
+          "SELECT own.PROCESSLIST_ID AS id, 1 AS locks, IFNULL(other.PROCESSLIST_ID, 0) AS blocker FROM "
+          "performance_schema.data_lock_waits JOIN performance_schema.threads AS own ON own.THREAD_ID = "
+          "REQUESTING_THREAD_ID LEFT JOIN performance_schema.threads AS other ON other.THREAD_ID = BLOCKING_THREAD_ID "
+          "WHERE BLOCKING_THREAD_ID <> REQUESTING_THREAD_ID",
+          deadline);
     if (!answer) return answer.error();
     transactions_ = std::move(*answer);
     transactions_at_ = boot_time();

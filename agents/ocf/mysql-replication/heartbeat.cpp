@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "agents/kit/resident.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
@@ -72,8 +73,7 @@ class Writer {
     if (!waiting_) return false;
     // After a restart of the server the id may belong to another session, so its statement is compared, too.
     const auto found =
-        ask(fmt::format("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID = {} AND LEFT(INFO, "
-                        "{}) = {}",
+        ask(fmt::format("SELECT COUNT(*) FROM {} WHERE ID = {} AND LEFT(INFO, {}) = {}", mysql::process_list,
                         waiting_->id, waiting_->does.size(), connection_->quoted(waiting_->does)),
             Deadline::in(timeout_));
     if (!found || found->value() != "0") return true;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <time.h>
 
+#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -21,9 +22,10 @@ constexpr int clock_questions = 5;
 std::string columns_for(const mysql::Dialect& dialect) {
   // This includes our own sessions, which continue to hang in the server after we have given them up.
   return fmt::format(
-      "list.full, list.hung FROM (SELECT SUM(STATE LIKE '{}%') AS full, SUM(INFO = '{}' AND {}) AS hung FROM "
-      "information_schema.PROCESSLIST) AS list",
-      dialect[Phrase::waits_for_space], dialect[Phrase::show_connections], dialect[Phrase::above_a_second]);
+      "list.full, list.hung FROM (SELECT SUM(STATE LIKE '{}%') AS full, SUM(INFO = '{}' AND {}) AS hung FROM {}) AS "
+      "list",
+      dialect[Phrase::waits_for_space], dialect[Phrase::show_connections], dialect[Phrase::above_a_second],
+      mysql::process_list);
 }
 
 bool has_applied_all(const Facts& facts, const mysql::Dialect& dialect) {

@@ -12,6 +12,7 @@
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/private_server.hpp"
+#include "agents/mysql/server/process_list.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -248,6 +249,30 @@ TEST_F(OnMysql, a_received_transaction_survives_a_crash_of_both) {
   ASSERT_EQ(rig().call("n2", "start").code, 0);
   ASSERT_EQ(rig().call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   EXPECT_EQ(rig().sql("n2", "SELECT k FROM d.t"), "1");
+}
+
+/// See process_list.hpp.
+TEST_F(OnMysql, a_statement_with_an_emoji_hides_no_session) {
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM d.t", "1"));
+  run("n1", "CREATE USER reader@localhost");
+  run("n1", "GRANT SELECT ON d.* TO reader@localhost");
+  ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM mysql.db WHERE User = 'reader'", "1"));
+  auto reader = std::async(std::launch::async, [socket = rig().folder("n2") + "/run/socket"] {
+    const Deadline deadline = Deadline::in(5min);
+    auto client = sql::Connection::open({.socket = socket, .host = {}, .port = 0, .tls = {}},
+                                        {.user = "reader", .password = {}}, deadline);
+    for (const char* const statement : {"SET NAMES utf8mb4", "BEGIN", "SELECT * FROM d.t FOR SHARE",
+                                        "SELECT SLEEP(300), LENGTH('\xF0\x9F\x98\x80') FROM d.t"})
+      if (!client || !client->query(statement, deadline)) return;
+  });
+  EXPECT_TRUE(shows("n2", fmt::format("SELECT COUNT(*) FROM {} WHERE STATE = 'User sleep'", process_list), "1"));
+  run("n1", "UPDATE d.t SET k = 2");
+  rig().kill_server("n1");
+  const Answer promoted = rig().call("n2", "promote", Rig::promotion("n2", "n2"));
+  EXPECT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig().sql("n2", "SELECT k FROM d.t"), "2");
+  rig().kill_server("n2");
 }
 
 TEST_F(OnMysql, a_replica_with_a_renamed_relay_log_is_not_promoted) {
