@@ -380,7 +380,7 @@ TEST_F(OnMysql, the_comparison_reads_no_view_in_a_tables_place) {
   run("n1", "CREATE VIEW d.swapped AS SELECT k FROM d.t");
   for (const auto& key : {words(""), words("k")}) {
     const auto sum_of = [&](const char* table) {
-      return rig().sql("n1", sum_question(shape_of({"d", table}, {{"k", "int", ""}}, key), {}, {}));
+      return rig().sql("n1", sum_question(shape_of({"d", table}, {{"k", "int", ""}}, key), {}, {}, "SHA2({}, 256)"));
     };
     EXPECT_TRUE(has_facts(sum_of("swapped"), {"doesn't exist in table"}));
     EXPECT_EQ(sum_of("t").find("exist"), std::string::npos);
