@@ -181,11 +181,13 @@ void end_sessions_of(Dialogue& server, const std::string& user, Duration least) 
 }
 
 void end_client_sessions(Dialogue& server, const Settings& settings, bool is_cluster) {
-  // See client_threads() for the order.
-  const sql::Table all = server.ask(
-      fmt::format("SELECT ID, USER, HOST FROM {} WHERE ID <> CONNECTION_ID() AND USER <> 'system user' "
-                  "AND COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID') ORDER BY STATE LIKE '%semi-sync%'",
-                  process_list));
+  // See client_threads() for the order. On MySQL, the threads of replication can have the user who has started them.
+  const sql::Table all =
+      server.ask(fmt::format("SELECT ID, USER, HOST FROM {} WHERE ID <> CONNECTION_ID() AND USER <> 'system user' "
+                             "AND COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID') /*!80022 AND ID NOT IN "
+                             "(SELECT IFNULL(PROCESSLIST_ID, 0) FROM performance_schema.threads WHERE NAME RLIKE "
+                             "'^thread/sql/(replica|slave)') */ ORDER BY STATE LIKE '%semi-sync%'",
+                             process_list));
   std::string ids = "0";
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     const std::string user = all.text(i, "USER");

@@ -132,6 +132,14 @@ class Comparer {
     return error.number != 0 && !server.is_broken();
   }
 
+  /// The manifest must stay small enough to be read.
+  static bool has_room(const DamagedTables& damaged) {
+    constexpr std::size_t questions_bytes_max = 64 << 10;
+    std::size_t bytes = 0;
+    for (const auto& [table, damage] : damaged) bytes += damage.question.size();
+    return damaged.size() < damaged_max && bytes < questions_bytes_max;
+  }
+
   DamagedTables& damaged_on(const sql::Connection& server) {
     return &server == &here_->connection() ? evidence_.damaged : evidence_.damaged_on_primary;
   }
@@ -148,7 +156,7 @@ class Comparer {
     if (row || match_of_error(error) == RangeEnded::Match::changed) {
       damaged.erase(table);
     } else if (match_of_error(error) == RangeEnded::Match::failed && row.error().code != Errc::permission &&
-               error != table_denied && damaged.size() < damaged_max && !damaged.contains(table)) {
+               error != table_denied && has_room(damaged) && !damaged.contains(table)) {
       damaged.emplace(table, Damage{error, std::move(question)});
       last_damage_ = boot_time();
     }

@@ -284,7 +284,7 @@ void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
 
 void SqlServer::remove_outside_sources(bool was_primary, Time deadline) {
   const auto removed = with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    return remove_foreign_channels(server, was_primary, end, call_.log());
+    return remove_foreign_channels(server, settings_, was_primary, end, call_.log());
   });
   if (!removed) call_.log().warning("replication from outside the cluster may continue: {}", removed.error().what);
 }

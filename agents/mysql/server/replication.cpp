@@ -198,7 +198,8 @@ class SqlFollowSteps final : public FollowSteps {
   }
 
   Result<void> change_primary(const Variables& own) override {
-    if (const auto removed = remove_foreign_channels(server_, false, deadline_, log_); !removed) return removed;
+    if (const auto removed = remove_foreign_channels(server_, settings_, false, deadline_, log_); !removed)
+      return removed;
     const auto via = upstream_.route(primary_);
     if (!via) return via.error();
     const std::string change =
@@ -250,11 +251,17 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
   return text;
 }
 
-Result<void> remove_foreign_channels(LocalServer& server, bool was_primary, Deadline deadline, Log& log) {
-  const auto channels = server.channels(deadline);
+Result<void> remove_foreign_channels(LocalServer& server, const Settings& settings, bool was_primary, Deadline deadline,
+                                     Log& log) {
+  const auto channels = server.ask(std::string(server.dialect()[Phrase::show_connections]), deadline);
   if (!channels) return channels.error();
-  for (const std::string& name : *channels) {
-    if (name.empty() && !was_primary) continue;
+  const bool is_mysql = server.dialect().is_mysql();
+  for (std::size_t row = 0; row < channels->rows.size(); ++row) {
+    const std::string name = channels->text(row, is_mysql ? "Channel_Name" : "Connection_name");
+    // The record can be outdated, if this node could not store the next one.
+    const bool has_our_account =
+        channels->text(row, is_mysql ? "Source_User" : "Master_User") == settings.replication.user;
+    if (name.empty() && (!was_primary || has_our_account)) continue;
     const std::vector<std::string> statements = channel_removal(server, name);
     if (const auto stopped = server.run(statements.front(), deadline); !stopped) return stopped;
     const auto last = server.channel(name, deadline);

@@ -12,6 +12,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/places/places.hpp"
@@ -82,6 +83,19 @@ TEST(MysqlFailover, keeps_what_an_opened_replica_received_when_demoted) {
   const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
   ASSERT_EQ(promoted.code, 0) << promoted.err;
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
+}
+
+/// A former primary can follow its successor although it cannot store the new record.
+TEST(MysqlFailover, keeps_the_agents_connection_despite_an_outdated_record) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n2");
+  const std::string own_copy = rig.folder("n2") + "/kept/records/db";
+  ASSERT_TRUE(read_file(own_copy));
+  ASSERT_TRUE(write_file(own_copy, to_string(Record{.epoch = 1, .primary = "n2"}) + "\n"));
+  ASSERT_EQ(rig.sql("n2", "SET GLOBAL read_only=0"), "");
+  ASSERT_EQ(rig.call("n2", "demote").code, 0);
+  EXPECT_EQ(rig.log("n2").find("removing the replication channel"), std::string::npos);
 }
 
 TEST(MysqlFailover, does_not_fail_a_primary_without_free_connections) {
