@@ -154,11 +154,18 @@ class Fixture:
         self.wait(lambda: re.search(f"other rows on {self.replica} .* shop.{table}", self.status()), "the finding")
         self.assertNotIn("All is well", self.status())
 
+    def edit_comparison(self, script):
+        self.kill("comparison")
+        self.shop.at(self.replica, "sed", "-Ei", script, "/var/lib/mysql/systole_manifest")
+        self.kill("comparison")
+
+    def end_rest(self):
+        """The rest between two rounds grows with the time that the last one took."""
+        self.edit_comparison(r"s/(rest_until..:)[0-9]*/\10/")
+
     def until_compared_again(self):
         """Returns when a new process has found equal definitions."""
-        self.kill("comparison")
-        self.shop.at(self.replica, "sed", "-Ei", r"s/_definitions..:../&stale/g", "/var/lib/mysql/systole_manifest")
-        self.kill("comparison")
+        self.edit_comparison(r"s/_definitions..:../&stale/g")
         self.wait(lambda: "stale" not in str(now := self.evidence()) and not now.get("unproven"), "the comparison")
         self.assertEqual(self.evidence()["unread_definitions"], "")
         for node in NODES:
@@ -313,6 +320,8 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.replicate("CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -1 NOCACHE; DO NEXTVAL(up), NEXTVAL(down)")
         self.sql(self.replica, "SET sql_log_bin = 0; DO SETVAL(up, 5000)")
         self.shop.background("slow", self.primary, *MARIADB, "-e", "DO NEXTVAL(shop.down), SLEEP(99)")
+        self.wait(lambda: "User sleep" in self.sql(self.primary, "SHOW PROCESSLIST"), "the statement")
+        self.end_rest()
         self.wait(lambda: self.comparison().get("table", {}).get("table") == "down", "the sequence's turn")
         finished = self.comparison()["finished"]
         self.sql(self.primary, "DO SLEEP(5); SELECT ID INTO @id FROM information_schema.PROCESSLIST "
@@ -321,6 +330,7 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.assertEqual(self.comparison()["left_out"], [])
         self.assertNotIn("differs", self.log(self.replica))
         self.sql(self.primary, "SET sql_log_bin = 0; DO NEXTVAL(down)")
+        self.end_rest()
         self.until_copied(self.replica, "shop.down differs")
 
     def test_reading_a_memory_tables_definition_logs_nothing(self):
