@@ -389,7 +389,7 @@ void judge_cut_off(const ipc::ClusterInfo& cluster, Findings& findings) {
     for (const ipc::NodeInfo& node : cluster.nodes)
       if (node.up && node.stores && stores && node.name != self)
         findings.advise(
-            fmt::format("{0} is heard, but no leader is elected: on {0}, see 'journalctl -u systole*', and "
+            fmt::format("{0} is heard. If it knows no leader either, see 'journalctl -u systole*' there, and "
                         "whether /var/lib/systole can be written",
                         node.name));
     if (silent.empty()) return;

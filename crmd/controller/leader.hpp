@@ -118,6 +118,12 @@ class Leader {
   /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
   /// Changes that are being stored are answered first.
   void step_back_as_witness();
+  /// Returns a node that runs a promoted instance, unless this one does, or there are no votes to win.
+  NodeId better_leader() const;
+  /// Gives up the lead if there has been a better leader for a while, and all members can vote. When only the link
+  /// between two nodes fails, the leader's side continues, and the other side may have the only database that can
+  /// serve.
+  void follow_primary(Now now);
 
   // ---- the configuration
   /// Bases all further decisions on CibSync's newest document, unless it cannot be parsed.
@@ -190,6 +196,7 @@ class Leader {
   Time checked_at_{};              // when proceed() last checked whether a decision is due
   unsigned fruitless_ = 0;         // transitions in a row without news from outside, to detect endless loops
   Time not_before_ = Time::min();  // a pause after such a loop, or after a failed decision
+  Time hand_over_at_ = never;      // see follow_primary()
   Time show_again_ = never;        // when the other nodes are next sent the actions that still run
 };
 
