@@ -28,6 +28,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
       disk.timed_out = true;
       does_not_store(id);
     }
+    if (now.at >= blame_at(id, disk)) out_.add(DiskChecked{state_.name_of(id), false});
   }
 }
 
@@ -54,14 +55,26 @@ void DiskWatch::does_not_store(NodeId id) {
     if (state_.peers.at(id).released == never) out_.add(Expel{id, reason});
     out_.add_all(sync_.forsake(id));
   }
-  out_.add(DiskChecked{state_.name_of(id), false});
 }
 
-/// A node that has died does not answer either. It must be declared lost before its disk is blamed.
+/// A node that has died does not answer either, and must be declared lost first.
 Duration DiskWatch::store_timeout(NodeId id) const {
   constexpr Duration usual = 5s;
   const membership::Config& times = state_.config.membership;
   return id == state_.self() ? usual : std::max(usual, times.deadtime + times.takeover_delay + 2 * times.keepalive);
+}
+
+/// A node that no longer hears the leader is lost only after twice the time: it is heard until it has lost the leader.
+Time DiskWatch::blame_at(NodeId id, const Disk& disk) const {
+  const bool is_self = id == state_.self();
+  const bool resigns = is_self || (state_.is_witness(state_.self()) && !state_.is_witness(id));
+  const Time since = sync_.in_doubt(id) && sync_.holds_head(id) ? disk.checked
+                     : disk.timed_out && !resigns               ? disk.behind_since
+                                                                : never;
+  if (since == never) return never;
+  const membership::Config& times = state_.config.membership;
+  const Duration deaf = is_self ? Duration{} : 2 * (times.deadtime + times.takeover_delay + times.keepalive);
+  return since + std::max(store_timeout(id), deaf);
 }
 
 /// A check sends and reads the whole document, so a large one is checked less often.
@@ -74,7 +87,7 @@ Duration DiskWatch::check_interval() const {
 void DiskWatch::check_disk(Now now, NodeId id, Disk& disk) {
   if (disk.checked == never) disk.checked = now.at;  // it has just stored something
   if (sync_.in_doubt(id)) {
-    if (now.at >= disk.checked + store_timeout(id)) out_.add(DiskChecked{state_.name_of(id), false});
+    if (now.at >= blame_at(id, disk)) out_.add(DiskChecked{state_.name_of(id), false});
     return;
   }
   out_.add(DiskChecked{state_.name_of(id), true});
@@ -88,11 +101,10 @@ Time DiskWatch::next_deadline() const {
   for (const auto& [id, disk] : disks_) {
     if (disk.behind_since != never && !disk.timed_out)
       soonest = std::min(soonest, disk.behind_since + store_timeout(id));
-    if (disk.checked == never || !sync_.holds_head(id)) continue;
-    if (!sync_.in_doubt(id))
+    if (state_.known.attributes.find(state_.name_of(id), disk_attribute) == nullptr)
+      soonest = std::min(soonest, blame_at(id, disk));
+    if (disk.checked != never && sync_.holds_head(id) && !sync_.in_doubt(id))
       soonest = std::min(soonest, disk.checked + check_interval());
-    else if (state_.known.attributes.find(state_.name_of(id), disk_attribute) == nullptr)
-      soonest = std::min(soonest, disk.checked + store_timeout(id));
   }
   return soonest;
 }

@@ -50,6 +50,8 @@ class DiskWatch : public StateMachine<DiskWatch> {
   void on(Now now, membership::Tick tick);
   /// Returns how long a member may take to store the configuration.
   Duration store_timeout(NodeId id) const;
+  /// Returns from when on the disk counts as failed; never: nothing is overdue.
+  Time blame_at(NodeId id, const Disk& disk) const;
   Duration check_interval() const;
   void does_not_store(NodeId id);
   void check_disk(Now now, NodeId id, Disk& disk);

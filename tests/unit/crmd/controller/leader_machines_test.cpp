@@ -248,14 +248,25 @@ TEST_F(WatchedDisks, an_idle_disk_is_checked_without_an_expulsion) {
   EXPECT_TRUE(only<DiskWatch::Expel>(effects).empty());
 }
 
-TEST_F(WatchedDisks, a_silent_node_is_lost_before_its_disk_is_blamed) {
+/// Such a node is lost last: after twice the deadtime.
+TEST_F(WatchedDisks, a_deaf_node_is_lost_before_its_disk_is_blamed) {
   config.membership.deadtime = 8s;
   config.membership.takeover_delay = 2s;
+  const auto blames_within = [&](Duration time) {
+    bool blames = false;
+    for (const Time end = now.at + time; now.at <= end; now.at += 100ms)
+      for (const auto& checked : only<DiskWatch::DiskChecked>(disks.step(now, membership::Tick{})))
+        blames = blames || (!checked.works && checked.node == NodeName{"n2"});
+    return blames;
+  };
   at_deadline();
   documents.stored(documents.head().stamp);
-  for (const Time lost = now.at + 10s; now.at <= lost; now.at += 100ms)
-    for (const auto& checked : only<DiskWatch::DiskChecked>(disks.step(now, membership::Tick{})))
-      ASSERT_TRUE(checked.works || checked.node != NodeName{"n2"});
+  EXPECT_FALSE(blames_within(20s)) << "when it is idle";
+  EXPECT_TRUE(blames_within(10s));
+  documents.propose("new");
+  documents.stored(documents.head().stamp);
+  EXPECT_FALSE(blames_within(20s)) << "when it must store a change";
+  EXPECT_TRUE(blames_within(10s));
 }
 
 struct LeaderFencing : LeaderMachine {
