@@ -300,6 +300,10 @@ Result<std::string> diff(std::string_view from, std::string_view to, bool with_v
   if (!old_tree) return old_tree.error();
   auto new_tree = parse_cib(to, limits::cib_bytes_max);
   if (!new_tree) return new_tree.error();
+  // Else the patch would set the version back after other changes, and be refused.
+  for (const char* const name : {"admin_epoch", "epoch", "num_updates"})
+    if (const auto before = attribute(root_of(*old_tree), name); before && !with_versions)
+      set_attribute(root_of(*new_tree), name, *before);
   const Tree patch = make_patch(root_of(*old_tree), root_of(*new_tree), with_versions);
   return patch == nullptr ? std::string() : print(root_of(patch));
 }

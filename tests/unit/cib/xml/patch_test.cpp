@@ -67,6 +67,14 @@ TEST(Diff, carries_versions_when_asked) {
   EXPECT_EQ(good(diff(from, to, false)).find("<version>"), std::string::npos);
 }
 
+/// Such a patch must still fit after other changes.
+TEST(Diff, without_versions_does_not_set_the_epoch) {
+  const std::string from = cib_with("");
+  std::string to = cib_with(dummy("a"));
+  to.replace(to.find(" epoch=\"5\""), 10, " epoch=\"6\"");
+  EXPECT_EQ(good(diff(from, to, false)), changes("", dummy("a")));
+}
+
 TEST(Diff, replaces_the_parent_where_paths_cannot_name_a_child) {
   const auto fence = [](const std::string& inner) {
     return "<bundle id=\"b\"><storage>" + inner + "</storage></bundle>";
