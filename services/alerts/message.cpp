@@ -49,8 +49,8 @@ std::string verdict_words(const health::StatusView& now, const Informed& known, 
   return {};
 }
 
-/// Returns the headline of the incident with the last new alarm or else outage, without what people did themselves.
-/// The result of a repeated request replaces that of the failed one.
+/// Returns the headline of the incident with the last new alarm or else the longest outage, without what people did
+/// themselves. The result of a repeated request replaces that of the failed one.
 std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Informed& known) {
   std::erase_if(entries, [](const auto& entry) { return entry.what == wire::Happened::configured; });
   std::int64_t alarm_ms = 0;
@@ -65,9 +65,13 @@ std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Infor
     alarming = request;
   }
   std::string headline;
-  for (const health::Incident& incident : health::incidents_of(entries))
-    if (alarm_ms == 0 ? incident.outage && incident.outage->to_ms > known.until_ms : incident.at_ms <= alarm_ms)
-      headline = incident.headline;
+  std::int64_t longest_ms = 0;
+  for (const health::Incident& incident : health::incidents_of(entries)) {
+    const auto& outage = incident.outage;
+    const bool is_longest = outage && outage->to_ms > known.until_ms && *outage->to_ms - outage->from_ms >= longest_ms;
+    if (is_longest) longest_ms = *outage->to_ms - outage->from_ms;
+    if (alarm_ms == 0 ? is_longest : incident.at_ms <= alarm_ms) headline = incident.headline;
+  }
   return headline;
 }
 

@@ -235,7 +235,9 @@ void AlertSchedule::observe(const Condition& now, std::int64_t now_ms) {
              was_out = now_.health == health::Health::out_of_service;
   if (!steady_since_ms_ || is_out != was_out || (is_out && now.topic != now_.topic)) steady_since_ms_ = now_ms;
   if (is_out && !outage_since_ms_) outage_since_ms_ = now_ms;
-  if (!is_out && now_ms - *steady_since_ms_ >= steady_ms) outage_since_ms_.reset();
+  // A pause that has ended as announced is not the beginning of the next one.
+  const bool was_announced = was_out && outage_since_ms_ && now_ms - *outage_since_ms_ < now_.announced_ms;
+  if (!is_out && (was_announced || now_ms - *steady_since_ms_ >= steady_ms)) outage_since_ms_.reset();
   if (now.health != now_.health) health_since_ms_ = now_ms;
   now_ = now;
   now_ms_ = now_ms;

@@ -148,6 +148,16 @@ TEST_F(AlertScheduleTest, a_restore_may_interrupt_clients_for_a_minute) {
             160);
 }
 
+TEST_F(AlertScheduleTest, switchovers_in_a_row_are_no_outage_but_one_that_hangs_is) {
+  requests(99, "running switch ann n2");
+  const Condition pause{.health = Health::out_of_service, .announced_ms = announced_pause_ms(entries_, 100'000)};
+  for (const std::int64_t begin : {100, 111, 122}) {
+    EXPECT_EQ(due(begin, begin + 3, pause), 0);
+    EXPECT_EQ(due(begin + 4, begin + 10, well), 0);
+  }
+  EXPECT_EQ(due(133, 200, pause), 143);
+}
+
 TEST_F(AlertScheduleTest, brief_trouble_is_not_reported) {
   happens(100, Happened::problem, Health::well, "no fencing");
   happens(101, Happened::problem_over, Health::well, "no fencing");
