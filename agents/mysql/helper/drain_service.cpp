@@ -19,18 +19,21 @@ namespace {
 constexpr Duration drain_served_max = 2s, next_question_within = 200ms, drain_query_timeout = 500ms;
 
 /// A transaction keeps a metadata lock on each table that it has used, and LOCK TABLES and GET_LOCK() are such locks,
-/// too. InnoDB's list of transactions is a cache, which frequent readers keep from being renewed. The locks are read
-/// last, so that they include those of a statement that has just ended.
+/// too. One that has only begun has none. InnoDB's list of transactions is a cache, which frequent readers keep from
+/// being renewed. The locks are read last, so that they include those of a statement that has just ended.
 Result<agents::SessionStates> read_session_states(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto sessions = server.ask(
       fmt::format("SELECT ID, USER, HOST, COMMAND, UPPER(INFO) = 'COMMIT' AS commits FROM {}", process_list), deadline);
   if (!sessions) return sessions.error();
   const auto locks = server.ask(
-      "SELECT DISTINCT PROCESSLIST_ID AS id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "
-      "THREAD_ID = OWNER_THREAD_ID",
+      "SELECT DISTINCT PROCESSLIST_ID AS id FROM (SELECT OWNER_THREAD_ID AS THREAD_ID FROM "
+      "performance_schema.metadata_locks "
+      "UNION SELECT THREAD_ID FROM performance_schema.events_transactions_current WHERE STATE = 'ACTIVE') AS owners "
+      "JOIN performance_schema.threads USING (THREAD_ID)",
       deadline);
-  std::set<std::string> owners;  // has at least the query itself, unless the locks are unknown
+  std::set<std::string> owners;
   for (std::size_t row = 0; locks && row < locks->rows.size(); ++row) owners.insert(locks->text(row, "id"));
+  const bool knows_locks = owners.contains(std::to_string(server.session_id()));  // the query has some itself
 
   agents::SessionStates all;
   for (std::size_t row = 0; row < sessions->rows.size(); ++row) {
@@ -38,7 +41,7 @@ Result<agents::SessionStates> read_session_states(LocalServer& server, const Set
     const std::string host = sessions->text(row, "HOST"), command = sessions->text(row, "COMMAND");
     const auto port = parse_int<std::uint16_t>(host.substr(host.rfind(':') + 1));
     if (!port) continue;
-    const bool may_have_locks = owners.empty() || owners.contains(sessions->text(row, "ID"));
+    const bool may_have_locks = !knows_locks || owners.contains(sessions->text(row, "ID"));
     const bool is_ours = sessions->text(row, "USER") == settings.replication.user;
     const auto state = command.starts_with("Binlog Dump")      ? dispensable
                        : sessions->text(row, "commits") == "1" ? committing

@@ -51,8 +51,8 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   return argv;
 }
 
-/// Makes the server report who has which metadata lock, see blockers.hpp, and count by account, see
-/// client_tracker.hpp. The rest of the performance schema would take 80 MB.
+/// Makes the server report who has which metadata lock, see blockers.hpp, who is in a transaction, for the drain of
+/// clients, and count by account, see client_tracker.hpp. The rest of the performance schema would take 80 MB.
 void report_locks(const ServerOptions& options, std::vector<std::string>& argv) {
   if (!options.replicates) return;
   constexpr std::string_view prefix = "--loose-performance-schema";
@@ -70,8 +70,10 @@ void report_locks(const ServerOptions& options, std::vector<std::string>& argv) 
          {"file-handles", "table-handles", "table-instances", "program-instances", "prepared-statements-instances"})
       argv.push_back(fmt::format("{}-max-{}=0", prefix, part));
   }
-  if (options.instrumented.value_or(true))
-    argv.push_back(fmt::format("{}-instrument=wait/lock/metadata/sql/mdl=ON", prefix));
+  if (!options.instrumented.value_or(true)) return;
+  for (const char* const part :
+       {"instrument=wait/lock/metadata/sql/mdl", "instrument=transaction", "consumer-events-transactions-current"})
+    argv.push_back(fmt::format("{}-{}=ON", prefix, part));
 }
 
 }  // namespace

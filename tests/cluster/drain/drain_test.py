@@ -161,8 +161,12 @@ class Clients(unittest.TestCase):
         busy, endless, locker, workers = self.link(), self.link(), self.link(), [self.link(), self.link(tls=True)]
         rows = [each.begin() for each in (*workers, endless)]
         locker.run("SELECT GET_LOCK('job', 0)")
+        beginner = self.link()
+        beginner.run("BEGIN")  # it has no lock yet
         self.begin_switchover()
         self.assertTrue(busy.was_ended(PATIENCE))
+        beginner.run("DO 1")
+        beginner.run("COMMIT")
         locker.run("SELECT RELEASE_LOCK('job')")
         for each in workers:
             each.run("COMMIT")
