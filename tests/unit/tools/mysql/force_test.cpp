@@ -82,6 +82,16 @@ TEST(MysqlForce, works_where_pacemaker_ignores_the_loss_of_quorum) {
   EXPECT_TRUE(meaning_of_force(view));
 }
 
+TEST(MysqlStatus, does_not_advise_force_during_a_restore) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=-")};
+  view.shared = view.own = view.record;
+  view.reports["n1"] = mysql::down_report(view.record, "");
+  view.reports["n1"].tasks.request = {.kind = mysql::AdminRequest::Kind::restore};
+  view.reports["n1"].tasks.request->stage = mysql::AdminRequest::Stage::replacing;
+  const std::string status = mysql_status_text(view);
+  EXPECT_TRUE(has(status, "closed while n1 restores it") && !has(status, "force")) << status;
+}
+
 /// After a power failure, and after a crash of the primary's server.
 TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_start) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
