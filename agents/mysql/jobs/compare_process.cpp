@@ -155,10 +155,10 @@ class Comparer {
     const unsigned error = row ? 0 : row.error().number;
     if (row || match_of_error(error) == RangeEnded::Match::changed) {
       damaged.erase(table);
+      if (&damaged == &evidence_.damaged) damaged_since_.erase(table);
     } else if (match_of_error(error) == RangeEnded::Match::failed && row.error().code != Errc::permission &&
                error != table_denied && has_room(damaged) && !damaged.contains(table)) {
       damaged.emplace(table, Damage{error, std::move(question)});
-      last_damage_ = boot_time();
     }
     return error;
   }
@@ -175,7 +175,8 @@ class Comparer {
       if (!says_damaged_files(damage.error)) continue;
       const auto there = open_table(*there_, table, damage.question);
       if (!there) return there.error();
-      if (*there != 0 || boot_time() - last_damage_ < lost_after) continue;
+      const Time since = damaged_since_.try_emplace(table, boot_time()).first->second;
+      if (*there != 0 || boot_time() - since < lost_after) continue;
       if (const auto reached = require_caught_up(); !reached) return reached;
       const auto here = open_table(here_->connection(), table);
       const auto steady = here ? were_definitions_steady() : here.error();
@@ -788,12 +789,12 @@ class Comparer {
   StatementLog received_{settings_, StatementLog::Source::relay_log, evidence_.received};
   TableProof proof_;
   DefinitionCheck definitions_;
-  bool are_definitions_due_ = true;  // at first, because a crash does not restore all of them
-  std::uint64_t redefinitions_ = 0;  // counts the pages of the log with such a statement
-  std::string redefined_;            // the definitions that were equal, and no longer are
-  Time last_damage_ = boot_time();   // when another damaged table was last found
-  std::string lost_table_;           // see find_lost_table()
-  bool doubts_definitions_ = false;  // the primary's may be damaged
+  bool are_definitions_due_ = true;              // at first, because a crash does not restore all of them
+  std::uint64_t redefinitions_ = 0;              // counts the pages of the log with such a statement
+  std::string redefined_;                        // the definitions that were equal, and no longer are
+  std::map<ComparedTable, Time> damaged_since_;  // on this server, as far as this process knows
+  std::string lost_table_;                       // see find_lost_table()
+  bool doubts_definitions_ = false;              // the primary's may be damaged
   bool has_judged_definitions_ = false;
   bool is_undone_ = false;  // a crash explains why they differ
   Time next_reopen_{}, next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{},

@@ -28,13 +28,19 @@ std::string long_transactions(LocalServer& server, Deadline deadline) {
           "(SELECT ID FROM {} WHERE LOCATE('{}', USER) = 1)",
           long_transaction_s, process_list, follower_prefix),
       deadline);
-  if (!found && found.error().number == er_cannot_convert_string)  // the administrator can turn this table off
-    found = server.ask(
+  if (!found && found.error().number == er_cannot_convert_string) {
+    // The administrator can turn this table off. The answer then has no row.
+    auto recorded = server.ask(
         fmt::format("SELECT COUNT(*) AS n, MAX(TIMER_WAIT DIV 1e12) AS age FROM "
                     "performance_schema.events_transactions_current JOIN performance_schema.threads USING (THREAD_ID) "
-                    "WHERE STATE = 'ACTIVE' AND TIMER_WAIT > {}e12 AND LOCATE('{}', PROCESSLIST_USER) <> 1",
+                    "WHERE STATE = 'ACTIVE' AND TIMER_WAIT > {}e12 AND LOCATE('{}', PROCESSLIST_USER) <> 1 HAVING "
+                    "(SELECT ENABLED = 'YES' AND TIMED = 'YES' FROM performance_schema.setup_instruments WHERE NAME = "
+                    "'transaction') AND NOT EXISTS (SELECT 1 FROM performance_schema.setup_consumers WHERE ENABLED = "
+                    "'NO' AND NAME RLIKE '_instrumentation$|^events_transactions_current$')",
                     long_transaction_s, follower_prefix),
         deadline);
+    if (recorded && !recorded->rows.empty()) found = std::move(recorded);
+  }
   if (!found) return fmt::format("its transactions cannot be listed: {}", found.error().what);
   if (found->text(0, "n") == "0") return {};
   return fmt::format(

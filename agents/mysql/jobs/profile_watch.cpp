@@ -75,7 +75,7 @@ Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServ
   if (!here) return here.error();
   auto outcome = seen.writable ? ComparedProfiles{} : compare_with_primary(*server, *here, settings, deadline);
   if (!outcome) return outcome;
-  const auto channels = seen.writable ? server->channels(deadline) : std::vector<std::string>();
+  const auto channels = seen.writable ? server->channels(deadline) : std::vector<Replication>();
   if (!channels) return channels.error();
   const auto pid = static_cast<pid_t>(seen.pid);
   const auto needs = read_needs(checked, *here, settings, pid, parse_summary(seen.checks.unit)["$LD_PRELOAD"]);
@@ -83,7 +83,7 @@ Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServ
   auto dependencies = confined ? examine_needs(*needs) : confined.error();
   if (!dependencies) return dependencies.error();
   if (!channels->empty())
-    (*dependencies)[outside_replication] = {join(channel_removal(*server, channels->front()), "; ")};
+    (*dependencies)[outside_replication] = {join(channel_removal(*server, channels->front().name), "; ")};
   outcome->dependencies += dependencies_text(*dependencies);
   return outcome;
 }

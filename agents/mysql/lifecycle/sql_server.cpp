@@ -282,11 +282,18 @@ void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
   if (was_writable) keep_event_states(**server, settings_, soon(), call_.log());
 }
 
-void SqlServer::remove_outside_sources(bool was_primary, Time deadline) {
-  const auto removed = with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    return remove_foreign_channels(server, settings_, was_primary, end, call_.log());
+Result<void> SqlServer::remove_outside_sources(bool was_primary, const std::string& successor, Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<void> {
+    const auto status = was_primary ? server.replication(end) : std::optional<Replication>();
+    if (!status) return status.error();
+    bool leads_outside = *status && (*status)->host != proxy_host && (*status)->proxy_port == 0;
+    if (leads_outside && !successor.empty()) {
+      const auto host = cluster_.address_of(successor);
+      if (!host) return host.error();
+      leads_outside = (*status)->host != *host || (*status)->port != settings_.peer_port();
+    }
+    return remove_foreign_channels(server, leads_outside, end, call_.log());
   });
-  if (!removed) call_.log().warning("replication from outside the cluster may continue: {}", removed.error().what);
 }
 
 /// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.

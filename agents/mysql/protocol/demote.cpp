@@ -66,7 +66,9 @@ Reply demote_server(const Instance& instance, const Request& request) {
   if (before->is_writable())
     if (Reply closed = close_for_writers(instance, deadline); !closed.is_ok()) return closed;
   instance.server.dismiss_clients(before->is_writable(), deadline);
-  if (before->is_writable()) remove_outside_sources(instance, soon());
+  if (before->is_writable() && before->replication)
+    instance.warn_unless(remove_outside_sources(instance, primary_to_follow(instance, soon()), soon()),
+                         "replication from outside the cluster may continue");
   const auto last = instance.server.applied(soon());
   if (!last) return failure(last.error().what);
   const Time end = instance.within(std::min<Duration>(5s, instance.left_until(deadline) / 2));

@@ -220,9 +220,10 @@ bool has_authoritative_data(const Instance& instance, Time deadline) {
   return !shared || !is_newer(*shared, *own);
 }
 
-void remove_outside_sources(const Instance& instance, Time deadline) {
+Result<void> remove_outside_sources(const Instance& instance, const std::string& successor, Time deadline) {
   const auto own = instance.state.read();
-  instance.server.remove_outside_sources(own && own->primary == instance.self(), deadline);
+  return own ? instance.server.remove_outside_sources(own->primary == instance.self(), successor, deadline)
+             : own.error();
 }
 
 std::optional<Record> valid_confirmation(const Instance& instance, const std::string& identity, Time deadline) {

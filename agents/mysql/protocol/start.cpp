@@ -277,7 +277,10 @@ Reply start_server(const Instance& instance, const Request& request) {
     if (Reply launched = launch(instance, *lock, *plan, request); !launched.is_ok() || launched.continues)
       return launched;
   instance.warn_unless(withdraw_replacement(instance), "the request for a new copy");
-  if (!*was_running) remove_outside_sources(instance, instance.within(instance.sql_timeout, deadline));
+  if (!*was_running)  // else the drain would apply what an outside source has sent
+    if (const auto removed = remove_outside_sources(instance, plan->replaced ? plan->record.primary : "", deadline);
+        !removed)
+      return failure("cannot remove the replication from outside the cluster: " + removed.error().what);
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.
   const auto record = keep_record(instance, plan->record, deadline);

@@ -198,8 +198,7 @@ class SqlFollowSteps final : public FollowSteps {
   }
 
   Result<void> change_primary(const Variables& own) override {
-    if (const auto removed = remove_foreign_channels(server_, settings_, false, deadline_, log_); !removed)
-      return removed;
+    if (const auto removed = remove_foreign_channels(server_, false, deadline_, log_); !removed) return removed;
     const auto via = upstream_.route(primary_);
     if (!via) return via.error();
     const std::string change =
@@ -251,26 +250,22 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
   return text;
 }
 
-Result<void> remove_foreign_channels(LocalServer& server, const Settings& settings, bool was_primary, Deadline deadline,
-                                     Log& log) {
-  const auto channels = server.ask(std::string(server.dialect()[Phrase::show_connections]), deadline);
-  if (!channels) return channels.error();
-  const bool is_mysql = server.dialect().is_mysql();
-  for (std::size_t row = 0; row < channels->rows.size(); ++row) {
-    const std::string name = channels->text(row, is_mysql ? "Channel_Name" : "Connection_name");
-    // The record can be outdated, if this node could not store the next one.
-    const bool has_our_account =
-        channels->text(row, is_mysql ? "Source_User" : "Master_User") == settings.replication.user;
-    if (name.empty() && (!was_primary || has_our_account)) continue;
-    const std::vector<std::string> statements = channel_removal(server, name);
-    if (const auto stopped = server.run(statements.front(), deadline); !stopped) return stopped;
-    const auto last = server.channel(name, deadline);
-    if (!last) return last.error();
-    if (*last)
-      log.warning("removing the replication channel '{}' from {}:{}, which has applied up to {}:{}",
-                  without_controls(name), without_controls((*last)->host), (*last)->port,
-                  without_controls((*last)->applied_to.file), (*last)->applied_to.position);
-    if (const auto removed = server.run(statements.back(), deadline); !removed) return removed;
+Result<void> remove_foreign_channels(LocalServer& server, bool includes_default, Deadline deadline, Log& log) {
+  const auto is_foreign = [&](const Replication& channel) { return includes_default || !channel.name.empty(); };
+  const auto running = server.channels(deadline);
+  if (!running) return running.error();
+  if (std::ranges::none_of(*running, is_foreign)) return {};
+  for (const Replication& channel : *running)
+    if (is_foreign(channel))
+      if (const auto done = server.run(channel_removal(server, channel.name).front(), deadline); !done) return done;
+  const auto stopped = server.channels(deadline);  // their positions are final now
+  if (!stopped) return stopped.error();
+  for (const Replication& channel : *stopped) {
+    if (!is_foreign(channel)) continue;
+    log.warning("removing the replication channel '{}' from {}:{}, which has applied up to {}:{}",
+                without_controls(channel.name), without_controls(channel.host), channel.port,
+                without_controls(channel.applied_to.file), channel.applied_to.position);
+    if (const auto done = server.run(channel_removal(server, channel.name).back(), deadline); !done) return done;
   }
   return {};
 }

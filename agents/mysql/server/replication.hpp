@@ -52,10 +52,9 @@ Result<MappedLogs> map_logs(const std::string& index_path, const Settings& setti
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline,
                                    std::size_t newest = SIZE_MAX);
-/// Removes the replication connections that the agent has not made. Their appliers would ignore read_only.
-/// `was_primary`: that includes the default connection if it has another account; a promotion removes the agent's.
-Result<void> remove_foreign_channels(LocalServer& server, const Settings& settings, bool was_primary, Deadline deadline,
-                                     Log& log);
+/// Removes the replication connections that have a name, which the agent's has not, and the default one if
+/// `includes_default`. Their appliers would ignore read_only.
+Result<void> remove_foreign_channels(LocalServer& server, bool includes_default, Deadline deadline, Log& log);
 /// Returns the statements that stop and remove one.
 std::vector<std::string> channel_removal(LocalServer& server, const std::string& name);
 

@@ -249,22 +249,16 @@ Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
   return replication(Phrase::show_replication, deadline);
 }
 
-Result<std::vector<std::string>> LocalServer::channels(Deadline deadline) {
-  const auto all = ask(std::string(dialect_[Phrase::show_connections]), deadline);
-  if (!all) return all.error();
-  std::vector<std::string> names;
-  for (std::size_t row = 0; row < all->rows.size(); ++row)
-    names.push_back(all->text(row, dialect_.is_mysql() ? "Channel_Name" : "Connection_name"));
-  return names;
-}
-
-Result<std::optional<Replication>> LocalServer::channel(const std::string& name, Deadline deadline) {
-  const auto all = ask(std::string(dialect_[Phrase::show_connections]), deadline);
-  if (!all) return all.error();
-  for (const auto& row : all->rows)
-    if (auto one = replication_in({.columns = all->columns, .rows = {row}}, dialect_); !one || (*one)->name == name)
-      return one;
-  return std::optional<Replication>();
+Result<std::vector<Replication>> LocalServer::channels(Deadline deadline) {
+  const auto answer = ask(std::string(dialect_[Phrase::show_connections]), deadline);
+  if (!answer) return answer.error();
+  std::vector<Replication> all;
+  for (const auto& row : answer->rows) {
+    auto one = replication_in({.columns = answer->columns, .rows = {row}}, dialect_);
+    if (!one) return one.error();
+    all.push_back(std::move(**one));
+  }
+  return all;
 }
 
 Result<std::optional<Replication>> LocalServer::replication(Phrase statement, Deadline deadline) {

@@ -49,10 +49,8 @@ class LocalServer {
   Result<unsigned> row_lock_waits(Deadline deadline);
   /// Returns nullopt if this server has no primary configured.
   Result<std::optional<Replication>> replication(Deadline deadline);
-  /// Returns the names of all replication connections. The agent uses only the default one, whose name is empty.
-  Result<std::vector<std::string>> channels(Deadline deadline);
-  /// Returns nullopt if there is no connection of this name.
-  Result<std::optional<Replication>> channel(const std::string& name, Deadline deadline);
+  /// Returns all replication connections. The agent uses only the default one, whose name is empty.
+  Result<std::vector<Replication>> channels(Deadline deadline);
   /// Returns the position of all that was applied or written here.
   Result<History> applied(Deadline deadline);
   /// Returns the ids of the threads that meet a condition on Phrase::sessions.

@@ -24,6 +24,7 @@ constexpr std::string_view
     by_statement = "a statement can have another result on the replica (UUID(), LIMIT without ORDER BY, triggers)",
     other_engine = "tables with other engines can differ after a crash, and a replica would use its own default",
     never_purged = "relay logs would fill a replica's disk",
+    not_found = "the agent must flush and repair this file, or a replica cannot take over after a power failure",
     read_early = "clients would read writes that can still be lost";
 constexpr std::string_view longest_wait = "9223372036854775807";  // commit_wait_ms
 
@@ -47,6 +48,8 @@ constexpr std::array guarded{
     GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
     GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},
+    GuardedSetting{"master-info-file", AtStart::overruled, false, "master.info", not_found},
+    GuardedSetting{"relay-log-info-file", AtStart::overruled, false, "relay-log.info", not_found},
 
     GuardedSetting{"sync-binlog", AtStart::fixed, true, "1", unflushed},
     GuardedSetting{"innodb-flush-log-at-trx-commit", AtStart::fixed, true, "1", unflushed},

@@ -98,6 +98,46 @@ TEST(MysqlFailover, keeps_the_agents_connection_despite_an_outdated_record) {
   EXPECT_EQ(rig.log("n2").find("removing the replication channel"), std::string::npos);
 }
 
+/// Such a server was once a replica that logged nothing, or was installed without InnoDB.
+TEST(MysqlFailover, adopts_the_position_table_of_a_former_replica) {
+  Rig rig({"n1", "n2"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  ASSERT_EQ(rig.sql("n1", "SET STATEMENT sql_log_bin = 0 FOR ALTER TABLE mysql.gtid_slave_pos ENGINE=Aria"), "");
+  ASSERT_EQ(rig.sql("n1", "SET GLOBAL gtid_slave_pos = CONCAT_WS(',', NULLIF(@@gtid_binlog_pos, ''), '3-7-12')"), "");
+  ASSERT_EQ(rig.call("n1", "stop").code, 0);
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  EXPECT_EQ(rig.sql("n1", "SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_NAME = 'gtid_slave_pos'"),
+            "InnoDB");
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n2", "n1"));
+}
+
+/// n2 stands for a server outside the cluster that has the same account, as hand-made setups do.
+TEST(MysqlFailover, a_restarted_primary_does_not_apply_what_an_outside_source_has_sent) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
+  rig.release("n2");
+  rig.end_background("n2");
+  const Settings settings = settings_on(rig, "n1");
+  ASSERT_EQ(rig.sql("n1", "SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos"), "");
+  ASSERT_EQ(rig.sql("n1", fmt::format("CHANGE MASTER TO MASTER_HOST = '{}', MASTER_PORT = {}, MASTER_USER = '{}', "
+                                      "MASTER_PASSWORD = '{}', MASTER_USE_GTID = slave_pos",
+                                      rig.address("n2"), settings.peer_port(), settings.replication.user,
+                                      settings.replication.password)),
+            "");
+  ASSERT_EQ(rig.sql("n2", "INSERT INTO d.t VALUES (1)"), "");
+  ASSERT_EQ(rig.sql("n1", "START SLAVE IO_THREAD"), "");
+  ASSERT_TRUE(eventually([&] { return rig.slave("n1", "Gtid_IO_Pos") == rig.sql("n2", "SELECT @@gtid_binlog_pos"); }))
+      << rig.slave("n1", "Last_IO_Error");
+  rig.kill_server("n1");
+  ASSERT_EQ(rig.call("n1", "stop").code, 0);
+  const Answer started = rig.call("n1", "start");
+  ASSERT_EQ(started.code, 0) << started.err;
+  EXPECT_EQ(rig.sql("n1", "SELECT COUNT(*) FROM d.t"), "0");
+  EXPECT_EQ(rig.sql("n1", "SHOW SLAVE STATUS"), "");
+}
+
 TEST(MysqlFailover, does_not_fail_a_primary_without_free_connections) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));

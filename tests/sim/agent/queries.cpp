@@ -102,6 +102,7 @@ sql::Reply Session::answer(Text query) {
     return sql::Table{};
   if (query.starts_with("SELECT VARIABLE_VALUE") && mentions(query, "slave_status"))
     return one_value(server_.receiver.acks ? "ON" : "OFF");
+  if (query.ends_with("TABLE_NAME = 'gtid_slave_pos'")) return one_value("InnoDB");
   if (auto table = read_sessions(query)) return std::move(*table);
   if (auto reply = read_data(query)) return std::move(*reply);
   if (auto table = read_schema(query)) return std::move(*table);

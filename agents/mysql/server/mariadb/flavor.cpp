@@ -92,6 +92,18 @@ Result<void> flush_replication_settings(const Settings& settings) {
   return rights ? flush_folder(settings.datadir) : rights.error();
 }
 
+/// A drain begins at the position that was committed with the rows. Servers that had no InnoDB at their installation
+/// keep it in another engine.
+Result<void> make_position_recoverable(LocalServer& server, Deadline deadline) {
+  const auto engine = server.ask(
+      "SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'mysql' AND TABLE_NAME = 'gtid_slave_pos'",
+      deadline);
+  if (!engine) return engine.error();
+  if (engine->rows.empty() || engine->value() == "InnoDB") return {};
+  return server.run(
+      "SET STATEMENT sql_log_bin = 0 FOR ALTER TABLE mysql.gtid_slave_pos ENGINE=InnoDB ROW_FORMAT=DEFAULT", deadline);
+}
+
 /// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
 Result<void> check_versioned_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto running = running_version(server.connection(), deadline);
@@ -197,7 +209,9 @@ class MariadbFlavor final : public Flavor {
 
   Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
                                   Deadline deadline) const override {
-    return mysql::check_recovery(server, settings, is_replica, deadline);
+    const auto unproven = mysql::check_recovery(server, settings, is_replica, deadline);
+    const auto converted = make_position_recoverable(server, deadline);
+    return converted ? unproven : converted.error();
   }
 
   Result<void> prepare_shutdown(const Settings&, Deadline, Log&) const override { return {}; }

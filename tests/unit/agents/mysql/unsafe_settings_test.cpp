@@ -112,6 +112,8 @@ constexpr std::array guards{
     Guard{"default-storage-engine", "MyISAM", "--default-storage-engine=InnoDB",
           "SET GLOBAL default_storage_engine='InnoDB'"},
     Guard{"relay-log-purge", "0", "--relay-log-purge=ON", ""},
+    Guard{"master-info-file", "/var/log/mysql/master.info", "--master-info-file=master.info", ""},
+    Guard{"relay-log-info-file", "relay.info", "--relay-log-info-file=relay-log.info", ""},
     Guard{"sync-binlog", "0", "", "SET GLOBAL sync_binlog=1"},
     Guard{"innodb-flush-log-at-trx-commit", "2", "", "SET GLOBAL innodb_flush_log_at_trx_commit=1"},
     Guard{"gtid-strict-mode", "0", "", "SET GLOBAL gtid_strict_mode=1"},
