@@ -20,6 +20,7 @@
 #include "common/base/text.hpp"
 #include "common/config/conf_tree.hpp"
 #include "common/config/conf_words.hpp"
+#include "common/config/timing.hpp"
 
 namespace systole::config {
 namespace {
@@ -350,7 +351,7 @@ Result<void> check_witnesses(const Draft& draft, std::string_view file) {
   if (draft.mode && draft.mode != QuorumMode::majority)
     return error_at(file, witness->line,
                     fmt::format("node '{}' is a witness, which mode {} does not use; set 'mode: witness'",
-                                witness->name, name_of(*draft.mode)));
+                                witness->name, mode_of(conf)));
   return {};
 }
 
@@ -397,7 +398,8 @@ Result<void> settle_quorum(Draft& draft, std::string_view file) {
         Errc::invalid,
         fmt::format(
             "{}: with two nodes, neither has a majority when the other one is lost. Set one of these in 'quorum {{ "
-            "}}': 'mode: none' (the surviving node continues; in a network partition both continue), 'mode: ping' (the "
+            "}}': 'mode: fencing' (the surviving node continues when it has fenced the other one), 'mode: none' (the "
+            "surviving node continues; in a network partition both continue), 'mode: ping' (the "
             "surviving node continues if it reaches a ping_target) or 'mode: majority' (the surviving node stops its "
             "resources). A third node with 'witness: yes' is the best solution",
             file)};

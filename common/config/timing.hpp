@@ -46,7 +46,7 @@ Duration watchdog_timeout(const ClusterConf& conf);
 /// "lease 940ms + guard 20ms + teardown 20ms ≤ 98 % of (deadtime 1s + takeover_delay 0ms) = 980ms".
 std::string inequality(const ClusterConf& conf, const Timing& timing);
 
-/// "majority", "witness", "ping" or "none", as users know it.
+/// "majority", "witness", "fencing", "ping" or "none", as users know it.
 std::string mode_of(const ClusterConf& conf);
 std::string guarantee_of(const ClusterConf& conf);
 

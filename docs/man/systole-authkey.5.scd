@@ -44,10 +44,10 @@ A witness keeps working with its current key until the last step. Before that st
 
 # THE KEY OF A WITNESS
 
-A witness that joined with version 0.1, or whose key file was copied by hand, has the nodes' key. The nodes log a warning about this,
+A witness whose key file was copied by hand has the nodes' key. The nodes log a warning about this,
 because anyone who controls such a witness can control the nodes.
 
-To give the witness its own key, first upgrade all nodes. Then run on one of the nodes:
+To give the witness its own key, run on one of the nodes:
 
 ```
 systole keygen --for-witness | ssh WITNESS 'umask 277; cat >/etc/systole/authkey.new; mv -f /etc/systole/authkey.new /etc/systole/authkey'

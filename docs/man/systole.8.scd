@@ -385,14 +385,14 @@ Sets *stonith-enabled* to *true*, if every node has a device that answers.
 Switches _NODE_ off and on again, without a shutdown.
 
 *--yes*
-	Do it. Without this option, the command only says what would happen.
+	Do it. Without this option, the command only says what would happen, and exits with 107.
 
 ## systole fence off NODE
 
 Switches _NODE_ off, without a shutdown.
 
 *--yes*
-	Do it. Without this option, the command only says what would happen.
+	Do it. Without this option, the command only says what would happen, and exits with 107.
 
 ## systole fence on NODE
 
@@ -449,7 +449,8 @@ resource's parameter *direct_clients* names clients that find the primary by the
 	Default: the node of the replica in sync.
 
 *--yes*
-	Skip the checks for long transactions, for the replica's delay, and for a newer release series on the replica.
+	Skip the checks for long transactions, the replica's delay, a newer release series, a closed port, and clients that would stay behind.
+	Also accept the replica's rows in tables that could not be compared.
 
 ## systole mysql force [RESOURCE]
 
@@ -600,7 +601,7 @@ The command refuses to replace a database that contains data, unless you add *--
 
 ## systole mysql password [RESOURCE]
 
-Changes the replication password without interrupting replication. Run it once, on any node. The account accepts the old password until
+Changes the replication password. Commits wait while the replica reconnects. Run it once, on any node. The account accepts the old password until
 all running servers use the new one. A node that is off takes the new one when it returns.
 
 *--password-file* _FILE_

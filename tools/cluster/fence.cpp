@@ -99,7 +99,7 @@ int switch_power(ToolContext& here, const FenceOptions& options, const health::S
     for (const health::Ending& ending : health::endings_without(now, options.node))
       here.out += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
     here.out += "Dry run: nothing was changed; add --yes to do it.\n";
-    return exit_code::ok;
+    return exit_code::needs_force;
   }
   if (const auto done = ask(here, ipc::Fence{options.verb, options.node}); !done)
     return fail(here, fence_tool, done.error());

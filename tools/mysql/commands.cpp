@@ -404,7 +404,9 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   auto* const change = verb->add_subcommand("switch", "make the replica the primary, without losing a write");
   change->add_option("--to", options.to,
                      "the node that should become the primary (default: that of the replica in sync)");
-  change->add_flag("--yes", options.yes, "skip the checks for long transactions, the replica's delay and versions");
+  change->add_flag("--yes", options.yes,
+                   "skip the checks for long transactions, delay, versions and clients, and accept tables that could "
+                   "not be compared");
   auto* const restart = verb->add_subcommand(
       "restart", "restart the replica, switch over, and restart the former primary, as after a change of my.cnf");
   restart->add_flag("--yes", options.yes, "skip the same checks as switch --yes");
@@ -412,8 +414,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
       verb->add_subcommand("upgrade", "put new server packages to use on all nodes, one after the other");
   upgrade->add_flag("--begin", options.begin, "take this node out of service, so that its packages can be replaced");
   upgrade->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
-  auto* const password =
-      verb->add_subcommand("password", "change the replication password on all nodes, without an interruption");
+  auto* const password = verb->add_subcommand("password", "change the replication password on all nodes");
   password->add_option("--password-file", options.setup.password_file,
                        "a file in /etc/systole/passwords on each node, whose only line is the new password (default: "
                        "derived from the cluster's key)");

@@ -245,10 +245,15 @@ void inspect_server(Creation& it) {
   const mysql::Dialect& dialect = it.server.dialect;
   const auto follows = client.ask(dialect[show_connections], tool_timeout);
   if (!follows) it.faults.push_back("the server could not be checked: " + follows.error().what);
-  if (follows && !follows->empty())
+  if (follows && !follows->empty()) {
+    std::string cure = fmt::format("{}; {}", dialect[stop_all], dialect[forget_replication]);
+    for (const auto& row : *follows)  // MariaDB removes only the connection that is named
+      if (!dialect.is_mysql() && !row.front().empty())
+        cure += fmt::format("; RESET SLAVE {} ALL", sql_literal(without_controls(row.front())));
     it.faults.push_back(fmt::format(
-        "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}; {}",
-        dialect[show_connections], dialect[stop_all], dialect[forget_replication]));
+        "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}",
+        dialect[show_connections], cure));
+  }
   if (it.server.traits().has_gtid_sets) check_mysql(it, client);
 }
 
@@ -369,8 +374,9 @@ std::vector<std::string> plan_of(const Creation& it) {
   plan.insert(plan.end(), it.not_adopted.begin(), it.not_adopted.end());
   if (!it.unit.plan.empty()) plan.push_back(it.unit.plan);
   if (const std::string names = names_of(it.services); !names.empty())
-    plan.push_back(
-        fmt::format("{}: stopped and disabled; from here on the database is out of service for some seconds", names));
+    plan.push_back(fmt::format(
+        "{}: stopped and disabled; the database is then out of service for some seconds, and read-only for a moment",
+        names));
   plan.push_back(fmt::format(
       "the cluster gets the database '{}' (only on {}, until other nodes join){}", it.names.clone(), it.cluster.self,
       it.address ? fmt::format(" and the address {} ('{}'), which follows the primary", it.address->ip, it.names.vip())

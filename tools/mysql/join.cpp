@@ -161,8 +161,10 @@ void log_in(Joining& it) {
   else if (mysql::fault_of_connection(last).kind != mysql::Fault::Kind::network)
     it.faults.push_back(fmt::format("{}. The server on {} must admit the replication account", last.what, node));
   else
-    it.faults.push_back(fmt::format("{}. Check that the firewalls between the nodes allow TCP port {} of {}", last.what,
-                                    it.primary.port, node));
+    it.faults.push_back(
+        fmt::format("{0}. Check that the firewalls between the nodes allow TCP port {1} of {2}. If the server there "
+                    "has another port, give this one the same in my.cnf",
+                    last.what, it.primary.port, node));
 }
 
 /// The copy will contain the primary's accounts, and the agent must be able to log in.

@@ -29,7 +29,8 @@ int mysql_password(const MysqlView& view, const MysqlOptions& options) {
   if (!options.yes) {
     say(
         fmt::format("The replication account of '{}' gets a new password{}. The old one stays valid until all running "
-                    "servers use the new one. A node that is off takes it when it returns.\n",
+                    "servers use the new one. A node that is off takes it when it returns. Commits wait for a second "
+                    "or two while the replica reconnects.\n",
                     view.resource, file.empty() ? "" : fmt::format(", which each node reads from '{}'", round.file)));
     return end_dry_run("password");
   }

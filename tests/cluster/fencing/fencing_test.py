@@ -106,6 +106,7 @@ class FencingTest(unittest.TestCase):
 
     def fence_by_hand(self):
         before = len(self.cluster.switch.cut)
+        self.assertIn("nothing was changed", self.run_at("n2", "systole fence reboot n1", 107))
         self.run_at("n2", "systole fence reboot n1 --yes")
         self.assertEqual([node for _, node in self.cluster.switch.cut[before:]], ["n1"])
         self.redundant()
