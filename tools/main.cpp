@@ -105,7 +105,7 @@ int status(ToolContext& here, bool json, bool watch, bool verbose) {
 /// The options of all commands. Only those of the chosen one are used.
 struct Command {
   bool json = false, watch = false, verbose = false, off = false;
-  std::string resource, node, to, key_file = "/etc/systole/authkey";
+  std::string resource, node, key_file = "/etc/systole/authkey";
   control::MoveOptions move;
   control::StandbyOptions standby;
   int move_lasts_s = 0;

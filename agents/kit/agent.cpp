@@ -17,6 +17,7 @@
 #include "agents/kit/table.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::agents {
@@ -110,38 +111,16 @@ OcfCode checked_verb(Agent& agent, Call& call) {
 
 constexpr std::size_t reason_bytes_max = 500;  // the manager stores the reason and shows it to everyone
 
-/// Returns the length of the UTF-8 character at the beginning of the text; 0 if it is invalid or not allowed in XML.
-std::size_t character_bytes(std::string_view text) {
-  const auto byte = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const std::size_t length = byte(0) < 0x80 ? 1 : byte(0) < 0xc2 ? 0 : byte(0) < 0xe0 ? 2 : byte(0) < 0xf0 ? 3 : 4;
-  if (length < 2) return length;
-  if (byte(0) > 0xf4 || text.size() < length) return 0;
-  std::uint32_t point = byte(0) & (0xffU >> (length + 1));
-  for (std::size_t i = 1; i < length; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return 0;
-    point = point << 6 | (byte(i) & 0x3fU);
-  }
-  const std::uint32_t least = length == 2 ? 0x80 : length == 3 ? 0x800 : 0x10000;
-  const bool outside =
-      point < least || point > 0x10ffff || (point >= 0xd800 && point < 0xe000) || point == 0xfffe || point == 0xffff;
-  return outside ? 0 : length;
-}
-
 /// Returns the text as one line that a manager can store in its XML, whatever user input it quotes.
 std::string presentable(std::string_view text) {
   std::string line;
   while (!text.empty() && line.size() < reason_bytes_max) {
-    const std::size_t length = character_bytes(text);
+    const std::size_t length = xml_character_bytes(text);
     const bool control = static_cast<unsigned char>(text[0]) < 0x20 || text[0] == 0x7f;
     line += control ? " " : length == 0 ? "?" : text.substr(0, length);
     text.remove_prefix(std::max<std::size_t>(length, 1));
   }
   return text.empty() ? line : line + "…";
-}
-
-void print(std::FILE* to, std::string_view text) {
-  static_cast<void>(std::fwrite(text.data(), 1, text.size(), to));
-  static_cast<void>(std::fflush(to));
 }
 
 /// Makes the process exit before the manager's timeout, but leaves time for actions that have passed their deadline.

@@ -84,9 +84,7 @@ Result<void> write_state(const Call& call, std::string_view text) {
 }
 
 Result<void> remove_state(const Call& call) {
-  const std::string path = state_file_of(call);
-  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("remove '{}'", path));
+  return remove_file(state_file_of(call));
 }
 
 void dump_environment(Call& call) {

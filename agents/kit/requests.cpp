@@ -22,14 +22,6 @@ namespace {
 constexpr Duration answer_timeout = 200ms;
 constexpr std::uint8_t no_answer = 255;
 
-/// nullopt: the path is too long for a socket.
-std::optional<sockaddr_un> address_of(const std::string& path) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path) return std::nullopt;
-  path.copy(address.sun_path, path.size());
-  return address;
-}
-
 std::string own_program() {
   std::error_code unknown;
   return std::filesystem::read_symlink("/proc/self/exe", unknown);
@@ -38,7 +30,7 @@ std::string own_program() {
 }  // namespace
 
 Result<RequestSocket> RequestSocket::open(const std::string& path) {
-  const auto address = address_of(path);
+  const auto address = socket_address(path);
   if (!address) return Error{Errc::too_big, "the path of its socket is too long"};
   Fd socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   ::unlink(address->sun_path);
@@ -68,7 +60,7 @@ void RequestSocket::close() && {
 }
 
 std::string ask_resident(const std::string& path, std::string_view request, Time deadline) {
-  const auto address = address_of(path);
+  const auto address = socket_address(path);
   struct stat file {};
   if (!address || ::lstat(address->sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return {};
   if (file.st_uid != ::geteuid()) return {};  // the request may contain passwords

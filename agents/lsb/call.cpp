@@ -7,14 +7,10 @@
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::lsb {
 namespace {
-
-void print(std::FILE* to, std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), to);
-  std::fflush(to);
-}
 
 /// Returns the exit code for an agent that could not run. A timeout or a kernel error counts as a normal failure.
 int code_of(const Error& error) {

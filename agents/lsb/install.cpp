@@ -40,11 +40,6 @@ Error bad_name(const std::string& name) {
       fmt::format("'{}' is not a valid name of an init script: only letters, digits, '-' and '_' are allowed", name)};
 }
 
-Result<void> remove_file(const std::string& path) {
-  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("cannot remove '{}'", path));
-}
-
 /// Writes a file with exactly this mode. write_file applies the process's umask, so that the mode must be set again.
 Result<void> write(const std::string& path, const std::string& text, unsigned mode) {
   if (auto done = write_file(path, text, true, mode); !done) return done;

@@ -60,7 +60,6 @@ Result<AgentMetaData> parse_agent_meta_data(std::string_view text, std::string_v
   AgentMetaData data;
   data.name = xml::text_of(root, "name");
   data.version = xml::text_of(root, "version");
-  data.ocf_version = xml::content_of(xml::child(root, "version"));
   data.brief = description(root, "shortdesc");
   data.about = description(root, "longdesc");
   for (const xmlNode* const list : xml::elements(root, "parameters"))

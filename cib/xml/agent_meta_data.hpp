@@ -27,7 +27,7 @@ struct AgentAction {
 };
 
 struct AgentMetaData {
-  std::string name, version, ocf_version, brief, about;
+  std::string name, version, brief, about;
   std::vector<AgentParameter> parameters;
   std::vector<AgentAction> actions;
   bool operator==(const AgentMetaData&) const = default;

@@ -20,7 +20,6 @@ inline constexpr int no_input = 66;        // a named file does not exist
 inline constexpr int no_host = 68;         // there is no node with this name
 inline constexpr int unavailable = 69;     // the port is in use, or this node's address is on no interface
 inline constexpr int system = 71;          // unexpected error of the operating system
-inline constexpr int cannot_create = 73;   // the output file cannot be created
 inline constexpr int io = 74;              // a file or directory cannot be read or written
 inline constexpr int protocol = 76;        // the tool and the daemon speak different protocols
 inline constexpr int permission = 77;      // file mode, privileges, or not a member of group haclient

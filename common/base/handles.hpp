@@ -2,6 +2,7 @@
 // Owners for handles of C libraries and of the kernel.
 #pragma once
 
+#include <sys/un.h>
 #include <unistd.h>
 #include <string>
 #include <string_view>
@@ -45,7 +46,10 @@ class Fd {
   int fd_ = -1;
 };
 
-// Writes data so that it survives a power failure.
+/// Errc::invalid: the path is too long for the name of a socket.
+Result<sockaddr_un> socket_address(const std::string& path);
+/// Connects a Unix socket. Returns 0, or the value of errno.
+int connect_socket(const Fd& socket, const std::string& path);
 
 /// Writes all bytes and syncs the file. `path` is for error messages.
 Result<void> write_durably(int fd, std::string_view bytes, const std::string& path);

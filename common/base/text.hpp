@@ -69,6 +69,8 @@ inline std::string without_controls(std::string_view original, std::string_view 
 /// Returns the beginning of the text: at most `bytes` bytes, and no part of a character. At most 3 bytes are missing,
 /// also if the text is not valid UTF-8.
 std::string_view utf8_prefix(std::string_view text, std::size_t bytes);
+/// Returns the length of the first character of a text that is not empty; 0 if it is invalid, or XML forbids it.
+std::size_t xml_character_bytes(std::string_view text);
 
 // Quotes the names of databases, tables, columns and accounts for MySQL and MariaDB.
 

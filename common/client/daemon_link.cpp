@@ -74,19 +74,14 @@ std::string SocketLink::default_run_directory() {
 SocketLink::SocketLink(std::string run_directory) : path_(std::move(run_directory) + "/crmd.sock") {}
 
 Result<void> SocketLink::connect() {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  if (path_.size() >= sizeof address.sun_path)
-    return Error{Errc::invalid, fmt::format("the path '{}' is longer than unix sockets allow", path_)};
-  std::memcpy(address.sun_path, path_.data(), path_.size());
+  if (const auto address = socket_address(path_); !address) return address.error();
   Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!fd) return errno_error("cannot make a socket");
   // connect() blocks while the backlog of a daemon that hangs is full.
   const auto limit_ms = to_ms(std::max<Duration>(timeout_, 1ms));  // 0 would mean no limit
   const timeval limit{.tv_sec = limit_ms / 1000, .tv_usec = limit_ms % 1000 * 1000};
   ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    const int why = errno;
+  if (const int why = connect_socket(fd, path_); why != 0) {
     const bool has_no_cluster = (why == ENOENT || why == ECONNREFUSED) && is_in_no_cluster();
     if (has_no_cluster && ::access("/usr/sbin/pacemakerd", F_OK) == 0 &&
         ::access("/var/lib/pacemaker/cib/cib.xml", F_OK) == 0)

@@ -25,12 +25,7 @@ constexpr Duration timeout = 20s;
 bool has_crmd() {
   const std::string path = SocketLink::default_run_directory() + "/crmd.sock";
   if (::access(path.c_str(), F_OK) != 0) return errno != ENOENT && errno != ENOTDIR;
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  path.copy(address.sun_path, sizeof address.sun_path - 1);
-  const Fd probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  return ::connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ||
-         errno != ECONNREFUSED;
+  return connect_socket(Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)), path) != ECONNREFUSED;
 }
 
 /// Converts the exit code of a tool, a command or a reply.

@@ -195,8 +195,7 @@ Result<void> end_background(const std::string& pid_file) {
   if (process) {
     if (auto killed = kill_process(*process, SIGKILL); !killed) return killed;
   }
-  if (::unlink(pid_file.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("remove '{}'", pid_file));
-  return {};
+  return remove_file(pid_file);
 }
 
 Result<SecretText> SecretText::of(std::string_view text, const std::optional<ProcessUser>& reader) {

@@ -98,4 +98,14 @@ Result<void> write_file(const std::string& path, std::string_view text, bool dur
   return durable ? flush_folder(folder_of(path)) : Result<void>();
 }
 
+Result<void> remove_file(const std::string& path) {
+  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
+  return errno_error(fmt::format("cannot remove '{}'", path));
+}
+
+void print(std::FILE* to, std::string_view text) {
+  static_cast<void>(std::fwrite(text.data(), 1, text.size(), to));
+  static_cast<void>(std::fflush(to));
+}
+
 }  // namespace systole

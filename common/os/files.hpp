@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include <cstdio>
 #include <string>
 #include <string_view>
 
@@ -30,9 +31,13 @@ Result<std::string> read_file(const std::string& path, std::size_t limit = 1 << 
 /// Writes to a blocking descriptor. `name` appears in the error.
 Result<void> write_all(int fd, const std::string& name, std::string_view bytes);
 
+/// Writes the text and flushes the stream. A failure is ignored, because there is no place to report it.
+void print(std::FILE* to, std::string_view text);
 /// Writes and renames a temporary file, so that readers never see half a text. `durable`: survives a power failure.
 Result<void> write_file(const std::string& path, std::string_view text, bool durable = false, unsigned mode = 0644);
 /// Returns the name of that temporary file, which a killed writer leaves behind.
 std::string temporary_of(const std::string& path, pid_t writer);
+/// Succeeds also if there is no such file.
+Result<void> remove_file(const std::string& path);
 
 }  // namespace systole

@@ -194,7 +194,6 @@ class Core {
   std::vector<Effect> step(Now now, const Event& event);
   Time next_deadline() const;
 
-  // ---- for the simulator's invariants and for tests
   const membership::Membership& membership() const;
   const cib_sync::CibSync& sync() const;
   const executor::Executor& executor() const;

@@ -135,13 +135,8 @@ void GuardianClient::connect_after(std::chrono::milliseconds delay) {
 
 bool GuardianClient::try_to_connect() {
   const std::string path = fmt::format("{}/{}", settings_.run_directory, guardian::socket_name);
-  sockaddr_un address{};
-  if (path.size() >= sizeof address.sun_path) return false;
-  address.sun_family = AF_UNIX;
-  std::ranges::copy(path, address.sun_path);
   Fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!socket || ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    return false;
+  if (!socket || connect_socket(socket, path) != 0) return false;
   ucred peer{};
   socklen_t size = sizeof peer;
   if (::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return false;

@@ -78,7 +78,7 @@ bool may_have_request(const std::string& conf_path) {
 Result<void> write_request(const std::string& conf_path, const std::string& bytes) {
   const std::string path = config::request_file_of(conf_path);
   if (!bytes.empty()) return write_file(path, bytes, true, 0600);
-  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error("cannot remove " + path);
+  if (const auto removed = remove_file(path); !removed) return removed;
   return flush_folder(folder_of(path));
 }
 

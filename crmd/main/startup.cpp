@@ -333,8 +333,6 @@ std::optional<Options> read_options(int argc, char** argv, int* exit_code) {
   app.add_option("--first-cib", options.first_cib,
                  "initial CIB, used only if none is stored yet (default: first-cib.xml beside the configuration file, "
                  "if it exists)");
-  app.add_flag("--foreground", options.foreground,
-               "ignored, because crmd always stays in the foreground; accepted for compatibility");
   app.add_flag("--witness", options.witness,
                "start only if the configuration says 'witness: yes' for this node, which then votes and stores the CIB "
                "but runs no resources");

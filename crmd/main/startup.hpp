@@ -36,7 +36,6 @@ struct Options {
   bool witness = false;                   // this node must be a witness
   bool check = false;
   bool accept_loss = false;
-  bool foreground = true;  // always true; the option is accepted for compatibility
 };
 
 /// Returns nullopt if the program must exit with *exit_code. Then the help, the version or the error was printed.

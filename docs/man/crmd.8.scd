@@ -52,9 +52,6 @@ this node. Two unprivileged child processes, which *ps* shows as _crmd-confined_
 	The same applies if the state directory is empty, or lacks _cib.xml_ or _term_. The vote of such a node counts only while all nodes are
 	online, unless you use this option.
 
-*--foreground*
-	Accepted for compatibility; *crmd* always runs in the foreground.
-
 *-h*, *--help*
 	Print help and exit.
 

@@ -174,10 +174,6 @@ Time Guardian::checks_at(Time now) const {
   return std::min(own_deadline(), now + (active_.empty() && !teardown_ ? check_while_idle : check_while_active));
 }
 
-Time Guardian::next_deadline() const {
-  return std::min(own_deadline(), lease_end());
-}
-
 Time Guardian::own_deadline() const {
   Time due = never;
   const auto by = [&due](Time time) { due = std::min(due, time); };

@@ -125,8 +125,6 @@ class Guardian {
   explicit Guardian(Settings settings = {}) : settings_(settings) {}
 
   std::vector<Effect> step(Time now, const Event& event);
-  /// Returns when the next Tick is due; `never` if nothing needs to be done without an event.
-  Time next_deadline() const;
   /// Returns the known end of the lease if something must be stopped then; otherwise `never`.
   Time lease_end() const { return until_ && !active_.empty() && !teardown_ ? *until_ : never; }
   /// Returns when to look at the lease page and tick next, apart from the lease's end: a renewal wakes no process.

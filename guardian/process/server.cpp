@@ -102,16 +102,13 @@ Result<void> Server::make_timer_and_signals() {
 }
 
 Result<void> Server::listen(const std::string& path) {
-  sockaddr_un address{};
-  if (path.size() >= sizeof address.sun_path)
-    return Error{Errc::too_big, fmt::format("the path of the socket '{}' is too long for a unix socket", path)};
-  address.sun_family = AF_UNIX;
-  std::ranges::copy(path, address.sun_path);
+  const auto address = socket_address(path);
+  if (!address) return address.error();
   listener_ = Fd(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   ::unlink(path.c_str());
   const mode_t before = ::umask(0177);  // so that others cannot connect at any moment
   const bool bound =
-      listener_ && ::bind(listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+      listener_ && ::bind(listener_.get(), reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0;
   const int reason = errno;
   ::umask(before);
   if (!bound) return errno_error(fmt::format("cannot bind the socket {}", path), reason);

@@ -292,7 +292,7 @@ int keygen(ToolContext& here, const std::string& path, KeyStep step) {
     if (const auto changed = change_keys(step, path); !changed) return fail(here, "systole", changed.error());
   } else if (const auto done = config::generate_key_file(path); !done) {
     here.err += fmt::format("{}: {}\n", "systole", done.error().what);
-    return done.error().code == Errc::exists ? exit_code::exists : exit_code::cannot_create;
+    return done.error().code == Errc::exists ? exit_code::exists : exit_code::error;
   }
   here.out += fmt::format(fmt::runtime(words_of(step)), path);
   return 0;

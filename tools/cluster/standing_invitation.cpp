@@ -515,7 +515,7 @@ class Candidate {
       if (!stopped) return stopped.error();
     }
     for (const std::string& path : {paths.config, paths.first_cib(), conf.key_file})
-      if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error("cannot remove " + path);
+      if (const auto removed = remove_file(path); !removed) return removed;
     return {};
   }
 

@@ -277,7 +277,7 @@ Result<void> set_locked(const OwnService& service, bool on) {
     if (const auto made = make_folder(folder); !made) return made;
     if (const auto written = write_file(path, text, true); !written) return written;
   } else {
-    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
+    if (const auto removed = remove_file(path); !removed) return removed;
     ::rmdir(folder.c_str());  // it may have other files
   }
   if (service.name == "mysql.service")

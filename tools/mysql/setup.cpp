@@ -29,11 +29,6 @@ namespace {
 
 constexpr const char* corosync_conf = "/etc/corosync/corosync.conf";
 
-void print(std::FILE* to, std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), to);
-  std::fflush(to);
-}
-
 Error no_manager(const Error& why) {
   return {Errc::not_connected,
           fmt::format("no cluster manager is running on this node ({}). Start one on every node: Systole with {} "

@@ -47,11 +47,6 @@ bool is_unknown(const Result<std::string>& read) {
   return !read && read.error().code != Errc::not_found;
 }
 
-Result<void> remove_file(const std::string& path) {
-  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("cannot remove '{}'", path));
-}
-
 /// Returns whether MariaDB's package rotates logs in log_folder. Debian's rule does, but its package does not always
 /// create the folder; the agent creates it when it starts the server.
 bool has_log_folder() {

@@ -28,14 +28,6 @@ constexpr int check_interval_ms = 100, connect_timeout_s = 10;
 constexpr std::size_t piece_bytes = 64 << 10;
 constexpr pid_t no_process = -1;
 
-Result<sockaddr_un> address_of(const std::string& path) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path)
-    return Error{Errc::invalid, fmt::format("'{}' is too long for the name of a socket", path)};
-  path.copy(address.sun_path, path.size());
-  return address;
-}
-
 Fd make_socket() {
   return Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
 }
@@ -59,7 +51,7 @@ struct Connected {
 /// The caller must check who is at the other end. The server's user can change where the socket's path leads, and other
 /// programs accept connections from root, too.
 Result<Connected> connect_to(const std::string& path) {
-  const auto address = address_of(path);
+  const auto address = socket_address(path);
   if (!address) return address.error();
   Connected to{.socket = make_socket(), .peer = {}};
   const timeval timeout{.tv_sec = connect_timeout_s, .tv_usec = 0};
@@ -136,7 +128,7 @@ void accept_all(const Fd& listener, const std::string& server, pid_t process, Lo
 }
 
 Result<Fd> listen_at(const std::string& path) {
-  const auto address = address_of(path);
+  const auto address = socket_address(path);
   if (!address) return address.error();
   ::unlink(path.c_str());
   Fd listener = make_socket();

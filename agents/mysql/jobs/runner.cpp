@@ -68,8 +68,7 @@ Result<void> JobRunner::kill(Job job) const {
 }
 
 Result<void> JobRunner::forget(Job job) const {
-  if (::unlink(pid_file(job).c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("cannot remove '{}'", pid_file(job)));
+  return remove_file(pid_file(job));
 }
 
 Result<JobStatus> JobRunner::status(Job job) const {

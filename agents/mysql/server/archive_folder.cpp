@@ -11,6 +11,7 @@
 #include <fstream>
 
 #include "agents/kit/attributes.hpp"
+#include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/archives.hpp"
@@ -29,16 +30,6 @@ namespace fs = std::filesystem;
 
 constexpr Duration node_timeout = 5s;
 
-Result<void> append_to_log(const Fd& file, const std::string& path, std::span<const std::byte> bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return errno_error(fmt::format("writing '{}'", path));
-    bytes = bytes.subspan(static_cast<std::size_t>(written));
-  }
-  return {};
-}
-
 /// Joins the tail of several logs into one: the magic number and the format description of the first log, then all
 /// events from `begin` on, except those that only link files.
 Result<void> write_tail(const std::string& path, const ErrantTransactions& errant, std::span<const LogFile> files) {
@@ -50,12 +41,12 @@ Result<void> write_tail(const std::string& path, const ErrantTransactions& erran
     const bool first = file.path == errant.begin->path;
     begun = begun || first;
     if (!begun) continue;
-    if (first) written = append_to_log(out, path, file.bytes.subspan(0, log_magic_bytes));
+    if (first) written = write_all(out.get(), path, chars_of(file.bytes.subspan(0, log_magic_bytes)));
     const auto read = read_events(file, [&](const LogEvent& event) {
       const bool format = event.type == event_format;
       const bool wanted =
           first ? format || (event.offset >= errant.begin->offset && !ties_files(event)) : !ties_files(event);
-      if (wanted && written) written = append_to_log(out, path, whole_event(file, event));
+      if (wanted && written) written = write_all(out.get(), path, chars_of(whole_event(file, event)));
       return written.has_value();
     });
     if (!read) return read.error();

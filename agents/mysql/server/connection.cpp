@@ -154,10 +154,7 @@ bool drive(MYSQL* mysql, int status, const Waiting& waiting, Continue go_on) {
 
 /// Returns whether a server listens there, but accepts no connections. The library reports that like a missing server.
 bool has_full_backlog(const std::string& socket) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  socket.copy(address.sun_path, sizeof address.sun_path - 1);
-  const Fd probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  return ::connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 && errno == EAGAIN;
+  return connect_socket(Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)), socket) == EAGAIN;
 }
 
 std::string place(const Endpoint& endpoint) {

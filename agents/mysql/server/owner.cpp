@@ -147,9 +147,7 @@ Result<void> Owner::remove_file(const std::string& path) const {
   }
   if (folder.error().code == Errc::not_found) return {};
   const auto rights = agents::Rights::of(*own);
-  if (!rights) return rights.error();
-  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("removing '{}'", path));
+  return rights ? systole::remove_file(path) : rights.error();
 }
 
 Result<void> Owner::flush_file(const std::string& path) const {

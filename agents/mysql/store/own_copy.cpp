@@ -52,7 +52,7 @@ Result<void> OwnCopy::keep(const Record& record) const {
 
 Result<void> OwnCopy::remove() const {
   for (const std::string& path : {path_, override_path_})
-    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
+    if (const auto removed = remove_file(path); !removed) return removed;
   return state_.remove();
 }
 

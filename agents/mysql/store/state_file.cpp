@@ -108,7 +108,7 @@ Result<void> StateFile::change(const std::function<void(State&)>& change) const 
 
 Result<void> StateFile::remove() const {
   for (const std::string& path : {beside("state"), beside("lock")})
-    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
+    if (const auto removed = remove_file(path); !removed) return removed;
   return {};
 }
 

@@ -89,8 +89,8 @@ OcfCode ReplicationAgent::stop(Call& call) {
   if (const auto ended = end_heartbeat(settings); !ended) return call.explain(OcfCode::error, ended.error().what);
   Memory memory = remembered(settings);
   Publisher(call, settings, memory).withdraw();
-  if (::unlink(settings.state.c_str()) != 0 && errno != ENOENT)
-    return call.explain(OcfCode::error, errno_error(fmt::format("remove '{}'", settings.state)).what);
+  if (const auto removed = remove_file(settings.state); !removed)
+    return call.explain(OcfCode::error, removed.error().what);
   return OcfCode::ok;
 }
 

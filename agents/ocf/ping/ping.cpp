@@ -118,8 +118,8 @@ OcfCode Ping::start(Call& call) {
 
 OcfCode Ping::stop(Call& call) {
   const Place place = place_from(call.params(), call.meta(), call.paths());
-  if (::unlink(place.pid_file.c_str()) != 0 && errno != ENOENT)
-    return call.explain(OcfCode::error, errno_error(fmt::format("remove '{}'", place.pid_file)).what);
+  if (const auto removed = remove_file(place.pid_file); !removed)
+    return call.explain(OcfCode::error, removed.error().what);
   const auto gone = Attributes(call.environment()).delete_dampened(place.attribute, place.dampening, call.deadline());
   if (!gone)
     call.log().warning("{}; the attribute '{}' may stay for a while, proceeding", gone.error().what, place.attribute);

@@ -72,7 +72,7 @@ TEST(Guardian, logs_a_lease_as_valid_again_only_after_a_teardown) {
 
 TEST(Guardian, lease_expiry_tears_down_all_active_resources) {
   Machine machine = with_lease_and({vip, db});
-  EXPECT_EQ(machine.guardian.next_deadline(), start + 1s);
+  EXPECT_EQ(machine.guardian.lease_end(), start + 1s);
   EXPECT_TRUE(machine.tick(999ms).empty());
   const auto effects = machine.tick(1s);
   ASSERT_NE(find<RunTeardown>(effects), nullptr);
@@ -90,7 +90,7 @@ TEST(Guardian, a_lease_renewed_in_time_drops_nothing) {
   Machine machine = with_lease_and({vip});
   machine.at(900ms, LeaseUntil{start + 2s});
   EXPECT_TRUE(machine.tick(1s).empty());
-  EXPECT_EQ(machine.guardian.next_deadline(), start + 2s);
+  EXPECT_EQ(machine.guardian.lease_end(), start + 2s);
 }
 
 TEST(Guardian, an_update_cannot_shorten_the_lease) {
@@ -105,20 +105,20 @@ TEST(Guardian, until_the_first_lease_is_known_nothing_happens) {
   machine.at(0s, CrmdHere{});
   EXPECT_TRUE(machine.at(1s, Guard{{vip}}).empty());
   EXPECT_TRUE(machine.tick(1000s).empty());
-  EXPECT_EQ(machine.guardian.next_deadline(), never);
+  EXPECT_EQ(machine.guardian.lease_end(), never);
 }
 
 TEST(Guardian, a_lease_longer_than_an_hour_counts_as_an_hour) {
   Machine machine;
   machine.at(0s, LeaseUntil{never});
   machine.at(0s, Guard{{vip}});
-  EXPECT_EQ(machine.guardian.next_deadline(), start + lease_longest);
+  EXPECT_EQ(machine.guardian.lease_end(), start + lease_longest);
   EXPECT_NE(find<RunTeardown>(machine.tick(lease_longest)), nullptr);
 }
 
 TEST(Guardian, lease_expiry_without_active_resources_does_nothing) {
   Machine machine = with_lease_and({});
-  EXPECT_EQ(machine.guardian.next_deadline(), never);
+  EXPECT_EQ(machine.guardian.lease_end(), never);
   EXPECT_TRUE(machine.tick(5s).empty());
 }
 
@@ -245,7 +245,7 @@ TEST(Guardian, while_something_is_left_it_retries_every_100_ms) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1020ms, TeardownRan{false, "process 7"});
-  EXPECT_EQ(machine.guardian.next_deadline(), start + 1120ms);
+  EXPECT_EQ(machine.guardian.checks_at(start + 1020ms), start + 1120ms);
   EXPECT_EQ(find<RunTeardown>(machine.tick(1119ms)), nullptr);
   EXPECT_NE(find<RunTeardown>(machine.tick(1120ms)), nullptr);
   EXPECT_EQ(find<RunTeardown>(machine.tick(1500ms)), nullptr) << "the last teardown has not been answered";
@@ -358,7 +358,7 @@ constexpr Settings with_watchdog{.watchdog_timeout = 3s, .starve_after = 1s};
 TEST(Guardian, the_watchdog_is_fed_three_times_within_its_timeout) {
   Machine machine(with_watchdog);
   EXPECT_NE(find<FeedWatchdog>(machine.tick(0s)), nullptr);
-  EXPECT_EQ(machine.guardian.next_deadline(), start + 1s);
+  EXPECT_EQ(machine.guardian.checks_at(start + 900ms), start + 1s);
   EXPECT_EQ(find<FeedWatchdog>(machine.tick(500ms)), nullptr);
   EXPECT_NE(find<FeedWatchdog>(machine.tick(1s)), nullptr);
 }
@@ -471,7 +471,7 @@ TEST(Guardian, tears_down_inherited_resources_immediately_if_the_lease_expired) 
   EXPECT_EQ(find<FeedWatchdog>(machine.tick(1s)), nullptr) << "an armed watchdog keeps counting";
   machine.at(1010ms, TeardownRan{true, ""});
   EXPECT_NE(find<FeedWatchdog>(machine.at(1011ms, Armed{3s})), nullptr);
-  EXPECT_EQ(machine.guardian.next_deadline(), start + 2011ms);
+  EXPECT_EQ(machine.guardian.checks_at(start + 2s), start + 2011ms);
 }
 
 }  // namespace

@@ -46,7 +46,6 @@ TEST(AgentMetaData, are_read_whatever_doctype_they_carry) {
   const auto data = cib::parse_agent_meta_data(sound, "it");
   ASSERT_TRUE(data) << data.error().what;
   EXPECT_EQ(data->name, "Dummy");
-  EXPECT_EQ(data->ocf_version, "1.1");
   EXPECT_EQ(data->about, "A long story");
   EXPECT_EQ(data->brief, "Short");
   ASSERT_EQ(data->parameters.size(), 2U);
