@@ -19,6 +19,7 @@
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/inherited.hpp"
 #include "common/os/launch.hpp"
 #include "common/os/process.hpp"
 
@@ -68,7 +69,7 @@ Result<Ran> launch_and_collect(const Launch& program, Pipe& out, Pipe& err, Time
   Ran ran;
   const bool ended = collect(child.handle.get(), out, err, ran, deadline);
   // It is not reaped yet, so the pid is still its own.
-  if (!ended && program.group == Launch::Group::own) ::kill(-child.pid, SIGKILL);
+  if (!ended && program.group != Launch::Group::parents) ::kill(-child.pid, SIGKILL);
   if (!ended) ::kill(child.pid, SIGKILL);
   ran.code = wait_for_exit(child.pid);
   if (!ended) return Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", name)};
@@ -77,6 +78,15 @@ Result<Ran> launch_and_collect(const Launch& program, Pipe& out, Pipe& err, Time
 
 constexpr Duration poll_pause = 20ms;
 constexpr int first_spare_fd = 10;  // above the standard ones and those that a child rearranges
+
+std::vector<std::string> default_environment(const Command& command, const Environment& own) {
+  return assignments(command.as ? inherited_by_another_user(own) : without_secrets(own));
+}
+
+/// In our session, another user could type into our terminal.
+Launch::Group group_for(const Command& command) {
+  return command.as ? Launch::Group::own_session : Launch::Group::own;
+}
 
 }  // namespace
 
@@ -102,7 +112,7 @@ Result<Ran> find_and_run(Command command, const Environment& env, std::string_vi
   if (command.argv.empty()) return Error{Errc::invalid, "no program was named"};
   const auto program = find_in_path(command.argv.front(), env);
   if (!program) return Error{Errc::not_found, fmt::format("program '{}' is not in PATH", command.argv.front())};
-  if (command.environment.empty()) command.environment = assignments(without_secrets(env));
+  if (command.environment.empty()) command.environment = default_environment(command, env);
   if (!command.alias.empty()) command.argv.front() = command.alias;
   const auto in = open_input(input);
   auto out = make_pipe();
@@ -115,6 +125,7 @@ Result<Ran> find_and_run(Command command, const Environment& env, std::string_vi
               .environment = c_strings(command.environment).data(),
               .standard = {in->get(), out->write.get(), err->write.get()},
               .inherits = command.inherits,
+              .group = group_for(command),
               .dies_with_caller = true,
               .user = command.as ? &*command.as : nullptr},
              *out, *err);
@@ -231,13 +242,14 @@ Result<void> Child::begin(const Command& command, const std::array<int, 3>& stan
     return Error{Errc::not_found, fmt::format("the program '{}' cannot be started: is it installed?", name)};
   std::vector<std::string> words = command.argv, settings = command.environment;
   if (!command.alias.empty()) words.front() = command.alias;
-  if (settings.empty()) settings = assignments(without_secrets(process_environment()));
+  if (settings.empty()) settings = default_environment(command, process_environment());
   // A group of its own: Ctrl-C reaches only this process, which ends the child.
   const Launched child = launch_and_wait({.program = program->c_str(),
                                           .arguments = c_strings(words).data(),
                                           .environment = c_strings(settings).data(),
                                           .standard = standard,
                                           .inherits = command.inherits,
+                                          .group = group_for(command),
                                           .dies_with_caller = true,
                                           .user = command.as ? &*command.as : nullptr});
   if (child.error != 0) return errno_error(fmt::format("start '{}'", name), child.error);

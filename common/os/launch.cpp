@@ -54,7 +54,9 @@ int execute(const Launch& program, pid_t caller) {
   for (const int fd : program.inherits) ::fcntl(fd, F_SETFD, 0);
   reset_signals();
   if (program.context != nullptr && !program.context->enter()) return errno;
-  if (program.user != nullptr && ::geteuid() == 0 && !become_user(*program.user)) return errno;
+  // The working directory may be below one that this user cannot enter.
+  const bool leaves_root = program.user != nullptr && ::geteuid() == 0;
+  if (leaves_root && (::chdir("/") != 0 || !become_user(*program.user))) return errno;
   if (program.context != nullptr && !program.context->raise_ambient()) return errno;
   if (program.dies_with_caller) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // after the change of the user, which would have cancelled it

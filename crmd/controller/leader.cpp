@@ -24,8 +24,8 @@ constexpr Duration join_timeout = 5s;
 /// an agent disagree, and repeating the same actions at full speed would not help.
 constexpr unsigned fruitless_limit = 20;
 
-/// Longer than a switchover and what follows it, so that the election disturbs neither.
-constexpr Duration hand_over_after = 30s;
+/// A leader that resigns gets no lease until its successor is elected, which takes two writes to disks.
+constexpr Duration hand_over_lease_min = 500ms;
 
 constexpr Duration undecided_pause = 5s;
 constexpr Duration progress_shown_every = 1s;
@@ -517,23 +517,32 @@ void Leader::step_back_as_witness() {
   out_.add(Resign{});
 }
 
+/// With more nodes, another one could win the election, and it might not hear the primary.
 NodeId Leader::better_leader() const {
-  if (state_.config.membership.nodes.size() < 3) return {};
+  const membership::Config& members = state_.config.membership;
+  if (members.nodes.size() != 3 || std::ranges::count(members.nodes, true, &membership::Member::witness) != 1 ||
+      members.lease < hand_over_lease_min)
+    return {};
   NodeId best;
   for (const auto& [name, node] : known_.status.nodes)
     if (best != state_.self() && node.online && runs_promoted_instance(node)) best = state_.id_of(name);
   return best == state_.self() ? NodeId{} : best;
 }
 
-void Leader::follow_primary(Now now) {
+bool Leader::can_hand_over() const {
   const auto can_vote = [&](const membership::Member& node) {
     return state_.has_joined(node.id) && !state_.peers.at(node.id).leaving && sync_.holds_head(node.id) &&
            known_.attributes.find(NodeName{node.name}, disk_attribute) == nullptr;
   };
+  return settled_ && changes_.is_idle() && fencing_.is_idle() &&
+         std::ranges::all_of(state_.config.membership.nodes, can_vote);
+}
+
+void Leader::follow_primary(Now now) {
   const NodeId successor = better_leader();
   const bool is_due = now.at >= hand_over_at_;
-  hand_over_at_ = successor ? now.at + hand_over_after : never;
-  if (!successor || !is_due || !settled_ || !std::ranges::all_of(state_.config.membership.nodes, can_vote)) return;
+  hand_over_at_ = successor ? now.at + state_.config.hand_over_after : never;
+  if (!successor || !is_due || !can_hand_over()) return;
   cover("leader resigns in favour of the primary's node");
   out_.note(Level::notice, fmt::format("this node resigns as leader in favour of {}, which runs a primary",
                                        state_.name_of(successor).value));
@@ -726,6 +735,7 @@ void Leader::on(Now now, Decided answer) {
     return proceed(now);
   }
   if (++fruitless_ > fruitless_limit) not_before_ = now.at + 1s;
+  hand_over_at_ = never;
   run(now, transition_, TransitionRunner::Begin{last_, asked.why});
   keep_decision(now, std::move(asked.status));
   proceed(now);

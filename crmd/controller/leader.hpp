@@ -69,8 +69,8 @@ class Leader {
   std::vector<LeaderEffect> step(Now now, LeaderEvent event);
   /// Returns when the next Tick is due.
   Time next_deadline() const;
-  /// Returns true if the last decision found nothing to do, and nothing has happened since.
-  bool settled() const { return settled_; }
+  /// Returns true if the last decision found nothing to do, nothing has happened since, and this node keeps the lead.
+  bool settled() const { return settled_ && (hand_over_at_ == never || !can_hand_over()); }
   /// Returns true while a device may be switching the node off.
   bool keeps_out(NodeId node) const { return fencing_.keeps_out(node); }
 
@@ -118,11 +118,12 @@ class Leader {
   /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
   /// Changes that are being stored are answered first.
   void step_back_as_witness();
-  /// Returns a node that runs a promoted instance, unless this one does, or there are no votes to win.
+  /// In a pair with a witness, returns the other node if only it runs a promoted instance. Otherwise none.
   NodeId better_leader() const;
-  /// Gives up the lead if there has been a better leader for a while, and all members can vote. When only the link
-  /// between two nodes fails, the leader's side continues, and the other side may have the only database that can
-  /// serve.
+  /// Returns true if an election would interrupt nothing, and all members could vote.
+  bool can_hand_over() const;
+  /// Gives up the lead if there has been a better leader, and no transition, for a while. When only the link between
+  /// the nodes fails, the leader's side continues, but the other side may have the only database that can serve.
   void follow_primary(Now now);
 
   // ---- the configuration

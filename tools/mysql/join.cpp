@@ -357,7 +357,7 @@ Result<void> put_back(const Joining& it, const std::string& old) {
 Result<void> provide_datadir(const mysql::Settings& settings) {
   struct stat present {};
   const mode_t mode = ::stat(settings.datadir.c_str(), &present) == 0 ? present.st_mode & 07777U : 0700U;
-  return mysql::Owner(settings).provide_folder(mysql::real_path(settings.datadir), mode);
+  return mysql::Owner(settings).provide_folder(mysql::CopyPlaces(settings).datadir(), mode);
 }
 
 /// Replaces the database by a copy, and sets `old` to where it is afterwards.

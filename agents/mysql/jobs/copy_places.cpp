@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "agents/kit/rights.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -55,12 +56,36 @@ Result<void> rename_to(const std::string& from, const std::string& to) {
   return flush_folder(folder_of(to));
 }
 
+/// Returns whether the server's user could move all files in the folder anyway.
+bool is_open_to(const Owner& owner, const Fd& folder) {
+  const auto rights = owner.rights();
+  struct stat about {};
+  if (!rights || ::fstat(folder.get(), &about) != 0) return false;
+  return about.st_uid == ::geteuid() ||
+         ((about.st_mode & S_ISVTX) == 0 && ::faccessat(folder.get(), ".", W_OK, AT_EACCESS) == 0);
+}
+
+/// Fails if the server's user may have led the path to a folder of somebody else.
+Result<void> check_links(const Settings& settings, const std::string& target) {
+  if (target == settings.datadir) return {};
+  const Fd folder = open_folder(target);
+  if (!folder || is_open_to(Owner(settings), folder)) return {};
+  const auto user = Owner(settings).user();
+  const auto trusted = user ? agents::open_trusted_folder(settings.datadir, *user) : user.error();
+  if (trusted && real_path(settings.datadir) == target) return {};
+  return Error{Errc::permission,
+               fmt::format("'{}' leads to '{}', which does not belong to {}", settings.datadir, target, settings.user)};
+}
+
 /// Moves everything except Systole's own folders and lost+found.
-Result<void> move_contents(const std::string& from, const std::string& to) {
+Result<void> move_contents(const Settings& settings, const std::string& from, const std::string& to) {
   const auto names = list_folder(from);
   if (!names) return names.error();
   const Fd old_folder = open_folder(from), new_folder = open_folder(to);
   if (!old_folder || !new_folder) return errno_error(fmt::format("opening '{}' and '{}'", from, to));
+  // The user may have changed a part of the path since it was resolved.
+  if (!is_open_to(Owner(settings), old_folder) || !is_open_to(Owner(settings), new_folder))
+    return Error{Errc::permission, fmt::format("'{}' and '{}' must belong to {}", from, to, settings.user)};
   for (const std::string& name : *names) {
     if (name.starts_with(hidden) || name == "lost+found") continue;
     if (::renameat(old_folder.get(), name.c_str(), new_folder.get(), name.c_str()) != 0)
@@ -174,10 +199,8 @@ Result<void> keep_persisted(const Settings& settings, const std::string& databas
 
 CopyPlaces::CopyPlaces(const Settings& settings) : settings_(settings), datadir_(settings.datadir) {
   const auto real = resolve_path(datadir_);
-  if (!real) {
-    located_ = real.error();
-    return;
-  }
+  located_ = real ? check_links(settings, *real) : real.error();
+  if (!located_) return;
   datadir_ = *real;
   if (!may_exist(datadir_)) return;
   if (const auto mounted = is_mounted(datadir_))
@@ -293,12 +316,12 @@ Result<void> CopyPlaces::move_out() const {
   if (auto alone = check_no_server(); !alone) return alone;
   if (auto made = Owner(settings_).provide_folder(outgoing(), 0700); !made) return made;
   if (auto flushed = flush_folder(folder_of(outgoing())); !flushed) return flushed;
-  if (auto moved = move_contents(datadir_, outgoing()); !moved) return moved;
+  if (auto moved = move_contents(settings_, datadir_, outgoing()); !moved) return moved;
   return rename_to(ready(), entering());
 }
 
 Result<void> CopyPlaces::move_in() const {
-  if (auto moved = move_contents(entering(), datadir_); !moved) return moved;
+  if (auto moved = move_contents(settings_, entering(), datadir_); !moved) return moved;
   return remove_tree(entering());
 }
 

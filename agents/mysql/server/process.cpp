@@ -48,11 +48,14 @@ Result<std::string> file_of_process(pid_t pid, std::string_view name) {
 }
 
 /// Returns the target of a link of a process in /proc; "" if the process has ended or belongs to the kernel.
-/// Errc::permission: it belongs to another user, and this process lacks CAP_SYS_PTRACE, as in many containers.
+/// Errc::permission: it belongs to another user, and this process lacks CAP_SYS_PTRACE, as in many containers. Or
+/// the target is longer than the kernel prints, which any user can arrange.
 Result<std::string> link_of_process(pid_t pid, std::string_view name) {
   const std::string path = fmt::format("/proc/{}/{}", pid, name);
   std::error_code failed;
   std::string target = fs::read_symlink(path, failed).string();
+  if (failed.value() == ENAMETOOLONG)
+    return Error{Errc::permission, fmt::format("the target of '{}' is too long", path)};
   if (failed && failed.value() != ENOENT && failed.value() != ESRCH)
     return errno_error(fmt::format("reading '{}'", path), failed.value());
   if (target.ends_with(deleted_mark)) target.resize(target.size() - deleted_mark.size());

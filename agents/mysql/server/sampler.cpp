@@ -542,14 +542,14 @@ Result<void> log_transaction(LocalServer& server, const Record& record, int time
 
 /// A copy takes its position from the binary log, but a former replica can have domains only in gtid_slave_pos. It
 /// would then seem to have more than its own copy.
-Result<void> continue_domains(LocalServer& server, Deadline deadline) {
+Result<void> continue_domains(LocalServer& server, const Record& record, Deadline deadline) {
   if (server.dialect().is_mysql()) return {};
   const auto own = server.variables(deadline);
   if (!own) return own.error();
   for (const Gtid& last : own->replicated) {
     if (contains(own->binlog_position, {last})) continue;
     const auto set = server.run(fmt::format("SET SESSION gtid_domain_id={}", last.domain), deadline);
-    const auto logged = set ? server.run("ANALYZE TABLE systole.record", deadline) : set;
+    const auto logged = set ? log_transaction(server, record, row_timeout_s, deadline) : set;
     const auto back = server.run("SET SESSION gtid_domain_id=DEFAULT", deadline);
     if (!logged || !back) return logged ? back : logged;
   }
@@ -561,7 +561,7 @@ Result<void> continue_domains(LocalServer& server, Deadline deadline) {
 Result<void> begin_history(LocalServer& server, const Record& record, Deadline deadline) {
   if (const auto admitted = server.run(Phrase::admit_agent, deadline); !admitted) return admitted;
   if (const auto written = log_transaction(server, record, row_timeout_s, deadline); !written) return written;
-  if (const auto continued = continue_domains(server, deadline); !continued) return continued;
+  if (const auto continued = continue_domains(server, record, deadline); !continued) return continued;
   if (const std::string_view mark = server.dialect()[Phrase::mark_epoch]; !mark.empty())
     for (const std::string& statement : {fmt::format(fmt::runtime(mark), record.epoch), std::string("BEGIN"),
                                          std::string("COMMIT"), std::string("SET gtid_next=AUTOMATIC")})

@@ -19,6 +19,7 @@
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
+#include "common/os/inherited.hpp"
 #include "common/os/restrictions.hpp"
 
 namespace systole::mysql {
@@ -394,8 +395,8 @@ Result<ServerContext> prepare_context(const Settings& settings) {
   for (const gid_t group : unit->groups)
     if (std::ranges::count(context.user.groups, group) == 0) context.user.groups.push_back(group);
 
-  for (const auto& [name, value] : process_environment())
-    if (!name.starts_with("OCF_RESKEY_")) unit->environment.try_emplace(name, value);
+  for (const auto& [name, value] : inherited_by_another_user(process_environment()))
+    unit->environment.try_emplace(name, value);
   // The server looks up the name of each client. If DNS does not answer, that takes 10 s by default, and replicas
   // cannot connect.
   unit->environment.try_emplace("RES_OPTIONS", "timeout:1 attempts:2");

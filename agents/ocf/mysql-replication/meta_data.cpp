@@ -21,8 +21,8 @@ std::vector<Param> server_params() {
       {.name = "socket",
        .unique = true,
        .brief = "The server's unix socket",
-       .about = "Default: the first that exists of /run/mysqld/mysqld.sock, /var/lib/mysql/mysql.sock, "
-                "/var/run/mysql/mysql.sock and /tmp/mysql.sock."},
+       .about = "Default: the first that exists of /run/mysqld/mysqld.sock, /var/lib/mysql/mysql.sock and "
+                "/var/run/mysql/mysql.sock."},
       {.name = "pid",
        .brief = "The server's pid file",
        .about = "Has no effect. It is accepted so that existing configurations remain valid."},

@@ -13,8 +13,7 @@ constexpr mysql::AccountParams local_account{"user", "password"};
 
 std::string found_socket(const std::string& given) {
   if (!given.empty()) return given;
-  for (const char* const path :
-       {"/run/mysqld/mysqld.sock", "/var/lib/mysql/mysql.sock", "/var/run/mysql/mysql.sock", "/tmp/mysql.sock"})
+  for (const char* const path : {"/run/mysqld/mysqld.sock", "/var/lib/mysql/mysql.sock", "/var/run/mysql/mysql.sock"})
     if (::access(path, F_OK) == 0) return path;
   return "/run/mysqld/mysqld.sock";
 }

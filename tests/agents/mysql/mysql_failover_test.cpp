@@ -108,6 +108,7 @@ TEST(MysqlFailover, adopts_the_position_table_of_a_former_replica) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   EXPECT_EQ(rig.sql("n1", "SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_NAME = 'gtid_slave_pos'"),
             "InnoDB");
+  EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_binlog_pos RLIKE ',3-[0-9]+-13$'"), "1");
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n2", "n1"));
 }

@@ -11,7 +11,7 @@
 <content type="string"/>
 </parameter>
 <parameter name="socket" unique="1" required="0" reloadable="0" unique-group="socket">
-<longdesc lang="en">Default: the first that exists of /run/mysqld/mysqld.sock, /var/lib/mysql/mysql.sock, /var/run/mysql/mysql.sock and /tmp/mysql.sock.</longdesc>
+<longdesc lang="en">Default: the first that exists of /run/mysqld/mysqld.sock, /var/lib/mysql/mysql.sock and /var/run/mysql/mysql.sock.</longdesc>
 <shortdesc lang="en">The server's unix socket</shortdesc>
 <content type="string"/>
 </parameter>

@@ -19,6 +19,8 @@
 #include "agents/mysql/jobs/copy_stream.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
@@ -133,6 +135,38 @@ TEST_F(Replacement, does_not_take_unreadable_folders_for_empty_ones) {
   EXPECT_FALSE(size_of_database(settings_));
   EXPECT_FALSE(archives_in(settings_.datadir, ""));
   EXPECT_FALSE(remove_marks(settings_));
+}
+
+/// The server's user owns the parent of the datadir, and puts a link on the way: before the path is resolved, or after.
+TEST_F(Replacement, leaves_the_folders_of_root_alone) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root has more rights than the server's user";
+  namespace fs = std::filesystem;
+  settings_.user = "nobody";
+  settings_.datadir = top_ + "/own/way/data";
+  fs::create_directories(settings_.datadir);
+  for (const std::string& folder : {top_ + "/own", top_ + "/own/way", settings_.datadir, new_})
+    ASSERT_EQ(::chown(folder.c_str(), ::getpwnam("nobody")->pw_uid, ~0U), 0);
+  const CopyPlaces resolved_before(settings_);
+  fs::rename(top_ + "/own/way", top_ + "/own/aside");
+  fs::create_directory_symlink(top_, top_ + "/own/way");
+  EXPECT_FALSE(CopyPlaces(settings_).check_replaceable());
+  EXPECT_EQ(CopyPlaces(settings_).datadir(), settings_.datadir);
+  EXPECT_FALSE(resolved_before.fill(lock_, new_));
+  EXPECT_EQ(content(top_ + "/data"), "ooo");
+}
+
+/// A stranger's program whose path the kernel cannot print must not make the server's state unknown.
+TEST_F(Replacement, is_not_held_up_by_a_program_with_a_very_long_path) {
+  const std::string script = "cd " + top_ +
+                             "; for i in $(seq 20); do n=$(printf %0250d 0); mkdir $n; cd -P $n; done; "
+                             "cp /bin/sleep .; exec env ./sleep 600";
+  Child stranger;
+  ASSERT_TRUE(stranger.begin({.argv = {"bash", "-c", script}}, {0, 1, 2}));
+  const std::string name = "/proc/" + std::to_string(stranger.pid()) + "/comm";
+  for (const Time end = boot_time() + 1min; read_file(name).value() != "sleep\n";) ASSERT_TRUE(pause_for(10ms, end));
+  const auto replaced = CopyPlaces(settings_).replace(lock_, new_);
+  EXPECT_TRUE(replaced) << replaced.error().what;
+  EXPECT_TRUE(remove_tree(top_));
 }
 
 TEST_F(Replacement, is_reverted_by_another_one) {

@@ -46,6 +46,17 @@ TEST(RunProgram, keeps_passwords_among_the_parameters_back_unless_told_otherwise
   EXPECT_NE(handed_on->out.find("hidden-1"), std::string::npos);
 }
 
+TEST(RunProgram, leaves_nothing_of_its_session_to_another_user) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can choose a user";
+  ::setenv("ANY_SECRET", "hidden", 1);
+  const auto seen = run_program(
+      Command{.argv = {"sh", "-c", "echo \"$ANY_SECRET\" $(pwd -P) $(($(cut -d' ' -f6 /proc/$$/stat) == $$))"},
+              .as = user_by_name("nobody").value()},
+      boot_time() + 1min);
+  ::unsetenv("ANY_SECRET");
+  EXPECT_EQ(seen.value().out, " / 1\n");
+}
+
 TEST(RunProgram, passes_words_as_they_are) {
   const auto ran = run_program({"printf", "%s|", "a b", "$HOME", "`id`"}, usual, boot_time() + 10s);
   ASSERT_TRUE(ran);
