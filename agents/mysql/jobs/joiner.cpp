@@ -151,7 +151,8 @@ Result<CopyPosition> Joiner::locate(const Coordinates& place, Deadline deadline)
     const auto position = ask_position_at(settings_, from_.primary, place, deadline.within(settings_.sql_timeout));
     const auto donor =
         position ? ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout)) : position.error();
-    if (donor) return CopyPosition{*position, state_up_to(*position, donor->state.list)};
+    // The donor forgets what is only in its gtid_slave_pos when it becomes a replica.
+    if (donor) return CopyPosition{*position, state_up_to(*position, donor->written.list)};
     // If the password has changed during the copy, only the next job has the new one. A deleted log stays deleted.
     const Errc code = donor.error().code;
     const bool is_final = code == Errc::invalid || code == Errc::permission || code == Errc::not_found;

@@ -127,12 +127,14 @@ Result<void> check_open_accounts(const CheckedServer& server, Findings& all) {
   return {};
 }
 
+/// An old dump can bring the replication position in another engine, too.
 Result<void> check_engines(const CheckedServer& server, Findings& all) {
   const auto rows = select_from_catalog(
       server,
       fmt::format(
           "SELECT TABLE_SCHEMA, TABLE_NAME, IFNULL(ENGINE, ''), TABLE_TYPE FROM information_schema.TABLES WHERE "
-          "{} AND TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND IFNULL(ENGINE, '') NOT IN ('InnoDB', 'BLACKHOLE') ORDER "
+          "({} OR TABLE_NAME = 'gtid_slave_pos') AND TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND IFNULL(ENGINE, '') "
+          "NOT IN ('InnoDB', 'BLACKHOLE') ORDER "
           "BY 1, 2",
           of_users),
       4);

@@ -321,6 +321,23 @@ TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
     EXPECT_NE(summary.find(part), std::string::npos) << part << " in\n" << summary;
 }
 
+/// The donor forgets such a GTID as a replica, and could then find no common history with its copy.
+TEST(MysqlReseed, inherits_no_gtid_that_the_donor_has_not_logged) {
+  Rig rig({"n1", "n2"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  ASSERT_EQ(rig.sql("n1", "SET GLOBAL gtid_slave_pos = CONCAT_WS(',', NULLIF(@@gtid_binlog_pos, ''), '3-7-12')"), "");
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  Log log;
+  std::vector<std::string> reported;
+  ASSERT_TRUE(reseed(rig, log, reported));
+  rig.kill_server("n2");
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_EQ(
+      rig.sql("n2", "SELECT @@gtid_binlog_state RLIKE '(^|,)3-[0-9]+-13', FIND_IN_SET('3-7-12', @@gtid_binlog_state)"),
+      "1 0");
+}
+
 TEST(MysqlReseed, shuts_privileged_writers_out_before_it_archives) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/server/literal.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -123,9 +124,9 @@ TEST(MysqlFailover, a_restarted_primary_does_not_apply_what_an_outside_source_ha
   const Settings settings = settings_on(rig, "n1");
   ASSERT_EQ(rig.sql("n1", "SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos"), "");
   ASSERT_EQ(rig.sql("n1", fmt::format("CHANGE MASTER TO MASTER_HOST = '{}', MASTER_PORT = {}, MASTER_USER = '{}', "
-                                      "MASTER_PASSWORD = '{}', MASTER_USE_GTID = slave_pos",
+                                      "MASTER_PASSWORD = {}, MASTER_USE_GTID = slave_pos",
                                       rig.address("n2"), settings.peer_port(), settings.replication.user,
-                                      settings.replication.password)),
+                                      sql_literal(settings.replication.password))),
             "");
   ASSERT_EQ(rig.sql("n2", "INSERT INTO d.t VALUES (1)"), "");
   ASSERT_EQ(rig.sql("n1", "START SLAVE IO_THREAD"), "");

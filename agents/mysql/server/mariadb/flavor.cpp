@@ -211,7 +211,7 @@ class MariadbFlavor final : public Flavor {
                                   Deadline deadline) const override {
     const auto unproven = mysql::check_recovery(server, settings, is_replica, deadline);
     const auto converted = make_position_recoverable(server, deadline);
-    return converted ? unproven : converted.error();
+    return converted ? unproven : Error{Errc::io, "converting mysql.gtid_slave_pos: " + converted.error().what};
   }
 
   Result<void> prepare_shutdown(const Settings&, Deadline, Log&) const override { return {}; }

@@ -215,7 +215,7 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
                     "because the binary log lacks it",
                     primary.host, to_string(*lost))};
   }
-  const Undone undone{.state = state_up_to(errant->base, peer.state.list), .seen = with_tail(*before, *errant)};
+  const Undone undone{.state = state_up_to(errant->base, peer.written.list), .seen = with_tail(*before, *errant)};
   if (errant->is_only_maintenance()) {
     const ErrantTransaction& first = errant->transactions.front();
     if (first.tables.empty() && !first.sql.empty())
