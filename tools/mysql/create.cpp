@@ -248,7 +248,7 @@ void inspect_server(Creation& it) {
   if (follows && !follows->empty()) {
     std::string cure = fmt::format("{}; {}", dialect[stop_all], dialect[forget_replication]);
     for (const auto& row : *follows)  // MariaDB removes only the connection that is named
-      if (!dialect.is_mysql() && !row.front().empty())
+      if (!it.server.traits().has_gtid_sets && !row.front().empty())
         cure += fmt::format("; RESET SLAVE {} ALL", sql_literal(without_controls(row.front())));
     it.faults.push_back(fmt::format(
         "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}",

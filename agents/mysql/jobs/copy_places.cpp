@@ -65,7 +65,7 @@ bool is_open_to(const Owner& owner, const Fd& folder) {
          ((about.st_mode & S_ISVTX) == 0 && ::faccessat(folder.get(), ".", W_OK, AT_EACCESS) == 0);
 }
 
-/// Fails if the server's user may have led the path to a folder of somebody else.
+/// Fails if the server's user may have led the path to a folder of another user.
 Result<void> check_links(const Settings& settings, const std::string& target) {
   if (target == settings.datadir) return {};
   const Fd folder = open_folder(target);

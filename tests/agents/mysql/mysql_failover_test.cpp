@@ -115,7 +115,7 @@ TEST(MysqlFailover, adopts_the_position_table_of_a_former_replica) {
 }
 
 /// n2 stands for a server outside the cluster that has the same account, as hand-made setups do.
-TEST(MysqlFailover, a_restarted_primary_does_not_apply_what_an_outside_source_has_sent) {
+TEST(MysqlFailover, a_restarted_primary_applies_nothing_of_an_outside_source) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");

@@ -156,7 +156,7 @@ TEST_F(Replacement, leaves_the_folders_of_root_alone) {
 }
 
 /// A stranger's program whose path the kernel cannot print must not make the server's state unknown.
-TEST_F(Replacement, is_not_held_up_by_a_program_with_a_very_long_path) {
+TEST_F(Replacement, ignores_a_program_with_a_very_long_path) {
   const std::string script = "cd " + top_ +
                              "; for i in $(seq 20); do n=$(printf %0250d 0); mkdir $n; cd -P $n; done; "
                              "cp /bin/sleep .; exec env ./sleep 600";

@@ -148,7 +148,7 @@ TEST_F(AlertScheduleTest, a_restore_may_interrupt_clients_for_a_minute) {
             160);
 }
 
-TEST_F(AlertScheduleTest, switchovers_in_a_row_are_no_outage_but_one_that_hangs_is) {
+TEST_F(AlertScheduleTest, reports_only_a_switchover_that_hangs) {
   requests(99, "running switch ann n2");
   const Condition pause{.health = Health::out_of_service, .announced_ms = announced_pause_ms(entries_, 100'000)};
   for (const std::int64_t begin : {100, 111, 122}) {
