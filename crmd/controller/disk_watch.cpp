@@ -35,7 +35,8 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
 void DiskWatch::does_not_store(NodeId id) {
   cover("member does not store");
   const std::string reason =
-      fmt::format("has not stored the configuration for {} (is its disk full or hanging?)", to_text(store_timeout(id)));
+      fmt::format("has not stored the configuration for {} (is its disk full or hanging{}?)",
+                  to_text(store_timeout(id)), id == state_.self() ? "" : ", or does it not hear the leader");
   if (id == state_.self()) {
     out_.note(Level::warning, fmt::format("this node {}: it gives up the lead", reason), message_id::not_stored);
     out_.add(Resign{});
