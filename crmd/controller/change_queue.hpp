@@ -37,7 +37,6 @@ class ChangeQueue : public StateMachine<ChangeQueue> {
 
   /// Returns true if a tool waits for a commit.
   bool awaits_commit() const { return !uncommitted_.empty(); }
-  bool is_idle() const { return queue_.empty() && !checking_ && !awaits_commit(); }
 
  private:
   friend StateMachine;

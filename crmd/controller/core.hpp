@@ -32,7 +32,6 @@ struct Config {
   executor::AgentEnvironment agent_environment;
   Duration recheck_interval = 15min;  // cluster-recheck-interval: decide again at least this often
   Duration disk_check_interval = 3s;  // how often to check that a node without changes can still write to its disk
-  Duration hand_over_after = 30s;     // the last transition, if another node is the better leader
   // dc-version in the CIB, for Pacemaker's tools; empty: not set, nor is cluster-infrastructure.
   std::string version = {};
   // What the previous process knew about this node, if its lease is still valid; see KeepAttributes.
@@ -195,6 +194,7 @@ class Core {
   std::vector<Effect> step(Now now, const Event& event);
   Time next_deadline() const;
 
+  // ---- for the simulator's invariants and for tests
   const membership::Membership& membership() const;
   const cib_sync::CibSync& sync() const;
   const executor::Executor& executor() const;

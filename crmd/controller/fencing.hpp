@@ -58,7 +58,6 @@ class Fencing : public StateMachine<Fencing> {
   void leave_out_blocked(scheduler::Transition& transition) const;
   /// Two nodes that have both been allowed to leave count each other as down, and neither may continue alone.
   bool is_other_node_down() const;
-  bool is_idle() const { return to_fence_.empty() && to_unfence_.empty() && fencer_.pending().empty(); }
   void add_to(Progress& progress) const;
 
  private:

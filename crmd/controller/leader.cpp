@@ -24,9 +24,6 @@ constexpr Duration join_timeout = 5s;
 /// an agent disagree, and repeating the same actions at full speed would not help.
 constexpr unsigned fruitless_limit = 20;
 
-/// A leader that resigns gets no lease until its successor is elected, which takes two writes to disks.
-constexpr Duration hand_over_lease_min = 500ms;
-
 constexpr Duration undecided_pause = 5s;
 constexpr Duration progress_shown_every = 1s;
 
@@ -42,16 +39,6 @@ bool repeats_a_failure(const cib::NodeState& node, const cib::OperationResult& r
     const cib::OperationResult& known = entry.second;
     return known.interval != Duration{} && known.failed() &&
            (last == entries.end() || known.call_id > last->second.call_id);
-  });
-}
-
-bool runs_promoted_instance(const cib::NodeState& node) {
-  return std::ranges::any_of(node.history, [](const auto& each) {
-    const auto results = cib::in_order(each.second);
-    if (results.empty() || results.back()->failed()) return false;
-    const cib::OperationResult& last = *results.back();
-    return last.operation == "promote" || last.rc == int(OcfCode::promoted) ||
-           last.rc == int(OcfCode::degraded_promoted);
   });
 }
 
@@ -123,7 +110,6 @@ void Leader::on(Now now, const membership::Tick& tick) {
   run(now, disks_, tick);
   check_joins(now);
   step_back_as_witness();
-  if (now.at >= hand_over_at_) follow_primary(now);
   run(now, fencing_, tick);
   run(now, transition_, tick);
   status_.write_due_attributes(now);
@@ -135,7 +121,7 @@ void Leader::on(Now now, const membership::Tick& tick) {
 }
 
 Time Leader::next_deadline() const {
-  Time soonest = std::min({known_.attributes.next_deadline(), show_again_, hand_over_at_, fencing_.next_deadline(),
+  Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencing_.next_deadline(),
                            transition_.next_deadline(), disks_.next_deadline()});
   if (recheck_) soonest = std::min(soonest, *recheck_);
   if (!why_due_.empty() && not_before_ > checked_at_) soonest = std::min(soonest, not_before_);
@@ -517,38 +503,6 @@ void Leader::step_back_as_witness() {
   out_.add(Resign{});
 }
 
-/// With more nodes, another one could win the election, and it might not hear the primary.
-NodeId Leader::better_leader() const {
-  const membership::Config& members = state_.config.membership;
-  if (members.nodes.size() != 3 || std::ranges::count(members.nodes, true, &membership::Member::witness) != 1 ||
-      members.lease < hand_over_lease_min)
-    return {};
-  NodeId best;
-  for (const auto& [name, node] : known_.status.nodes)
-    if (best != state_.self() && node.online && runs_promoted_instance(node)) best = state_.id_of(name);
-  return best == state_.self() ? NodeId{} : best;
-}
-
-bool Leader::can_hand_over() const {
-  const auto can_vote = [&](const membership::Member& node) {
-    return state_.has_joined(node.id) && !state_.peers.at(node.id).leaving && sync_.holds_head(node.id) &&
-           known_.attributes.find(NodeName{node.name}, disk_attribute) == nullptr;
-  };
-  return settled_ && changes_.is_idle() && fencing_.is_idle() &&
-         std::ranges::all_of(state_.config.membership.nodes, can_vote);
-}
-
-void Leader::follow_primary(Now now) {
-  const NodeId successor = better_leader();
-  const bool is_due = now.at >= hand_over_at_;
-  hand_over_at_ = successor ? now.at + state_.config.hand_over_after : never;
-  if (!successor || !is_due || !can_hand_over()) return;
-  cover("leader resigns in favour of the primary's node");
-  out_.note(Level::notice, fmt::format("this node resigns as leader in favour of {}, which runs a primary",
-                                       state_.name_of(successor).value));
-  out_.add(Resign{});
-}
-
 // ---------------------------------------------------------------- the configuration
 
 void Leader::on(Now now, ChangeChecked answer) {
@@ -731,11 +685,9 @@ void Leader::on(Now now, Decided answer) {
     settled_ = true;
     publish_version(now);
     let_empty_nodes_go(now);
-    if (hand_over_at_ == never) follow_primary(now);
     return proceed(now);
   }
   if (++fruitless_ > fruitless_limit) not_before_ = now.at + 1s;
-  hand_over_at_ = never;
   run(now, transition_, TransitionRunner::Begin{last_, asked.why});
   keep_decision(now, std::move(asked.status));
   proceed(now);

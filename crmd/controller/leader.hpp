@@ -69,8 +69,8 @@ class Leader {
   std::vector<LeaderEffect> step(Now now, LeaderEvent event);
   /// Returns when the next Tick is due.
   Time next_deadline() const;
-  /// Returns true if the last decision found nothing to do, nothing has happened since, and this node keeps the lead.
-  bool settled() const { return settled_ && (hand_over_at_ == never || !can_hand_over()); }
+  /// Returns true if the last decision found nothing to do, and nothing has happened since.
+  bool settled() const { return settled_; }
   /// Returns true while a device may be switching the node off.
   bool keeps_out(NodeId node) const { return fencing_.keeps_out(node); }
 
@@ -118,13 +118,6 @@ class Leader {
   /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
   /// Changes that are being stored are answered first.
   void step_back_as_witness();
-  /// In a pair with a witness, returns the other node if only it runs a promoted instance. Otherwise none.
-  NodeId better_leader() const;
-  /// Returns true if an election would interrupt nothing, and all members could vote.
-  bool can_hand_over() const;
-  /// Gives up the lead if there has been a better leader, and no transition, for a while. When only the link between
-  /// the nodes fails, the leader's side continues, but the other side may have the only database that can serve.
-  void follow_primary(Now now);
 
   // ---- the configuration
   /// Bases all further decisions on CibSync's newest document, unless it cannot be parsed.
@@ -197,7 +190,6 @@ class Leader {
   Time checked_at_{};              // when proceed() last checked whether a decision is due
   unsigned fruitless_ = 0;         // transitions in a row without news from outside, to detect endless loops
   Time not_before_ = Time::min();  // a pause after such a loop, or after a failed decision
-  Time hand_over_at_ = never;      // see follow_primary()
   Time show_again_ = never;        // when the other nodes are next sent the actions that still run
 };
 

@@ -205,7 +205,6 @@ class WholeCore final : public Machine {
                              .run_directory = "/run/sim",
                              .agent_environment = {},
                              .disk_check_interval = 2 * deadtime,  // the faults last only seconds
-                             .hand_over_after = deadtime,
                              .attributes = disk.attributes,
                              .has_external_decider = true,
                              .watchdog_fences = first.find("have-watchdog") != std::string::npos};

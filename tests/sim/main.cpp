@@ -159,7 +159,6 @@ constexpr const char* rare_branches_of_core[] = {
     "disk does not work",
     "disk works again",
     "witness resigns in favour of a node",
-    "leader resigns in favour of the primary's node",
     "re-exec",
     "guardian killed",
     "the teardown left something",

@@ -36,8 +36,6 @@ class Cluster final : private sim::World {
   mysql::Record stored_record(int n) const;
   /// Returns the node that leads; -1: there is none.
   int leader() const;
-  /// Returns whether there is a leader that has nothing to do, and keeps the lead.
-  bool is_settled() const { return leader() >= 0 && node(leader()).machine->settled(); }
   /// Returns the values of an attribute by node, as far as the node's daemon knows them.
   std::map<std::string, std::string> attribute(int n, const std::string& name);
   bool has_leader(int n) const { return node(n).machine && node(n).machine->membership().leader(); }

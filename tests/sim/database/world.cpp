@@ -425,7 +425,7 @@ void World::settle() {
     run_for(1s);
     if (cluster_.judge_.verdict()) return;
     // A node that has resigned does not stand again at once, which would delay the failover.
-    why = cluster_.leader() == leader && cluster_.is_settled() ? why_unsettled() : "the leader changes";
+    why = cluster_.leader() == leader ? why_unsettled() : "the leader changes";
   }
   for (int n = 0; n < databases_; ++n) say(state_of(n));
   if (why.empty()) return now_ < end ? check_failover() : fail("in the end, the cluster is not at rest", false);

@@ -631,34 +631,6 @@ TEST(Core, the_leader_wakes_when_a_rules_date_has_passed) {
   EXPECT_NE(cluster.reported[1].find("start vip"), std::string::npos) << cluster.reported[1];
 }
 
-/// Otherwise a failure of the link between the nodes would stop the primary, although the witness still hears it.
-TEST(Core, the_lead_follows_the_primary) {
-  Cores cluster(3, membership::Mode::majority, {3});
-  cib::Primitive db;
-  db.id = ResourceId{"db"};
-  cluster.configuration.resources.emplace_back(
-      cib::Clone{ResourceId{"c"}, {{"meta", {}, {}, {{"promotable", "true"}}}}, {}, db});
-  cluster.configuration.cluster_properties.push_back({"options", {}, {}, {{"stonith-enabled", "false"}}});
-  std::map<std::uint32_t, std::string> done;
-  cluster.agent = [&](std::uint32_t node, const executor::RunAgent& run) -> executor::Outcome {
-    if (run.action != "monitor") done[node] += run.action + " ";
-    return {.rc = run.action == "monitor" ? 7 : 0, .exit_reason = {}};
-  };
-  cluster.run(5s);
-  const std::uint32_t replica = cluster.leader(), primary = 3 - replica;
-  cluster.step(primary,
-               ClientRequest{1, wire::ipc::SetAttribute{"master-db", fmt::format("n{}", primary), "10", {}}, "root"});
-  cluster.run(20s);
-  EXPECT_EQ(cluster.leader(), replica) << "not at once";
-  cluster.run(20s);
-  EXPECT_EQ(cluster.leader(), primary);
-  const Term term = cluster.core(primary).membership().term();
-  cluster.run(100s);
-  EXPECT_EQ(cluster.core(primary).membership().term(), term);
-  EXPECT_EQ(done[primary], "start promote ");
-  EXPECT_EQ(done[replica], "start ");
-}
-
 /// The demotion after a crash reports that nothing is running. This is the crash that the monitor has already reported.
 TEST(Core, counts_one_crash_of_a_promoted_instance_once) {
   Cores cluster(1);
