@@ -19,6 +19,9 @@ constexpr Duration catch_up_pause_max = 1h;
 /// A witness campaigns later than other nodes, because the leader should be a node that runs resources.
 constexpr int witness_modesty = 3;  // in keepalives
 
+/// How long a candidate waits for a node that has promised its vote. A slower disk counts as failed.
+constexpr Duration vote_timeout = 5s;
+
 /// How often a node that waits for an administrator says so.
 constexpr Duration help_interval = 1min;
 
@@ -83,6 +86,7 @@ void Election::peer_lost(NodeId peer) {
   ballots_.erase(peer);
   granted_.erase(peer);
   not_ahead_.erase(peer);
+  promised_.erase(peer);
   asking_since_.erase(peer);
   blank_.erase(peer);
   peer_store_intact_ = false;
@@ -186,6 +190,7 @@ void Election::answered(Time now, NodeId from, const Ballot& reply) {
     blank_.erase(from);
   if (reply.granted) granted_.insert(from);
   if (phase_ == Phase::voting) {
+    promised_.erase(from);
     all_waited_ = all_waited_ && (reply.waited || !reply.granted);
     return;
   }
@@ -352,6 +357,8 @@ void Election::ask(Time now) {
 }
 
 void Election::request_votes(Time now) {
+  promised_ = granted_;
+  votes_due_ = now + vote_timeout;
   leaderless();
   set_vote({vote_.number + 1, self_});
   phase_ = Phase::voting;
@@ -483,6 +490,12 @@ void Election::ask_for_help(Time now) {
       "start crmd again; the cluster then uses the newest configuration among them");
 }
 
+/// Returns true while a vote of this term is being stored. Another term would only queue another write behind it, so
+/// with disks that are slower than a round of voting, no election would ever end.
+bool Election::awaits_a_disk(Time now) const {
+  return durable_ < vote_ || (phase_ == Phase::voting && !promised_.empty() && now < votes_due_);
+}
+
 void Election::campaign(Time now) {
   if (!could_win()) return leaderless();
   if (campaign_at_ == never) {
@@ -492,6 +505,7 @@ void Election::campaign(Time now) {
       campaign_at_ = std::max({started_ + lost_after_, quiet_until_, now}) + random_between({}, keepalive_ / 4) +
                      (witness_ ? witness_modesty * keepalive_ : Duration{});
   }
+  if (now >= campaign_at_ && awaits_a_disk(now)) campaign_at_ = now + random_between(keepalive_, 2 * keepalive_);
   if (now >= campaign_at_ && now >= quiet_until_) {
     ask(now);
   } else if (phase_ == Phase::voting && now >= ask_again_at_) {

@@ -118,6 +118,7 @@ class Election {
   bool yields_to(Term theirs);
   void adopt(std::uint64_t number);
   void follow(NodeId leader);
+  bool awaits_a_disk(Time now) const;
   void campaign(Time now);
   void request_from_rest(Time now);
   void leaderless();
@@ -154,6 +155,8 @@ class Election {
   std::set<NodeId> up_, granted_, witnesses_;
   std::set<NodeId> blank_;      // see blank_nodes()
   std::set<NodeId> not_ahead_;  // have answered the pre-vote, and have no newer document
+  std::set<NodeId> promised_;   // have granted the pre-vote, and not answered the request for their vote yet
+  Time votes_due_{};            // until when this candidate waits for them
   Time unled_since_{};          // since when the nodes suffice, but none of them leads
   Time catch_up_at_{};          // until then, a witness's later term causes no election
   Duration catch_up_pause_{};

@@ -72,7 +72,8 @@ class Cluster {
         });
       } else if (const auto* store = std::get_if<StoreVote>(&effect)) {
         const Membership* const asked = nodes_.at(id).get();
-        later(disk, [this, id, asked, vote = store->vote] {
+        written_at_[id] = std::max(written_at_[id], now) + (slow_disks.contains(id) ? slow_disks[id] : disk);
+        later(written_at_[id] - now, [this, id, asked, vote = store->vote] {
           if (!nodes_.contains(id) || nodes_.at(id).get() != asked) return;
           votes[id] = vote;
           step(id, VoteStored{vote});
@@ -138,10 +139,11 @@ class Cluster {
   }
 
   Time now{1h};
-  std::vector<Vote> votes;               // on disk, by node
-  std::vector<Stamp> documents;          // on disk at start, by node
-  std::set<std::uint32_t> damaged;       // nodes whose documents replace damaged ones
-  std::set<std::uint32_t> without_vote;  // nodes that have lost the file with their vote
+  std::vector<Vote> votes;                       // on disk, by node
+  std::vector<Stamp> documents;                  // on disk at start, by node
+  std::set<std::uint32_t> damaged;               // nodes whose documents replace damaged ones
+  std::set<std::uint32_t> without_vote;          // nodes that have lost the file with their vote
+  std::map<std::uint32_t, Duration> slow_disks;  // how long each write takes, by node
   std::vector<Transmit> on_wire;
   std::map<std::uint32_t, std::vector<std::pair<Time, Effect>>> reported;
   std::function<bool(const Transmit&)> lose;
@@ -155,6 +157,7 @@ class Cluster {
   std::map<std::uint32_t, std::unique_ptr<Membership>> nodes_;
   std::set<std::pair<std::uint32_t, std::uint32_t>> cut_;
   std::multimap<Time, std::function<void()>> agenda_;
+  std::map<std::uint32_t, Time> written_at_;  // a disk takes one write after the other
   std::uint64_t boots_ = 0;
 };
 

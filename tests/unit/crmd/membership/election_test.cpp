@@ -45,6 +45,24 @@ TEST(Election, a_vote_is_on_disk_before_it_is_sent) {
   EXPECT_GT(granted_votes(cluster), 0U);
 }
 
+/// A backup or a neighbour on the same storage can make each write take longer than a round of voting.
+TEST(Election, ends_although_the_disks_are_slow) {
+  constexpr std::array<Duration, 5> times{2ms, 150ms, 300ms, 600ms, 1500ms};
+  for (const Duration one : times)
+    for (const Duration other : times) {
+      Cluster cluster(3);
+      cluster.start_all();
+      cluster.run(3s);
+      const std::uint32_t former = cluster.leader();
+      cluster.slow_disks = {{former % 3 + 1, one}, {(former + 1) % 3 + 1, other}};
+      cluster.power_off(former);
+      const Time begin = cluster.now;
+      while ((cluster.leader() == 0 || cluster.leader() == former) && cluster.now < begin + 1min) cluster.run(10ms);
+      EXPECT_LE(to_ms(cluster.now - begin), to_ms(1500ms + 3 * std::max(one, other)))
+          << "disks of " << to_ms(one) << " and " << to_ms(other) << " ms";
+    }
+}
+
 TEST(Election, a_node_votes_once_per_term_even_after_a_restart) {
   Cluster alone(3);
   alone.votes[1] = {7, NodeId{2}};
