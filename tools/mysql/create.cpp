@@ -17,6 +17,7 @@
 #include "common/net/tcp.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/applications.hpp"
 #include "tools/mysql/check.hpp"
@@ -302,6 +303,9 @@ void check_data(Creation& it) {
         fmt::format("the server's service is active, but no server uses '{}', the data directory according to '{}'. "
                     "Put the running server's datadir into that configuration",
                     datadir, it.server.settings.config));
+  else if (!it.cluster.cib.resource && may_exist(datadir + "/master.info"))
+    it.faults.emplace_back(
+        "the server is stopped, and may be a replica of another one: start it, so that this can be checked");
   else
     it.warnings.emplace_back("the server is stopped, so its accounts and tables were not checked");
   prepare_for_new_log(it);

@@ -12,6 +12,7 @@
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/protocol/unit_summary.hpp"
 #include "agents/mysql/server/dependency_check.hpp"
+#include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/profile.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
@@ -70,6 +71,8 @@ Result<void> take_rights_of_server(const Settings& settings, pid_t pid) {
 Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServer& seen, Deadline deadline) {
   auto server = LocalServer::connect(settings, deadline, false);
   if (!server) return server.error();
+  if (const auto removed = flavor_of(*server).remove_foreign_positions(*server, deadline); !removed)
+    return removed.error();
   const CheckedServer checked = checked_server(*server, settings, deadline);
   const auto here = read_profile(checked);
   if (!here) return here.error();

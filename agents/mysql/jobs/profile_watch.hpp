@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Has a child process compare a replica's profile with that of its primary, again and again (ADR 75). It also
-// examines the server's dependencies; on a primary, only when there is a sign that they have changed.
+// examines the server's dependencies; on a primary, only when there is a sign that they have changed. Each time, it
+// removes the positions that a dump has brought.
 #pragma once
 
 #include <map>

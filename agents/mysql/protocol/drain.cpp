@@ -67,6 +67,18 @@ Result<void> follows_without_gap(const Variables& variables, const RelayScan& sc
           scan.gap->applied ? to_string(*scan.gap->applied) : "nothing", to_string(scan.gap->next))};
 }
 
+/// At a start, the server takes its position from a table, into which a dump may have put that of another server.
+/// What was received would then count as applied.
+Result<void> check_position_is_own(const Variables& variables, const RelayScan& scan) {
+  for (const Gtid& last : scan.received)
+    if (contains(variables.replicated, {last}) && !contains(variables.binlog_position, {last}) &&
+        !has_transaction(variables.history(), last))
+      return Error{Errc::corrupt,
+                   fmt::format("gtid_slave_pos is {}, as after loading a dump, but transaction {} was never applied",
+                               to_string(variables.replicated), to_string(last))};
+  return {};
+}
+
 /// Applies the relay log from the place that the scan has found.
 Result<GtidList> apply_scanned(DrainSteps& steps, const RelayScan& scan, const GtidList& known,
                                bool has_settings = true) {
@@ -111,6 +123,7 @@ Result<GtidList> apply_from_files(DrainSteps& steps, const GtidList& known) {
   }
   const auto scan = steps.scan(*variables, variables->applied());
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
+  if (const auto own = scan ? check_position_is_own(*variables, *scan) : Result<void>(); !own) return own.error();
   const GtidList within_reach = merged(applied_of(*variables, known), scan ? scan->received : GtidList{});
   if (const std::uint64_t left = missing(within_reach, known); left > 0)
     return Error{Errc::corrupt, fmt::format("{} received transactions are neither applied nor in the relay log", left)};
@@ -120,13 +133,22 @@ Result<GtidList> apply_from_files(DrainSteps& steps, const GtidList& known) {
 }
 
 /// Without its replication settings the server ignores the relay log. RESET SLAVE deletes both, so a relay log that is
-/// left means that the settings were damaged.
+/// left means that the settings were damaged. Before the database was in a cluster, a person may have deleted them in
+/// order not to apply it.
 Result<GtidList> drain_without_settings(DrainSteps& steps) {
   const auto variables = steps.variables();
   if (!variables) return variables.error();
   const auto scan = steps.scan(*variables, variables->applied());
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
-  if (!scan || !scan->resume) return variables->applied();
+  if (!scan || scan->received.empty()) return variables->applied();
+  const auto is_ours = steps.has_record();
+  if (!is_ours) return is_ours.error();
+  if (!*is_ours) {  // it must be gone before the database gets a record
+    if (const auto gone = steps.discard_relay_log(); !gone) return gone.error();
+    return variables->applied();
+  }
+  if (const auto own = check_position_is_own(*variables, *scan); !own) return own.error();
+  if (!scan->resume) return variables->applied();
   if (const auto whole = follows_without_gap(*variables, *scan); !whole) return whole.error();
   return apply_scanned(steps, *scan, {}, false);
 }

@@ -23,6 +23,8 @@ class DrainSteps {
   virtual Result<RelayScan> scan(const Variables& variables, const GtidList& applied) = 0;
   /// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
   virtual Result<bool> logged_only_maintenance(const GtidList& known) = 0;
+  /// Returns whether the database has a primary record, as each one has that was ever the primary or in sync.
+  virtual Result<bool> has_record() = 0;
   /// Waits for a moment. Returns false at the deadline.
   virtual bool pause() = 0;
 
@@ -33,6 +35,8 @@ class DrainSteps {
   virtual Result<void> apply_from(const LogPlace& place, bool has_settings) = 0;
   /// Ends that, and deletes the relay log.
   virtual Result<void> return_to_gtids() = 0;
+  /// Deletes the relay log of a server that has no replication settings.
+  virtual Result<void> discard_relay_log() = 0;
   /// Sets gtid_strict_mode.
   virtual Result<void> set_strict(bool on) = 0;
   /// Sets slave_parallel_threads, and returns the value before.

@@ -31,7 +31,10 @@ Result<void> change_account(LocalServer& server, const Settings& settings, const
         fmt::format(
             "the account is missing, and the network of the other nodes is unknown: run CREATE USER {}@'NETWORK'",
             user)};
-  if (creates) hosts.push_back(change.hosts);
+  if (creates) {
+    hosts.push_back(change.hosts);
+    statements.emplace_back("FLUSH PRIVILEGES");  // a dump may have removed it only from the table
+  }
   if (change.state.keeps_old && settings.replication.password != change.password)
     passwords.insert(passwords.begin(), settings.replication.password);
 

@@ -37,7 +37,9 @@ class Flavor {
   }
   /// See Server::check_recovery(). Returns the tables that are unproven.
   virtual Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
-                                          Deadline deadline) const = 0;
+                                          Deadline deadline, Log& log) const = 0;
+  /// Removes what a running server would wrongly take for its position at its next start.
+  virtual Result<void> remove_foreign_positions(LocalServer&, Deadline) const { return {}; }
   /// Does what makes a clean shutdown of a running server shorter.
   virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const = 0;
   /// Returns whether SIGTERM may acknowledge commits that wait for a replica.

@@ -518,6 +518,8 @@ Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& 
 
 namespace {
 
+constexpr const char* statement_without_rows = "ANALYZE TABLE systole.record";
+
 /// Logs a transaction, if possible by writing the record to its row. A prepared XA transaction may have locked that
 /// row, and has no session that could be ended. So after `timeout_s`, a statement that needs no row is logged instead.
 Result<void> log_transaction(LocalServer& server, const Record& record, int timeout_s, Deadline deadline) {
@@ -529,7 +531,7 @@ Result<void> log_transaction(LocalServer& server, const Record& record, int time
       server.quoted(to_string(record)));
   const auto written = server.ask(row, deadline);
   if (written) return {};
-  if (written.error().number == lock_wait_timeout) return server.run("ANALYZE TABLE systole.record", deadline);
+  if (written.error().number == lock_wait_timeout) return server.run(statement_without_rows, deadline);
   if (!written.error().is_missing_table()) return written.error();
   // Only if needed, because even a statement that changes nothing is replicated.
   for (const char* const statement :
@@ -541,15 +543,15 @@ Result<void> log_transaction(LocalServer& server, const Record& record, int time
 }
 
 /// A copy takes its position from the binary log, but a former replica can have domains only in gtid_slave_pos. It
-/// would then seem to have more than its own copy.
-Result<void> continue_domains(LocalServer& server, const Record& record, Deadline deadline) {
+/// would then seem to have more than its own copy. Replicas apply different domains in any order, so no row may change.
+Result<void> continue_domains(LocalServer& server, Deadline deadline) {
   if (server.dialect().is_mysql()) return {};
   const auto own = server.variables(deadline);
   if (!own) return own.error();
   for (const Gtid& last : own->replicated) {
     if (contains(own->binlog_position, {last})) continue;
     const auto set = server.run(fmt::format("SET SESSION gtid_domain_id={}", last.domain), deadline);
-    const auto logged = set ? log_transaction(server, record, row_timeout_s, deadline) : set;
+    const auto logged = set ? server.run(statement_without_rows, deadline) : set;
     const auto back = server.run("SET SESSION gtid_domain_id=DEFAULT", deadline);
     if (!logged || !back) return logged ? back : logged;
   }
@@ -561,7 +563,7 @@ Result<void> continue_domains(LocalServer& server, const Record& record, Deadlin
 Result<void> begin_history(LocalServer& server, const Record& record, Deadline deadline) {
   if (const auto admitted = server.run(Phrase::admit_agent, deadline); !admitted) return admitted;
   if (const auto written = log_transaction(server, record, row_timeout_s, deadline); !written) return written;
-  if (const auto continued = continue_domains(server, record, deadline); !continued) return continued;
+  if (const auto continued = continue_domains(server, deadline); !continued) return continued;
   if (const std::string_view mark = server.dialect()[Phrase::mark_epoch]; !mark.empty())
     for (const std::string& statement : {fmt::format(fmt::runtime(mark), record.epoch), std::string("BEGIN"),
                                          std::string("COMMIT"), std::string("SET gtid_next=AUTOMATIC")})

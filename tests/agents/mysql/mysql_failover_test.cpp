@@ -114,6 +114,73 @@ TEST(MysqlFailover, adopts_the_position_table_of_a_former_replica) {
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n2", "n1"));
 }
 
+/// A replica applies different domains in any order. Guides for hand-made setups advise one for each server.
+TEST(MysqlFailover, keeps_the_order_although_the_nodes_have_other_domains) {
+  Rig rig({"n1", "n2", "n3"});
+  for (const char number : {'1', '2', '3'})
+    std::ofstream(rig.folder(fmt::format("n{}", number)) + "/my.cnf", std::ios::app)
+        << "[mysqld]\ngtid_domain_id=" << number << "\n";
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t SELECT seq FROM d.seq_1_to_50000"), "");
+  ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.late (k INT PRIMARY KEY)"), "");
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
+  ASSERT_EQ(rig.sql("n2", "INSERT INTO d.late VALUES (7)"), "");
+  ASSERT_EQ(rig.call("n3", "start", joining("n2")).code, 0);
+  ASSERT_TRUE(eventually(
+      [&] { return rig.sql("n3", "SELECT k FROM d.late") == "7" || rig.slave("n3", "Last_SQL_Errno") != "0"; }));
+  EXPECT_EQ(rig.slave("n3", "Last_SQL_Error"), "");
+}
+
+/// A dump of all databases has this table, and a server reads its position there at each start.
+constexpr const char* position_of_a_dump = "INSERT INTO mysql.gtid_slave_pos VALUES (0, 800000, 1, 900000)";
+
+TEST(MysqlFailover, removes_the_position_that_a_dump_has_brought) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.sql("n1", position_of_a_dump), "");
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  ASSERT_EQ(rig.sql("n2", "START SLAVE SQL_THREAD"), "");
+  ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) FROM d.t") == "30"; }));
+  for (const char* const node : {"n2", "n1"})
+    ASSERT_TRUE(eventually([&] {
+      return rig.sql(node, "SELECT COUNT(*) FROM mysql.gtid_slave_pos WHERE server_id = 1") == "0";
+    })) << node;
+  EXPECT_EQ(rig.sql("n2", "SELECT MAX(seq_no) = SUBSTRING_INDEX(@@gtid_slave_pos, '-', -1) FROM mysql.gtid_slave_pos"),
+            "1");
+}
+
+TEST(MysqlFailover, does_not_skip_the_relay_log_after_such_a_dump) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n2");
+  ASSERT_EQ(rig.sql("n1", position_of_a_dump), "");
+  ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT MAX(seq_no) FROM mysql.gtid_slave_pos") == "900000"; }));
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
+  ASSERT_EQ(rig.call("n2", "start").code, 0);
+  const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  EXPECT_NE(promoted.code, 0) << "rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");
+  EXPECT_TRUE(tests::has_facts(promoted.err, {"0-1-900000"}));
+}
+
+/// A delayed replica is made the server after a wrong statement on its source, by deleting its settings.
+TEST(MysqlFailover, ignores_a_relay_log_from_before_the_cluster) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  rig.end_background("n2");
+  ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin = 0 FOR DROP DATABASE systole"), "");
+  for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
+  ASSERT_TRUE(std::filesystem::remove(rig.folder("n2") + "/data/master.info"));
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(rig.call("n2", "start").code, 0);
+    const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+    ASSERT_EQ(promoted.code, 0) << promoted.err;
+    EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "0");
+    ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  }
+}
+
 /// n2 stands for a server outside the cluster that has the same account, as hand-made setups do.
 TEST(MysqlFailover, a_restarted_primary_applies_nothing_of_an_outside_source) {
   Rig rig({"n1", "n2"});

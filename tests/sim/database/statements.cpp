@@ -36,6 +36,9 @@ class PortProcess::Statements final : public mysql::FollowSteps, public mysql::D
     });
   }
 
+  Result<bool> has_record() override { return true; }  // no server has a past outside the cluster
+  Result<void> discard_relay_log() override { return Error{Errc::invalid, "this is not simulated"}; }
+
   Result<mysql::RelayScan> scan(const mysql::Variables&, const GtidList&) override {
     return ask("scan", [&] {
       if (server_.relay.empty()) return mysql::RelayScan{};

@@ -44,6 +44,11 @@ class SqlDrainSteps final : public DrainSteps {
   Result<bool> logged_only_maintenance(const GtidList& known) override {
     return mysql::logged_only_maintenance(server_, settings_, known, deadline_);
   }
+  Result<bool> has_record() override {
+    const auto row = server_.ask("SELECT record FROM systole.record WHERE id = 1", deadline_);
+    if (!row && !row.error().is_missing_table()) return row.error();
+    return row.has_value();
+  }
   bool pause() override { return pause_for(poll_pause, deadline_.at()); }
 
   Result<void> stop_receiver() override { return server_.stop_receiver(deadline_); }
@@ -64,6 +69,11 @@ class SqlDrainSteps final : public DrainSteps {
   }
   Result<void> return_to_gtids() override {
     return server_.run("CHANGE MASTER TO MASTER_USE_GTID=slave_pos", deadline_);
+  }
+  /// Without settings, RESET SLAVE does not look for it.
+  Result<void> discard_relay_log() override {
+    const auto changed = server_.run("CHANGE MASTER TO MASTER_HOST='none.invalid'", deadline_);
+    return changed ? server_.run(Phrase::forget_replication, deadline_) : changed;
   }
   Result<void> set_strict(bool on) override {
     return server_.run(fmt::format("SET GLOBAL gtid_strict_mode={}", on ? "ON" : "OFF"), deadline_);
@@ -207,11 +217,37 @@ class MariadbFlavor final : public Flavor {
     return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 
-  Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,
-                                  Deadline deadline) const override {
+  Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool is_replica, Deadline deadline,
+                                  Log& log) const override {
     const auto unproven = mysql::check_recovery(server, settings, is_replica, deadline);
-    const auto converted = make_position_recoverable(server, deadline);
-    return converted ? unproven : Error{Errc::io, "converting mysql.gtid_slave_pos: " + converted.error().what};
+    if (const auto converted = make_position_recoverable(server, deadline); !converted)  // the status names it, too
+      log.warning("mysql.gtid_slave_pos cannot be converted to InnoDB: {}", converted.error().what);
+    return unproven;
+  }
+
+  /// A dump of all databases has the rows of mysql.gtid_slave_pos, and the server reads them only at a start. Its own
+  /// rows are committed after the binary log has their transactions, so the log is read last.
+  Result<void> remove_foreign_positions(LocalServer& server, Deadline deadline) const override {
+    constexpr std::string_view gtid = "CONCAT_WS('-', domain_id, server_id, seq_no)";
+    const auto rows =
+        server.ask(fmt::format("SELECT domain_id, sub_id, {} AS gtid FROM mysql.gtid_slave_pos", gtid), deadline);
+    if (!rows) return rows.error();
+    const auto own = server.variables(deadline);
+    if (!own) return own.error();
+    for (std::size_t row = 0; own->logs_updates && row < rows->rows.size(); ++row) {
+      const auto position = parse_gtids(rows->text(row, "gtid"));
+      const auto id = parse_int<std::uint64_t>(rows->text(row, "sub_id"));
+      if (!position || position->size() != 1 || !id)
+        return Error{Errc::invalid, "mysql.gtid_slave_pos has an invalid row"};
+      if (has_transaction(own->history(), position->front())) continue;
+      const auto removed =
+          server.run(fmt::format("SET STATEMENT sql_log_bin = 0 FOR DELETE FROM mysql.gtid_slave_pos WHERE "
+                                 "domain_id = {} AND sub_id = {} AND {} = '{}'",
+                                 position->front().domain, *id, gtid, to_string(*position)),
+                     deadline);
+      if (!removed) return removed;
+    }
+    return {};
   }
 
   Result<void> prepare_shutdown(const Settings&, Deadline, Log&) const override { return {}; }

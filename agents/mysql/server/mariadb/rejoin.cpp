@@ -208,7 +208,13 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   if (!errant->begin) {
     const auto lost =
         std::ranges::find_if(*before, [&](const Gtid& own) { return !has_transaction(peer.state.list, own); });
-    if (lost == before->end()) return RejoinOutcome{};
+    if (lost == before->end()) {
+      const auto own = server.variables(deadline);
+      if (!own) return own.error();
+      const auto foreign = diverged(own->position(), peer.state);
+      return RejoinOutcome{foreign ? fmt::format("its position has transaction {}, which is in no binary log", *foreign)
+                                   : ""};
+    }
     // A full disk or a crash can cut off the log's last transaction although the server has carried it out.
     return RejoinOutcome{
         fmt::format("the primary {} never had transaction {}, and it cannot be rolled back, "

@@ -234,7 +234,9 @@ class MysqlFlavor final : public Flavor {
   }
 
   /// Its DDL and XA statements are logged and carried out atomically.
-  Result<TableSet> check_recovery(LocalServer&, const Settings&, bool, Deadline) const override { return TableSet(); }
+  Result<TableSet> check_recovery(LocalServer&, const Settings&, bool, Deadline, Log&) const override {
+    return TableSet();
+  }
   Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log& log) const override {
     auto server = LocalServer::connect(settings, deadline);
     const auto stopped = server ? stop_replication(*server, settings, deadline, log) : server.error();
