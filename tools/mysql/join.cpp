@@ -242,7 +242,7 @@ void check_primary(Joining& it) {
 void check_other_files(Joining& it) {
   if (const auto whole = mysql::check_self_contained(it.server.settings.datadir, it.server.options); !whole)
     it.faults.push_back(whole.error().what);
-  const auto logs = mysql::old_logs(it.server.options);
+  const auto logs = mysql::old_logs(it.server.settings.datadir, it.server.options);
   if (!logs) return it.faults.push_back(logs.error().what);
   it.old_logs = *logs;
   if (!logs->empty() && !it.options.discard_data)
@@ -315,8 +315,9 @@ std::vector<std::string> plan_of(const Joining& it) {
 Result<void> move_logs(const Joining& it, Undo& undo) {
   for (const std::string& log : it.old_logs) {
     const std::string time = time_for_names();
-    undo.add(fmt::format("restore the logs at '{}'", log), [log, time] { return mysql::move_logs_back(log, time); });
-    if (const auto done = mysql::move_logs_aside(log, time); !done) return done;
+    undo.add(fmt::format("restore the logs at '{}'", log),
+             [settings = it.server.settings, log, time] { return mysql::move_logs_back(settings, log, time); });
+    if (const auto done = mysql::move_logs_aside(it.server.settings, log, time); !done) return done;
     say(fmt::format("  - renamed the logs at '{}': their names begin with before-systole-{}\n", log, time));
   }
   return {};

@@ -65,16 +65,21 @@ bool is_open_to(const Owner& owner, const Fd& folder) {
          ((about.st_mode & S_ISVTX) == 0 && ::faccessat(folder.get(), ".", W_OK, AT_EACCESS) == 0);
 }
 
-/// Fails if the server's user may have led the path to a folder of another user.
-Result<void> check_links(const Settings& settings, const std::string& target) {
-  if (target == settings.datadir) return {};
-  const Fd folder = open_folder(target);
-  if (!folder || is_open_to(Owner(settings), folder)) return {};
+/// Returns the datadir without links. Fails if the server's user may have led the path to a folder of another user. For
+/// a missing datadir, that is the folder in which it would be created.
+Result<std::string> resolve_datadir(const Settings& settings) {
+  const std::string whole = normal_path(settings.datadir);
+  std::string part = whole;
+  while (part.size() > 1 && !may_exist(part)) part = folder_of(part);
+  const auto real = resolve_path(part);
+  if (!real) return real;
+  const std::string target = *real == part ? whole : normal_path(*real + whole.substr(part.size()));
+  if (*real == part || ::geteuid() != 0 || is_open_to(Owner(settings), open_folder(*real))) return target;
   const auto user = Owner(settings).user();
-  const auto trusted = user ? agents::open_trusted_folder(settings.datadir, *user) : user.error();
-  if (trusted && real_path(settings.datadir) == target) return {};
+  const auto trusted = user ? agents::open_trusted_folder(part, *user) : user.error();
+  if (trusted && real_path(part) == *real) return target;
   return Error{Errc::permission,
-               fmt::format("'{}' leads to '{}', which does not belong to {}", settings.datadir, target, settings.user)};
+               fmt::format("'{}' leads to '{}', which does not belong to {}", part, *real, settings.user)};
 }
 
 /// Moves everything except Systole's own folders and lost+found.
@@ -107,9 +112,11 @@ Result<std::vector<std::string>> names_with(const std::string& folder, const std
   return names;
 }
 
-/// Renames all files whose names begin with `from`, so that they begin with `to`. The folder may belong to the server's
-/// user, so that its path must not be resolved again.
-Result<void> rename_all(const std::string& folder, const std::string& from, const std::string& to) {
+/// Renames all files whose names begin with `from`, so that they begin with `to`. The server's user may have chosen the
+/// folder by a link.
+Result<void> rename_all(const Owner& owner, const std::string& folder, const std::string& from, const std::string& to) {
+  const auto rights = owner.rights();
+  if (!rights) return rights.error();
   const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!opened) return errno_error(fmt::format("cannot read '{}'", folder));
   const auto names = names_with(folder, from);
@@ -128,10 +135,11 @@ std::pair<std::string, std::string> files_of(const std::string& log) {
 
 }  // namespace
 
-Result<std::vector<std::string>> old_logs(const std::vector<std::string>& options) {
+Result<std::vector<std::string>> old_logs(const std::string& datadir, const std::vector<std::string>& options) {
   std::vector<std::string> logs;
   for (const std::string_view option : {"log-bin", "relay-log"}) {
-    const auto log = option_value(options, option);
+    auto log = option_value(options, option);
+    if (log && !log->starts_with('/') && leads_outside(datadir, *log)) log = real_path(datadir + "/" + *log);
     if (!log || !log->starts_with('/')) continue;
     const auto [folder, prefix] = files_of(*log);
     const auto names = names_with(folder, prefix);
@@ -141,14 +149,16 @@ Result<std::vector<std::string>> old_logs(const std::vector<std::string>& option
   return logs;
 }
 
-Result<void> move_logs_aside(const std::string& log, const std::string& time) {
+Result<void> move_logs_aside(const Settings& settings, const std::string& log, const std::string& time) {
   const auto files = files_of(log);
-  return rename_all(files.first, files.second, fmt::format("before-systole-{}.{}", time, files.second));
+  return rename_all(Owner(settings), files.first, files.second,
+                    fmt::format("before-systole-{}.{}", time, files.second));
 }
 
-Result<void> move_logs_back(const std::string& log, const std::string& time) {
+Result<void> move_logs_back(const Settings& settings, const std::string& log, const std::string& time) {
   const auto files = files_of(log);
-  return rename_all(files.first, fmt::format("before-systole-{}.{}", time, files.second), files.second);
+  return rename_all(Owner(settings), files.first, fmt::format("before-systole-{}.{}", time, files.second),
+                    files.second);
 }
 
 Result<void> flush_file_system(const std::string& folder) {
@@ -198,9 +208,11 @@ Result<void> keep_persisted(const Settings& settings, const std::string& databas
 }
 
 CopyPlaces::CopyPlaces(const Settings& settings) : settings_(settings), datadir_(settings.datadir) {
-  const auto real = resolve_path(datadir_);
-  located_ = real ? check_links(settings, *real) : real.error();
-  if (!located_) return;
+  const auto real = resolve_datadir(settings);
+  if (!real) {
+    located_ = real.error();
+    return;
+  }
   datadir_ = *real;
   if (!may_exist(datadir_)) return;
   if (const auto mounted = is_mounted(datadir_))

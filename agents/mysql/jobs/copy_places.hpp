@@ -42,11 +42,12 @@ Result<void> create_workspace(const Settings& settings, const std::string& works
 Result<void> keep_persisted(const Settings& settings, const std::string& database,
                             const std::function<void(const std::string&)>& warn);
 
-/// Returns the logs that these options name by a path ("/var/log/mysql/mysql-bin.log") and that have files already.
-Result<std::vector<std::string>> old_logs(const std::vector<std::string>& options);
-/// Renames the files of a log to "before-systole-TIME.NAME" in the same folder, or back.
-Result<void> move_logs_aside(const std::string& log, const std::string& time);
-Result<void> move_logs_back(const std::string& log, const std::string& time);
+/// Returns the logs that these options name by a path ("/var/log/mysql/mysql-bin.log"), or through a link that
+/// leads out of the datadir, and that have files already.
+Result<std::vector<std::string>> old_logs(const std::string& datadir, const std::vector<std::string>& options);
+/// Renames the files of a log to "before-systole-TIME.NAME" in the same folder, or back, as the server's user.
+Result<void> move_logs_aside(const Settings& settings, const std::string& log, const std::string& time);
+Result<void> move_logs_back(const Settings& settings, const std::string& log, const std::string& time);
 
 class CopyPlaces {
  public:

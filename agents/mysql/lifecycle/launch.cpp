@@ -140,10 +140,12 @@ Result<void> check_new_copy(const Variables& variables, const Settings& settings
 /// A primary that has never run is a restored backup. Logs outside of its datadir belong to the replaced database.
 Result<void> set_dropped_logs_aside(const Settings& settings, const Program& program) {
   const auto copied = copied_at(settings);
-  const auto logs = !copied ? copied.error() : *copied ? old_logs(program.options) : std::vector<std::string>();
+  const auto logs = !copied   ? copied.error()
+                    : *copied ? old_logs(settings.datadir, program.options)
+                              : std::vector<std::string>();
   if (!logs) return logs.error();
   for (const std::string& log : *logs)
-    if (auto moved = move_logs_aside(log, std::to_string(std::time(nullptr))); !moved) return moved;
+    if (auto moved = move_logs_aside(settings, log, std::to_string(std::time(nullptr))); !moved) return moved;
   return {};
 }
 
@@ -334,7 +336,7 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
     if (!server) return server.error();
     SessionGuard guard(settings_, call_.log(), "the start");
     const Precedence precedence(*server, settings_, guard, rejoin_grace);
-    return flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline));
+    return flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline), call_.log());
   }();
   if (!unproven) {
     call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",

@@ -73,10 +73,6 @@ std::vector<std::string> system_tablespace_files(const std::vector<std::string>&
   return all;
 }
 
-std::string normal_path(const fs::path& path) {
-  return (path / "").lexically_normal().parent_path();
-}
-
 Result<std::string> text_if_present(const std::string& path) {
   auto text = read_file(path, 64 << 20);
   return !text && text.error().code == Errc::not_found ? std::string() : text;
@@ -126,10 +122,6 @@ std::optional<fs::path> place_in(const std::string& datadir, const std::string& 
     for (const std::string& top : {normal_path(datadir), real_path(datadir)})
       if (fs::path place = each.lexically_relative(top); !place.empty() && *place.begin() != "..") return place;
   return std::nullopt;
-}
-
-bool leads_outside(const std::string& datadir, const std::string& path) {
-  return !place_in(datadir, real_path(fs::path(datadir) / path));
 }
 
 /// A link that leads out of the datadir stays such a link.
@@ -192,6 +184,10 @@ unsigned redo_files(const Settings& settings, const std::string& variable) {
 
 }  // namespace
 
+std::string normal_path(const fs::path& path) {
+  return (path / "").lexically_normal().parent_path();
+}
+
 Result<std::string> resolve_path(const std::string& path) {
   std::error_code failed;
   const fs::path real = fs::weakly_canonical(path, failed);
@@ -202,6 +198,10 @@ Result<std::string> resolve_path(const std::string& path) {
 std::string real_path(const std::string& path) {
   const auto real = resolve_path(path);
   return real ? *real : path;
+}
+
+bool leads_outside(const std::string& datadir, const std::string& path) {
+  return !place_in(datadir, real_path(fs::path(datadir) / path));
 }
 
 std::vector<std::string> mount_points(std::string_view table) {

@@ -3,6 +3,7 @@
 // the same layout (ADR 70).
 #pragma once
 
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,10 +15,14 @@ namespace systole::mysql {
 
 struct Settings;
 
+/// Returns the path without "." and "..", and without a final slash. It does not look at the file system.
+std::string normal_path(const std::filesystem::path& path);
 /// Returns the path without symbolic links and without a final slash. Its last parts need not exist.
 Result<std::string> resolve_path(const std::string& path);
 /// The same, but a path that cannot be examined stays as it is.
 std::string real_path(const std::string& path);
+/// Returns whether the path, which may be relative to the datadir, ends outside of it when links are followed.
+bool leads_outside(const std::string& datadir, const std::string& path);
 
 /// Returns the mount points in a text with the format of /etc/fstab.
 std::vector<std::string> mount_points(std::string_view table);

@@ -480,7 +480,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   ASSERT_TRUE(Owner(here).provide_folder(old, 0700));
   fs::rename(datadir + "/d", old + "/d");
   fs::rename(CopyPlaces(here).adopt(Lock(nullptr)).value(), old);
-  fs::create_directory(datadir + "/.systole-entering");
+  ASSERT_TRUE(Owner(here).provide_folder(datadir + "/.systole-entering", 0700));
   fs::rename(datadir + "/d", datadir + "/.systole-entering/d");
   fs::rename(datadir + "/mysql", datadir + "/.systole-entering/mysql");
 

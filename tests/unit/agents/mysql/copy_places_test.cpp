@@ -153,6 +153,16 @@ TEST_F(Replacement, leaves_the_folders_of_root_alone) {
   EXPECT_EQ(CopyPlaces(settings_).datadir(), settings_.datadir);
   EXPECT_FALSE(resolved_before.fill(lock_, new_));
   EXPECT_EQ(content(top_ + "/data"), "ooo");
+  for (const char* const missing : {"/new-one", "/new/one"}) {
+    settings_.datadir = top_ + "/own/way/elsewhere" + missing;
+    EXPECT_EQ(CopyPlaces(settings_).datadir(), settings_.datadir) << "root would create it";
+  }
+}
+
+TEST_F(Replacement, follows_the_links_of_root_to_a_missing_datadir) {
+  settings_.datadir = top_ + "/way/more/data";
+  std::filesystem::create_directory_symlink(new_, top_ + "/way");
+  EXPECT_EQ(CopyPlaces(settings_).datadir(), new_ + "/more/data");
 }
 
 /// A stranger's program whose path the kernel cannot print must not make the server's state unknown.

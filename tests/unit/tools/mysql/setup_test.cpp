@@ -216,18 +216,24 @@ TEST(MysqlDropIn, sorts_after_the_distributions_files_and_keeps_its_name) {
 
 TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
   const std::string folder = scratch_path("old-logs");
-  const auto has_old_logs = [](const std::string& log) {
-    return !mysql::old_logs({"--log-bin=" + log}).value().empty();
+  mysql::Settings settings;
+  settings.user = ::getpwuid(::geteuid())->pw_name;
+  const auto has_old_logs = [&](const std::string& log) {
+    return !mysql::old_logs(folder + "/data", {"--log-bin=" + log}).value().empty();
   };
-  std::filesystem::create_directories(folder);
+  std::filesystem::create_directories(folder + "/data");
+  std::filesystem::create_directory_symlink(folder, folder + "/data/logs");
+  std::ofstream(folder + "/data/mysql-bin.index") << "x";
   EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
   std::ofstream(folder + "/mysql-bin.index") << "x";
   EXPECT_TRUE(has_old_logs(folder + "/mysql-bin.log"));
   EXPECT_TRUE(has_old_logs(folder + "/mysql-bin"));
   EXPECT_FALSE(has_old_logs(folder + "/mysql"));
-  ASSERT_TRUE(mysql::move_logs_aside(folder + "/mysql-bin.log", "now"));
+  EXPECT_TRUE(has_old_logs("logs/mysql-bin")) << "through a link";
+  EXPECT_FALSE(has_old_logs("mysql-bin")) << "it is replaced with the datadir";
+  ASSERT_TRUE(mysql::move_logs_aside(settings, folder + "/mysql-bin.log", "now"));
   EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
-  ASSERT_TRUE(mysql::move_logs_back(folder + "/mysql-bin.log", "now"));
+  ASSERT_TRUE(mysql::move_logs_back(settings, folder + "/mysql-bin.log", "now"));
   EXPECT_TRUE(has_old_logs(folder + "/mysql-bin.log"));
   std::filesystem::remove_all(folder);
 }
