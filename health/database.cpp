@@ -15,9 +15,9 @@ namespace {
 /// For the time without a primary: which node has every acknowledged write, and what to do.
 std::string who_has_all(const mysql::Overview& view) {
   const mysql::Record& record = view.record;
-  const std::string restoring = mysql::restoring_node(facts_of(view));
-  if (view.says(restoring, [](const auto& own) { return is_under_way(*own.tasks.request, {}, own.age.stamp_s); }))
-    return fmt::format("NO PRIMARY yet: the database is closed while {} restores it from a backup.", restoring);
+  if (const std::string node = mysql::node_that_restores(facts_of(view), view.now_s); !node.empty())
+    return fmt::format("NO PRIMARY yet: the database is closed while {} restores it from a backup.\n  What to do: {}",
+                       node, mysql::how_to_watch_progress(node));
   const std::vector<std::string> all = mysql::holders(facts_of(view));
   for (const std::string& node : all)
     if (const mysql::Report* const report = view.report_of(node);

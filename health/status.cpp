@@ -121,8 +121,7 @@ void fill_instances(std::vector<ResourceView>& resources, const scheduler::View&
 Finding not_promoted(const Situation& situation, const std::string& id) {
   const std::string node = wire::node_under_way(situation.cluster.under_way, "promote", id);
   if (const auto database = situation.databases.find(id); node.empty() && database != situation.databases.end()) {
-    if (const std::string restoring = mysql::restoring_node(database->second);
-        !restoring.empty() && is_under_way(*database->second.reports.at(restoring).tasks.request, {}, situation.now_s))
+    if (const std::string restoring = mysql::node_that_restores(database->second, situation.now_s); !restoring.empty())
       return {Kind::not_promoted,
               restoring,
               id,

@@ -620,7 +620,7 @@ that is because the primary cannot log in to it. Ctrl-C
 withdraws the request; if the command is killed, the cluster finishes it.
 
 *--yes*
-	Skip the same checks as *systole mysql switch --yes*.
+	Skip the same checks as *systole mysql switch --yes*, but refuse a replica whose tables are damaged or cannot be compared.
 
 ## systole mysql upgrade [RESOURCE]
 

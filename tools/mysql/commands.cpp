@@ -300,7 +300,8 @@ Result<MysqlView> check_database(const std::string& resource, const Environment&
                  .shared = *shared,
                  .own = *own,
                  .reports = facts.reports,
-                 .outdated = facts.outdated};
+                 .outdated = facts.outdated,
+                 .now_s = manager.wall_seconds()};
   if (!is_primary(view)) {
     const auto maintenance = is_in_maintenance(env, deadline);
     if (!maintenance) return maintenance.error();
@@ -409,7 +410,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
                    "not be compared");
   auto* const restart = verb->add_subcommand(
       "restart", "restart the replica, switch over, and restart the former primary, as after a change of my.cnf");
-  restart->add_flag("--yes", options.yes, "skip the same checks as switch --yes");
+  restart->add_flag("--yes", options.yes, "skip the checks for long transactions, delay, versions and clients");
   auto* const upgrade =
       verb->add_subcommand("upgrade", "put new server packages to use on all nodes, one after the other");
   upgrade->add_flag("--begin", options.begin, "take this node out of service, so that its packages can be replaced");

@@ -45,6 +45,7 @@ struct Overview {
   std::optional<Error> state_error = {};           // why these three are unknown
   std::set<std::string> archives = {};             // names of the archives on this node
   bool maintenance = false;                        // of the cluster; only known without a primary
+  std::int64_t now_s = 0;                          // when this was read, in seconds since 1970
   bool cut_off = false;                            // set by `status`: knowledge of other nodes may be outdated
 
   /// Returns nullptr if the node has published nothing. That says nothing about its server.

@@ -200,7 +200,8 @@ class RequestSteps {
   }
 
   std::string objection_of_data(const std::string& target) const {
-    const std::string why = request_.skips_checks ? "" : why_switchover_risks_data(database_, target);
+    if (request_.skips_checks && request_.kind == AdminRequest::Kind::switchover) return {};
+    const std::string why = why_switchover_risks_data(database_, target);
     return why.empty() ? why : "only systole mysql switch --yes accepts this risk: " + why;
   }
 
@@ -222,10 +223,9 @@ class RequestSteps {
 
   AdminRequest continue_restart() {
     if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
-    if (const std::string why = needs_restart(facts_.self) ? objection_of_clients(record_.in_sync) : ""; !why.empty())
-      return fail(why);
-    if (const std::string why = needs_restart(facts_.self) ? objection_of_data(record_.in_sync) : ""; !why.empty())
-      return fail(why);
+    if (needs_restart(facts_.self) && !request_.skips_checks)  // else the switchover asks, after the replica's restart
+      for (const std::string& why : {objection_of_clients(record_.in_sync), objection_of_data(record_.in_sync)})
+        if (!why.empty()) return fail(why);
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     const auto target = switch_target(database_, "", "");
     for (const auto& [node, report] : database_.reports) {
@@ -573,6 +573,11 @@ AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>
 
 bool is_under_way(const AdminRequest& request, const Record& record, std::int64_t now_s) {
   return request.is_open() && !has_yielded(request, record) && now_s - request.since_s <= timeout_s(request);
+}
+
+std::string node_that_restores(const DatabaseFacts& facts, std::int64_t now_s) {
+  const std::string node = restoring_node(facts);
+  return !node.empty() && is_under_way(*facts.reports.at(node).tasks.request, {}, now_s) ? node : "";
 }
 
 Result<void> check_turn(const AdminRequest& wanted, const DatabaseFacts& facts) {

@@ -50,6 +50,8 @@ AdminRequest next_step(AdminRequest request, const RequestFacts& facts);
 AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>& current, bool is_changing_settings);
 /// Returns false also for an open request that no helper has continued in time, or whose primary has yielded.
 bool is_under_way(const AdminRequest& request, const Record& record, std::int64_t now_s);
+/// Returns restoring_node() if its request is under way, or else "".
+std::string node_that_restores(const DatabaseFacts& facts, std::int64_t now_s);
 
 /// Errc::exists: a node reports a request that is in the way of `wanted`.
 Result<void> check_turn(const AdminRequest& wanted, const DatabaseFacts& facts);

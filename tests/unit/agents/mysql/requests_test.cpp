@@ -60,6 +60,7 @@ TEST_F(AdminRequests, fail_at_once_for_tables_that_cannot_be_compared) {
       EXPECT_NE(request.why.find("s.t"), std::string::npos);
     }
     EXPECT_EQ(outcome(Kind::switchover, true, replica), Stage::switching);
+    EXPECT_EQ(outcome(Kind::standby, true, replica), Stage::failed);
   }
   EXPECT_EQ(outcome(Kind::switchover, false, "replica 3.1 streams damaged=s.t primary-damaged=s.t"), Stage::checking);
 }
@@ -148,6 +149,16 @@ TEST_F(AdminRequests, for_a_restart_never_switch_to_a_closed_port) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
   EXPECT_EQ(step(before, "primary 3.1 shut=n2 pid=1", "replica 3.1 streams pid=2"), Stage::failed);
+}
+
+TEST_F(AdminRequests, for_a_restart_never_accept_a_risk_to_data) {
+  request.kind = AdminRequest::Kind::restart;
+  request.skips_checks = true;
+  for (const Stage stage : {Stage::waiting, Stage::restarting})  // that may be the cure
+    EXPECT_EQ(step(before, "primary 3.1 pid=1", "replica 3.1 streams damaged=s.t pid=2"), stage);
+  for (const Stage stage : {Stage::waiting, Stage::failed})
+    EXPECT_EQ(step(before, "primary 3.1 pid=1", "replica 3.1 streams damaged=s.t pid=3"), stage);
+  EXPECT_NE(request.why.find("s.t"), std::string::npos);
 }
 
 TEST_F(AdminRequests, for_a_restart_never_begin_an_upgrade) {

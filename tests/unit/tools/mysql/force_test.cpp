@@ -90,6 +90,8 @@ TEST(MysqlStatus, does_not_advise_force_during_a_restore) {
   view.reports["n1"].tasks.request->stage = mysql::AdminRequest::Stage::replacing;
   const std::string status = mysql_status_text(view);
   EXPECT_TRUE(has(status, "closed while n1 restores it") && !has(status, "force")) << status;
+  view.now_s = 1'000'000;
+  EXPECT_FALSE(has(mysql_status_text(view), "restores it")) << "that node has not continued the request";
 }
 
 /// After a power failure, and after a crash of the primary's server.
