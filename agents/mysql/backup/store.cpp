@@ -161,7 +161,8 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
       const bool is_whole = lacks > timeline.last_log;
       const auto next = std::next(each);
       const std::int64_t next_s = next != timeline.backups.end() && lacks >= next->first_log ? next->time_s : 0;
-      if (!each->is_unusable())
+      const bool fits = series.empty() || each->series == series;
+      if (fits && !each->is_unusable())
         report.spans.push_back(
             {std::max(each->time_s, timeline.span.from_s) + 1, is_whole ? timeline.span.to_s : next_s});
       if (!is_whole)
@@ -173,7 +174,7 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
       if (each->tested_s != 0) failure = each->failure;
       if (!each->emptied.empty() && failure.empty())
         failure = fmt::format("the backup lacks the rows of {}; use ENGINE=InnoDB", join(each->emptied, ", "));
-      if (each->tested_s == 0 || !each->failure.empty()) continue;
+      if (!fits || each->tested_s == 0 || !each->failure.empty()) continue;
       report.proven_s = each->tested_s;
       report.restore_s = each->restore_s;
     }

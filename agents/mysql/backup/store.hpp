@@ -67,6 +67,7 @@ Result<std::string> publish_folder(const std::string& path, const std::string& p
 /// neither a wrong clock nor a long pause removes the history. A new backup never pushes an old one out.
 Result<void> remove_expired(const std::vector<Timeline>& all, unsigned days, std::int64_t now_s);
 /// Fills in the spans, the times and the damage. A backup is due unless one of this series is from `due_s` or later.
+/// Those of another series cannot be restored here, so they count only if `series` is "".
 BackupReport summary_of(const std::vector<Timeline>& all, const std::string& series, std::int64_t due_s);
 
 /// Returns the free bytes without a reserve, because the disk may be the database's. Errc::refused: they are not

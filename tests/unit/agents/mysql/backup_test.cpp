@@ -101,6 +101,21 @@ TEST_F(MysqlArchive, only_backups_that_the_last_days_do_not_need_expire) {
   EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{4 * day_s + 1, 10 * day_s}}));
 }
 
+TEST_F(MysqlArchive, promises_no_restore_from_another_series) {
+  const auto back_up_with = [&](const char* series, unsigned day) {
+    Backup made = back_up(day, day * day_s);
+    made.series = series;
+    ASSERT_TRUE(write_manifest(made));
+  };
+  back_up_with("MariaDB 10.11", 1);
+  archive_up_to(2, 2 * day_s);
+  const BackupReport upgraded = summary_of(all(), "MariaDB 11.8", 0);
+  EXPECT_TRUE(upgraded.spans.empty() && upgraded.proven_s == 0 && upgraded.is_due);
+  back_up_with("MariaDB 11.8", 3);
+  archive_up_to(4, 4 * day_s);
+  EXPECT_EQ(summary_of(all(), "MariaDB 11.8", 0).spans, (std::vector<TimeSpan>{{3 * day_s + 1, 4 * day_s}}));
+}
+
 TEST_F(MysqlArchive, many_new_timelines_push_no_old_backup_out) {
   for (int day = 1; day <= 7; ++day) back_up(2, day * day_s);
   for (int minute = 1; minute <= 20; ++minute, ++record_.rewinds) back_up(2, 7 * day_s + minute * 300);
