@@ -348,6 +348,7 @@ class Narrator {
 
   void notice(const ChronicleEntry& entry) {
     if (entry.what == Happened::lost) silent_.emplace(entry.by, entry.node);
+    if (entry.what == Happened::joined && members_.contains(entry.node)) return;  // it only follows a new leader
     if (const auto fact = fact_in(entry)) {
       auto known = std::ranges::find(facts_, fact->first, &Facts::value_type::first);
       if (known == facts_.end()) known = facts_.insert(facts_.end(), {fact->first, {}});

@@ -57,6 +57,14 @@ TEST_F(Outages, the_first_start_ends_none) {
   EXPECT_TRUE(outages_of(entries_).empty());
 }
 
+TEST_F(Outages, members_do_not_join_when_the_leader_changes) {
+  for (const auto& [at_s, leader, other] : {std::tuple{10, "n1", "n2"}, {5000, "n2", "n1"}}) {
+    add(at_s, Happened::leads, leader, leader);
+    for (const char* const member : {other, "w"}) add(at_s, Happened::joined, leader, member);
+  }
+  EXPECT_TRUE(headline().starts_with("n2 ") && headline().find("joined") == std::string::npos) << headline();
+}
+
 TEST_F(Outages, begin_when_the_primary_was_last_heard) {
   lost(101, "n2", "n1");
   add(102, Happened::lease_over, "n2", "n2");
