@@ -2,7 +2,6 @@
 #include "common/client/manager.hpp"
 #include <fmt/format.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 #include <cerrno>
 #include <cstdlib>

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 #include <algorithm>
 #include <array>
@@ -34,19 +33,16 @@ std::string stamp() {
 /// Sends each line to the path by name, so that a restarted receiver gets it.
 class Datagrams {
  public:
-  explicit Datagrams(std::string path) : path_(std::move(path)) {}
+  explicit Datagrams(const std::string& path) : to_(socket_address(path)) {}
   void send(const std::string& bytes) noexcept {
-    sockaddr_un to{};
-    if (path_.size() >= sizeof to.sun_path) return;
+    if (!to_) return;
     if (!socket_) socket_ = Fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    to.sun_family = AF_UNIX;
-    std::ranges::copy(path_, to.sun_path);
     static_cast<void>(::sendto(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL,
-                               reinterpret_cast<const sockaddr*>(&to), sizeof to));
+                               reinterpret_cast<const sockaddr*>(&*to_), sizeof *to_));
   }
 
  private:
-  std::string path_;
+  Result<sockaddr_un> to_;
   Fd socket_;
 };
 

@@ -104,7 +104,7 @@ Result<void> remove_file(const std::string& path) {
 }
 
 void print(std::FILE* to, std::string_view text) {
-  static_cast<void>(std::fwrite(text.data(), 1, text.size(), to));
+  if (!text.empty()) static_cast<void>(std::fwrite(text.data(), 1, text.size(), to));  // its data may be null
   static_cast<void>(std::fflush(to));
 }
 

@@ -8,7 +8,7 @@
 
 namespace systole {
 
-/// Returns the variables that set the paths, the language, the time zone and the modes of files.
+/// Returns the variables that set the paths, the language, the time zone, the loader and the modes of files.
 inline Environment inherited_by_another_user(Environment env) {
   static const auto names =
       words("PATH TMPDIR TZ LANG UMASK UMASK_DIR MYSQL_HOME MARIADB_HOME OPENSSL_CONF RES_OPTIONS");

@@ -200,8 +200,7 @@ IpcServer::~IpcServer() {
 Result<std::unique_ptr<IpcServer>> IpcServer::open(asio::io_context& context, const std::string& path, Log& log,
                                                    OnRequest on_request, Fd inherited) {
   std::unique_ptr<IpcServer> server(new IpcServer(context, path, log, std::move(on_request)));
-  if (path.size() >= sizeof(sockaddr_un{}.sun_path))
-    return Error{Errc::too_big, fmt::format("the path of the socket '{}' is too long for a unix socket", path)};
+  if (const auto address = socket_address(path); !address) return address.error();
   boost::system::error_code code;
   if (inherited && ::access(path.c_str(), F_OK) == 0) {
     server->acceptor_.assign(stream_protocol(), inherited.release(), code);

@@ -28,7 +28,8 @@ from harness.system.packages import QUICK_PACKAGES, TREES, alone, host_release, 
 from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
 
-EARLIER = "0f03b9e3"  # stands in for the previous release until there is one
+# Stands in for the previous release until there is one. All its formats have golden bytes, so do not move it again.
+EARLIER = "0f03b9e3"
 if "--earlier" in sys.argv:
     at = sys.argv.index("--earlier")
     _, EARLIER = sys.argv.pop(at), sys.argv.pop(at)

@@ -8,6 +8,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::tools {
 namespace {
@@ -328,12 +329,7 @@ int documented_exit_code(int code, bool judges) {
 }
 
 Console own_console() {
-  const auto to = [](std::FILE* file) {
-    return [file](std::string_view text) {
-      if (!text.empty()) std::fwrite(text.data(), 1, text.size(), file);
-      std::fflush(file);
-    };
-  };
+  const auto to = [](std::FILE* file) { return [file](std::string_view text) { print(file, text); }; };
   return {to(stdout), to(stderr)};
 }
 

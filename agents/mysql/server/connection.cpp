@@ -14,7 +14,6 @@
 #include <openssl/crypto.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <openssl/pem.h>
