@@ -282,13 +282,14 @@ void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
   if (was_writable) keep_event_states(**server, settings_, soon(), call_.log());
 }
 
-Result<void> SqlServer::remove_outside_sources(bool was_primary, const std::string& successor, Time deadline) {
+Result<void> SqlServer::remove_outside_sources(bool was_primary, const Result<std::string>& successor, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<void> {
     const auto status = was_primary ? server.replication(end) : std::optional<Replication>();
     if (!status) return status.error();
     bool leads_outside = *status && (*status)->host != proxy_host && (*status)->proxy_port == 0;
-    if (leads_outside && !successor.empty()) {
-      const auto host = cluster_.address_of(successor);
+    if (leads_outside && !successor) return successor.error();
+    if (leads_outside && !successor->empty()) {
+      const auto host = cluster_.address_of(*successor);
       if (!host) return host.error();
       leads_outside = (*status)->host != *host || (*status)->port != settings_.peer_port();
     }

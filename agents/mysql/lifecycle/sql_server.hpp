@@ -115,7 +115,7 @@ class SqlServer : public Server {
   Result<void> close(Time deadline) override;
   Result<bool> close_if_replica(Time deadline) override;
   void dismiss_clients(bool was_writable, Time deadline) override;
-  Result<void> remove_outside_sources(bool was_primary, const std::string& successor, Time deadline) override;
+  Result<void> remove_outside_sources(bool was_primary, const Result<std::string>& successor, Time deadline) override;
   void take_over_events(Time deadline) override;
   void hand_over_events(Time deadline) override;
 

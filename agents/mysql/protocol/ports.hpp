@@ -172,8 +172,10 @@ class Server {
   /// Ends the connections of all clients.
   virtual void dismiss_clients(bool was_writable, Time deadline) = 0;
   /// Removes the replication connections that others have made. `was_primary`: that includes the default one, because a
-  /// promotion has removed the agent's, unless this server has since followed `successor` ("": none is known).
-  virtual Result<void> remove_outside_sources(bool was_primary, const std::string& successor, Time deadline) = 0;
+  /// promotion has removed the agent's, unless this server has since followed `successor` ("": there is none). Fails if
+  /// that matters and is unknown.
+  virtual Result<void> remove_outside_sources(bool was_primary, const Result<std::string>& successor,
+                                              Time deadline) = 0;
   // Scheduled events run only on the primary. A failure is only logged: the database is more important.
   virtual void take_over_events(Time deadline) = 0;
   virtual void hand_over_events(Time deadline) = 0;

@@ -220,7 +220,7 @@ bool has_authoritative_data(const Instance& instance, Time deadline) {
   return !shared || !is_newer(*shared, *own);
 }
 
-Result<void> remove_outside_sources(const Instance& instance, const std::string& successor, Time deadline) {
+Result<void> remove_outside_sources(const Instance& instance, const Result<std::string>& successor, Time deadline) {
   const auto own = instance.state.read();
   return own ? instance.server.remove_outside_sources(own->primary == instance.self(), successor, deadline)
              : own.error();

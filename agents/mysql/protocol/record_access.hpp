@@ -50,7 +50,7 @@ bool has_authoritative_data(const Instance& instance, Time deadline);
 /// The default connection stays unless this node's copy names it as the primary: the relay log of a replica, even of a
 /// writable one, can have acknowledged writes. So does one to `successor`, see primary_to_follow(), because a server
 /// can follow although its node cannot store the new record.
-Result<void> remove_outside_sources(const Instance& instance, const std::string& successor, Time deadline);
+Result<void> remove_outside_sources(const Instance& instance, const Result<std::string>& successor, Time deadline);
 
 /// Returns NodeState::operator_confirmed(). If the primary that it calls dead accepts writes, it is withdrawn instead:
 /// the record may stay the same for months, and it would then promote an outdated database.

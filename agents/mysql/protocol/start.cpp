@@ -16,8 +16,9 @@ namespace systole::mysql::operations {
 namespace {
 
 struct StartPlan {
-  Record record = {};     // the newest known record
-  bool replaced = false;  // this node was the primary, and another one has been promoted since
+  Record record = {};                             // the newest known record
+  bool replaced = false;                          // this node was the primary, and another one has been promoted since
+  Result<std::string> successor = std::string();  // that other node; an error if the cluster could not be asked
   Launch launch = {};
 };
 
@@ -36,6 +37,8 @@ Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
   StartPlan plan{.record = shared ? newer(*shared, *own) : *own};
   const std::string& primary = plan.record.primary;
   plan.replaced = own->primary == instance.self() && primary != instance.self();
+  if (plan.replaced) plan.successor = primary;
+  if (!shared) plan.successor = shared.error();
   // Crash recovery of a primary that was alone cannot tell the last acknowledged transactions from others, so it must
   // not remove any. The rejoin saves them.
   plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
@@ -278,8 +281,7 @@ Reply start_server(const Instance& instance, const Request& request) {
       return launched;
   instance.warn_unless(withdraw_replacement(instance), "the request for a new copy");
   if (!*was_running)  // else the drain would apply what an outside source has sent
-    if (const auto removed = remove_outside_sources(instance, plan->replaced ? plan->record.primary : "", deadline);
-        !removed)
+    if (const auto removed = remove_outside_sources(instance, plan->successor, deadline); !removed)
       return failure("cannot remove the replication from outside the cluster: " + removed.error().what);
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.

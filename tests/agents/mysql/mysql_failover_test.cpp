@@ -201,6 +201,18 @@ TEST(MysqlFailover, a_restarted_primary_applies_nothing_of_an_outside_source) {
       << rig.slave("n1", "Last_IO_Error");
   rig.kill_server("n1");
   ASSERT_EQ(rig.call("n1", "stop").code, 0);
+
+  const std::string tool = rig.folder("n1") + "/crm_attribute";
+  const std::string script =
+      fmt::format("#!/bin/sh\ncase $* in *{}*) exit 102; esac\nexec {}/tests/agents/mysql/tools/crm_attribute \"$@\"\n",
+                  record_properties, tests::source_folder());
+  ASSERT_TRUE(write_file(tool, script, false, 0755));
+  rig.prefer_programs_in(rig.folder("n1"));
+  EXPECT_NE(rig.call("n1", "start").code, 0) << "without the cluster's record, n2 may be its successor";
+  EXPECT_EQ(rig.slave("n1", "Master_Host"), rig.address("n2"));
+  std::filesystem::remove(tool);
+  ASSERT_EQ(rig.call("n1", "stop").code, 0);
+
   const Answer started = rig.call("n1", "start");
   ASSERT_EQ(started.code, 0) << started.err;
   EXPECT_EQ(rig.sql("n1", "SELECT COUNT(*) FROM d.t"), "0");

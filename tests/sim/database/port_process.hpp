@@ -92,7 +92,7 @@ class PortProcess final : public Process,
   Result<void> close(Time deadline) override;
   Result<bool> close_if_replica(Time deadline) override;
   void dismiss_clients(bool, Time) override {}
-  Result<void> remove_outside_sources(bool, const std::string&, Time) override { return {}; }
+  Result<void> remove_outside_sources(bool, const Result<std::string>&, Time) override { return {}; }
   void take_over_events(Time) override {}
   void hand_over_events(Time) override {}
 
