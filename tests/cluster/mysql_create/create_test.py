@@ -155,6 +155,17 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertIn("no server uses '/var/lib/stale'", self.refusal())
 
     @given("no obstacles")
+    def test_a_stopped_server_that_may_replicate_is_refused(self):
+        self.pair.at("n1", self.pair.service, "stop")
+        self.addCleanup(self.pair.at, "n1", self.pair.service, "start")
+        self.assertEqual(self.systole("n1", *CREATE[:-1])[0], 107)
+        settings = self.pair.rig.disk("n1", f"{DATADIR}/master.info")
+        settings.touch()
+        self.addCleanup(settings.unlink)
+        code, said = self.systole("n1", *CREATE)
+        self.assertEqual((code, "may be a replica" in said), (1, True), said)
+
+    @given("no obstacles")
     def test_a_port_that_cannot_be_checked_is_refused(self):
         done = self.pair.at("n1", "strace", "-o", "/dev/null", "-e", "inject=listen:error=EACCES", "systole", "mysql",
                             *CREATE[:-1], check=False)

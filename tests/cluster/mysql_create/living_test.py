@@ -170,6 +170,16 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.pair.sql("n1", rights), of_a_new_account)
         expect_stable_tables(lambda text: self.pair.sql("n2", text), "password")
 
+    def test_a_new_password_restores_an_account_after_a_dump(self):
+        """A dump replaces the table, but the server keeps the account in its memory."""
+        self.pair.sql("n2", "DELETE FROM mysql.global_priv WHERE User = 'systole_replication'")
+        code, said = self.systole("n1", "password", "--yes")
+        self.assertEqual(code, 0, said)
+        self.wait_for_cluster(0, "All is well.", 60)
+        for node in ("n2", "n1"):
+            self.assertEqual(self.pair.sql(node, "SELECT COUNT(*) > 0 FROM mysql.global_priv "
+                                                 "WHERE User = 'systole_replication'"), [["1"]])
+
     def test_a_reinstalled_machine_gets_a_new_copy(self):
         self.pair.at("n2", "systole", "standby", "n1", "--force", "--wait")
         for path in (DROP_IN, CREDENTIALS):
