@@ -658,7 +658,7 @@ void RequestPolicy::take_copy_request(SeenServer& seen, const AdminRequest& requ
   }
   if (taken.by == request.by && taken.wants_copy && !repairs->progress.is_under_way()) return;
   seen.tasks.answers = request.by;
-  seen.tasks.refusal = taken.by == request.by ? taken.refusal : instance_.self() + " has no known fault any more";
+  seen.tasks.refusal = taken.by == request.by ? taken.refusal : instance_.self() + " no longer needs a new copy";
 }
 
 /// The job is started again if it was killed, but not if it has failed.

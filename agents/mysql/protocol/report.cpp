@@ -257,7 +257,10 @@ std::string words_for_report(std::string_view text) {
   std::string all = join(words(text.substr(0, lacks_bytes_max)), " ");
   if (text.size() > lacks_bytes_max) all = all.substr(0, lacks_bytes_max - 3) + "...";
   for (char& c : all)
-    if (c < ' ' || c > '~' || c == '"' || c == '\'' || c == '<' || c == '>' || c == '&' || c == blank) c = '?';
+    if (c == '"' || c == '\'')
+      c = '`';
+    else if (c < ' ' || c > '~' || c == '<' || c == '>' || c == '&' || c == blank)
+      c = '?';
   return all;
 }
 
