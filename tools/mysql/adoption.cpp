@@ -121,10 +121,7 @@ std::vector<std::string> local_exceptions(mysql::Profile model, bool is_local, c
     all.push_back(
         fmt::format("default_storage_engine changes from {} to InnoDB, which loses nothing in a crash", engine));
   if (const std::string& domain = model.variables["gtid_domain_id"]; is_local && !domain.empty() && domain != "0")
-    all.push_back(
-        fmt::format("gtid_domain_id changes from {0} to 0, because all nodes need the same one. To keep it, add "
-                    "--gtid-domain-id={0} to the parameter additional_parameters",
-                    domain));
+    all.push_back(fmt::format("gtid_domain_id changes from {} to 0, which keeps the order of all writes", domain));
   if (const auto file = mysql::option_value(own, "init-file"))
     all.push_back(
         fmt::format("init_file = {} still runs at each start, but no longer changes your tables on disk, because "

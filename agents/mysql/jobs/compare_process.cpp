@@ -261,6 +261,7 @@ class Comparer {
     auto done = read_log(received_);
     if (done && (are_definitions_due_ || !proof_.unproven().empty() || boot_time() >= next_applied_)) {
       done = read_log(applied_);
+      if (done) done = watch_domains();
       next_applied_ = boot_time() + quiet_log;
     }
     if (done && !(evidence_.damaged.empty() && evidence_.damaged_on_primary.empty()) && boot_time() >= next_reopen_) {
@@ -299,6 +300,17 @@ class Comparer {
     const Comparison::Task task = comparison.next(now());
     const auto* const range = std::get_if<Comparison::Range>(&task);
     return range != nullptr ? compare(comparison, *range) : list(comparison);
+  }
+
+  /// A session can choose its own GTID domain. The applier may then have changed the order of its writes and others.
+  Result<void> watch_domains() {
+    if (here_->dialect().traits().has_gtid_sets) return {};
+    const auto own = here_->variables(Deadline::in(answer_timeout));
+    if (!own) return own.error();
+    GtidList others = own->replicated;
+    std::erase_if(others, [](const Gtid& each) { return each.domain == 0; });
+    if (!contains(std::exchange(other_domains_, others).value_or(others), others)) proof_.add({unread_log});
+    return {};
   }
 
   /// Reads the log up to its end.
@@ -795,6 +807,7 @@ class Comparer {
   std::map<ComparedTable, Time> damaged_since_;  // on this server, as far as this process knows
   std::string lost_table_;                       // see find_lost_table()
   bool doubts_definitions_ = false;              // the primary's may be damaged
+  std::optional<GtidList> other_domains_;        // see watch_domains()
   bool has_judged_definitions_ = false;
   bool is_undone_ = false;  // a crash explains why they differ
   Time next_reopen_{}, next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{},

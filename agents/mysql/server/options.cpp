@@ -116,8 +116,6 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   // By default, the applier stops for good after a reader has locked a row for eleven timeouts.
   argv.emplace_back("--slave-transaction-retries=1000000");
   if (options.replicates) argv.insert(argv.end(), {dump_share, blocks_no_host});
-  // Different domains are applied in any order, so a new primary must continue that of the last one.
-  if (options.replicates) argv.emplace_back("--gtid-domain-id=0");
   report_locks(options, argv);
   // The server's default allows only one connection on this port.
   if (options.extra_port != 0 && !options.extra_connections_configured) argv.emplace_back("--extra-max-connections=20");

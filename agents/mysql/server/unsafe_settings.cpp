@@ -45,6 +45,7 @@ constexpr std::array guarded{
     GuardedSetting{"slave-type-conversions", AtStart::overruled, true, "", truncated},
     GuardedSetting{"slave-run-triggers-for-rbr", AtStart::overruled, true, "NO",
                    "a replica would apply the changes of triggers twice"},
+    GuardedSetting{"gtid-domain-id", AtStart::overruled, true, "0", "a replica applies different domains in any order"},
     GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
     GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},

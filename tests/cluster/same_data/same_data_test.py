@@ -431,6 +431,17 @@ class Files(Fixture):
 class FilesOnMariaDB(Files, unittest.TestCase):
     product = "mariadb"
 
+    def test_a_write_in_another_domain_causes_a_comparison(self):
+        """The replica may have applied it before an earlier write to the same row."""
+        self.create("accounts")
+        self.create("locked")
+        self.until_compared_again()
+        with self.unreadable("locked"):  # so that the comparison cannot end unnoticed
+            self.assertNotIn("?", self.evidence()["unproven"])
+            self.replicate("SET gtid_domain_id = 6; UPDATE accounts SET a = 'other'")
+            self.wait(lambda: "?" in self.evidence()["unproven"], "all tables to be in doubt")
+        self.until_well()
+
     def test_a_corrupt_page_on_the_replica_causes_a_copy(self):
         """The table can still be opened."""
         self.replicate("CREATE TABLE big (id INT PRIMARY KEY) SELECT seq id, SHA2(seq, 512) FROM seq_1_to_5000")

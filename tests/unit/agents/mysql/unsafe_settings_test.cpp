@@ -108,6 +108,7 @@ constexpr std::array guards{
     Guard{"slave-type-conversions", "ALL_LOSSY", "--slave-type-conversions=", "SET GLOBAL slave_type_conversions=''"},
     Guard{"slave-run-triggers-for-rbr", "YES", "--slave-run-triggers-for-rbr=NO",
           "SET GLOBAL slave_run_triggers_for_rbr='NO'"},
+    Guard{"gtid-domain-id", "6", "--gtid-domain-id=0", "SET GLOBAL gtid_domain_id=0"},
     Guard{"binlog-format", "MIXED", "--binlog-format=ROW", "SET GLOBAL binlog_format='ROW'"},
     Guard{"default-storage-engine", "MyISAM", "--default-storage-engine=InnoDB",
           "SET GLOBAL default_storage_engine='InnoDB'"},
