@@ -100,11 +100,37 @@ void ServerGuard::restore_server(const SeenServer& seen) {
   // While commits wait, the helper would wait with them.
   if (seen.longest_wait >= 100ms || !logs_.is_due()) return;
   reopen_rotated_logs();
+  if (seen.writable && record_.is_due()) restore_record();
   // A log must be missing twice, because the server may just have purged it.
   const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
   if (!deleted_logs_) is_deletion_reported_ = false;
   if (!deleted_logs_ || deleted_logs_ != before) return;
   if (const auto lock = lock_for("forget a deleted binary log")) forget_deleted_logs(*lock);
+}
+
+/// A dump of all databases brings the row of another time or cluster. Backups and starts would take this database for
+/// another one. A missing row is left alone: the dump may be about to insert it.
+void ServerGuard::restore_record() {
+  const auto is_outdated = [this](const Record& own) {
+    const Deadline deadline = Deadline::in(instance_.settings.ack_timeout / 2);
+    const auto server = sampler_.spare(deadline);
+    if (!server) return false;
+    const auto row =
+        (*server)->ask("SELECT record FROM systole.record WHERE id = 1 AND NOT @@global.read_only", deadline);
+    if (!row || row->rows.empty()) return false;
+    const Record stored = parse_record(row->value()).value_or(Record{});
+    return stored.epoch != own.epoch || stored.primary_id != own.primary_id;
+  };
+  if (!is_outdated(sync_.record())) return;
+  const auto lock = lock_for("restore its record");  // so that the server cannot be demoted meanwhile
+  const auto own = instance_.ports().state.read();
+  const auto identity = instance_.ports().manifest.identity();
+  if (!lock || !own || !identity || own->primary != instance_.cluster.self() || own->primary_id != *identity ||
+      !is_outdated(*own))
+    return;
+  const auto written = instance_.server.commit_barrier(*own, boot_time() + instance_.settings.ack_timeout);
+  if (written) return log_.say(Level::notice, "the row in systole.record was changed, as by a dump, and is restored");
+  log_.say(Level::warning, "the row in systole.record cannot be restored: " + written.error().what);
 }
 
 /// The logrotate rule of Debian's MySQL notifies the server only if its own unit is active. The server would continue

@@ -82,7 +82,8 @@ class ServerGuard {
   /// Closes a replica that was opened for writers, and returns whether it did. If that fails, the SyncCoordinator takes
   /// the server for a replaced primary and has it killed, because two servers must not accept writes.
   bool close_if_opened(const SeenServer& seen);
-  /// Restores settings and the index of the binary logs, and reopens rotated logs. The server must have answered.
+  /// Restores settings, the record's row and the index of the binary logs, and reopens rotated logs. The server must
+  /// have answered.
   void restore_server(const SeenServer& seen);
   /// Restores the identity in the manifest.
   void restore_manifest(const SeenServer& seen);
@@ -93,6 +94,7 @@ class ServerGuard {
   Result<Lock> lock_for(std::string_view purpose);
   void restore_settings(const Lock& lock);
   void forget_deleted_logs(const Lock& lock);
+  void restore_record();
   void reopen_rotated_logs();
   Result<void> check_identity(const SeenServer& seen);
 
@@ -100,7 +102,7 @@ class ServerGuard {
   const SyncCoordinator& sync_;
   HelperLog& log_;
   Sampler& sampler_ = instance_.server.sampler();
-  Interval logs_{1s}, manifest_{1s}, complaint_{1min};
+  Interval logs_{1s}, manifest_{1s}, record_{1min}, complaint_{1min};
   bool were_settings_right_ = false;  // at an earlier sample
   std::optional<DeletedLogs> deleted_logs_;
   bool is_deletion_reported_ = false;

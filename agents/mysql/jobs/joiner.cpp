@@ -157,6 +157,7 @@ Result<CopyPosition> Joiner::locate(const Coordinates& place, Deadline deadline)
     const Errc code = donor.error().code;
     const bool is_final = code == Errc::invalid || code == Errc::permission || code == Errc::not_found;
     if (is_final || !pause_for(1s, deadline.at())) return donor.error();
+    from_.notify("the copy waits for the primary: " + donor.error().what);
   }
 }
 

@@ -33,7 +33,8 @@ Result<void> change_account(LocalServer& server, const Settings& settings, const
             user)};
   if (creates) {
     hosts.push_back(change.hosts);
-    statements.emplace_back("FLUSH PRIVILEGES");  // a dump may have removed it only from the table
+    // A dump may have left the account in the server's memory, or its rights in other tables.
+    statements = {"FLUSH PRIVILEGES", fmt::format("DROP USER IF EXISTS {}@{}", user, server.quoted(change.hosts))};
   }
   if (change.state.keeps_old && settings.replication.password != change.password)
     passwords.insert(passwords.begin(), settings.replication.password);

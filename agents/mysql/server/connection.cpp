@@ -280,7 +280,7 @@ const char* words_of_refusal(unsigned number) {
     case 1129:
       return "this host is blocked because of many connection errors";
     case 1130:
-      return "this host is not allowed to connect";
+      return "no account admits this host. If the replication account is gone, run systole mysql password";
     default:
       return "the connection was refused before the login";
   }

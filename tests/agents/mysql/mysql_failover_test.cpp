@@ -129,15 +129,18 @@ TEST(MysqlFailover, keeps_the_order_although_the_nodes_have_other_domains) {
   ASSERT_TRUE(eventually(
       [&] { return rig.sql("n3", "SELECT k FROM d.late") == "7" || rig.slave("n3", "Last_SQL_Errno") != "0"; }));
   EXPECT_EQ(rig.slave("n3", "Last_SQL_Error"), "");
+  ASSERT_EQ(rig.sql("n2", "SET GLOBAL gtid_domain_id = 6"), "");
+  EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SELECT @@global.gtid_domain_id") == "0"; }));
 }
 
 /// A dump of all databases has this table, and a server reads its position there at each start.
 constexpr const char* position_of_a_dump = "INSERT INTO mysql.gtid_slave_pos VALUES (0, 800000, 1, 900000)";
 
-TEST(MysqlFailover, removes_the_position_that_a_dump_has_brought) {
+TEST(MysqlFailover, undoes_the_position_and_the_record_of_a_dump) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n1", position_of_a_dump), "");
+  ASSERT_EQ(rig.sql("n1", "UPDATE systole.record SET record = 'e=99 q=1 p=other s=-'"), "");
   ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "START SLAVE SQL_THREAD"), "");
   ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) FROM d.t") == "30"; }));
@@ -147,6 +150,7 @@ TEST(MysqlFailover, removes_the_position_that_a_dump_has_brought) {
     })) << node;
   EXPECT_EQ(rig.sql("n2", "SELECT MAX(seq_no) = SUBSTRING_INDEX(@@gtid_slave_pos, '-', -1) FROM mysql.gtid_slave_pos"),
             "1");
+  EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SELECT record LIKE '%p=n1%' FROM systole.record") == "1"; }));
 }
 
 TEST(MysqlFailover, does_not_skip_the_relay_log_after_such_a_dump) {
