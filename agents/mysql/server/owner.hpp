@@ -34,6 +34,7 @@ bool labels_need_admin(const std::string& folder);
 class Owner {
  public:
   explicit Owner(const Settings& settings) : user_(settings.user), group_(settings.group) {}
+  explicit Owner(std::string user) : user_(std::move(user)) {}
 
   /// Returns the user for programs that read or write such files. A group that does not exist is replaced by the user's
   /// own group. Error not_found: there is no such user.

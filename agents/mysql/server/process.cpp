@@ -19,6 +19,7 @@
 #include <filesystem>
 
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/unit.hpp"
 #include "common/base/exit_codes.hpp"
@@ -96,9 +97,10 @@ Result<bool> is_our_server(pid_t pid, const ServerPlace& place) {
   return folder.error();
 }
 
-/// The file only saves the search, so it does not matter why it names no process.
-std::optional<pid_t> pid_in_file(const std::string& path) {
-  const auto text = read_file(path);
+/// The file only saves the search, so it does not matter why it names no process. The server's user could have made it
+/// a link to a device.
+std::optional<pid_t> pid_in_file(const ServerPlace& place) {
+  const auto text = Owner(place.user).read_file(place.pid_file);
   const auto pid = text ? parse_int<pid_t>(trim(*text)) : std::nullopt;
   return pid && *pid > 1 ? pid : std::nullopt;
 }
@@ -145,7 +147,7 @@ Result<ServerProcess> ServerProcess::find(const ServerPlace& place) {
     if (!pidfd) return unknown(errno_error(fmt::format("pidfd_open of process {}", pid), why_not));
     return ServerProcess(pid, std::move(pidfd));
   };
-  if (const auto pid = pid_in_file(place.pid_file))
+  if (const auto pid = pid_in_file(place))
     if (auto found = taken(*pid); !is_absent(found)) return found;
   if (::access("/proc/self", F_OK) != 0) return unknown(errno_error("reading /proc/self"));
   std::error_code failed;
