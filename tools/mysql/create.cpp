@@ -11,6 +11,7 @@
 #include "agents/mysql/server/process_list.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/glob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -270,12 +271,23 @@ void prepare_for_new_log(Creation& it) {
     it.log_options.push_back({"expire_logs_days", "10"});
 }
 
+/// Returns whether a stopped server has traces of replication. A promotion would apply its relay log.
+bool may_be_replica(const OwnServer& server) {
+  const auto names = list_folder(server.settings.datadir);
+  const auto is_trace = [](const std::string& name) {
+    return matches_one_of("master.info master-*.info *relay*.index", name);
+  };
+  return !names || std::ranges::any_of(*names, is_trace) ||
+         (!names->empty() && mysql::sets_option(server.options, "relay-log"));
+}
+
 void check_data(Creation& it) {
   const std::string& datadir = it.server.settings.datadir;
   if (const auto there = mysql::check_mounted(datadir, it.server.options); !there)
     return it.faults.push_back(there.error().what);
-  if (const auto whole = mysql::check_self_contained(datadir, it.server.options); !whole && !it.cluster.cib.resource)
-    it.faults.push_back(whole.error().what);
+  for (const auto check : {mysql::check_self_contained, mysql::check_logs_are_on_disk})
+    if (const auto fit = check(datadir, it.server.options); !fit && !it.cluster.cib.resource)
+      it.faults.push_back(fit.error().what);
   const DataDir data = check_datadir(it.server.settings);
   using State = DataDir::State;
   if (data.state == State::missing || data.state == State::strange)
@@ -303,7 +315,7 @@ void check_data(Creation& it) {
         fmt::format("the server's service is active, but no server uses '{}', the data directory according to '{}'. "
                     "Put the running server's datadir into that configuration",
                     datadir, it.server.settings.config));
-  else if (!it.cluster.cib.resource && may_exist(datadir + "/master.info"))
+  else if (!it.cluster.cib.resource && may_be_replica(it.server))
     it.faults.emplace_back(
         "the server is stopped, and may be a replica of another one: start it, so that this can be checked");
   else

@@ -88,9 +88,8 @@ struct Joining : SetupState {
   std::string primary_version = {};
   mysql::PasswordRound password_round = {};
   std::string primary_size = "an unknown amount";
-  bool joined = false;                     // the cluster may already run an instance here
-  bool replaced = false;                   // the listed copy was on another machine or a lost disk
-  std::vector<std::string> old_logs = {};  // outside of the datadir, to be renamed
+  bool joined = false;    // the cluster may already run an instance here
+  bool replaced = false;  // the listed copy was on another machine or a lost disk
 
   /// An earlier run may have fetched the copy already.
   bool needs_copy() const { return data.state != State::copied && data.state != State::moving; }
@@ -240,16 +239,16 @@ void check_primary(Joining& it) {
 
 /// Files outside the datadir are not moved aside with it.
 void check_other_files(Joining& it) {
-  if (const auto whole = mysql::check_self_contained(it.server.settings.datadir, it.server.options); !whole)
-    it.faults.push_back(whole.error().what);
+  for (const auto check : {mysql::check_self_contained, mysql::check_logs_are_on_disk})
+    if (const auto fit = check(it.server.settings.datadir, it.server.options); !fit)
+      it.faults.push_back(fit.error().what);
   const auto logs = mysql::old_logs(it.server.settings.datadir, it.server.options);
   if (!logs) return it.faults.push_back(logs.error().what);
-  it.old_logs = *logs;
   if (!logs->empty() && !it.options.discard_data)
-    it.faults.push_back(
-        fmt::format("there are old logs of this server at '{}', which would be taken for logs of the copy. If you "
-                    "do not need them, add --discard-data: it renames them and deletes nothing",
-                    join(*logs, "' and '")));
+    it.faults.push_back(fmt::format(
+        "there are old logs of this server, such as '{}', which would be taken for logs of the copy. If you "
+        "do not need them, add --discard-data: it renames them and deletes nothing",
+        logs->front()));
 }
 
 void check_data(Joining& it) {
@@ -313,13 +312,15 @@ std::vector<std::string> plan_of(const Joining& it) {
 }
 
 Result<void> move_logs(const Joining& it, Undo& undo) {
-  for (const std::string& log : it.old_logs) {
-    const std::string time = time_for_names();
-    undo.add(fmt::format("restore the logs at '{}'", log),
-             [settings = it.server.settings, log, time] { return mysql::move_logs_back(settings, log, time); });
-    if (const auto done = mysql::move_logs_aside(it.server.settings, log, time); !done) return done;
-    say(fmt::format("  - renamed the logs at '{}': their names begin with before-systole-{}\n", log, time));
-  }
+  const auto logs = mysql::old_logs(it.server.settings.datadir, it.server.options);  // a stop can add files
+  if (!logs || logs->empty()) return logs ? Result<void>() : logs.error();
+  const std::string time = time_for_names();
+  undo.add("restore the old logs", [settings = it.server.settings, files = *logs, time] {
+    return mysql::move_logs_back(settings, files, time);
+  });
+  if (const auto done = mysql::move_logs_aside(it.server.settings, *logs, time); !done) return done;
+  say(fmt::format("  - renamed the old logs, such as '{}': their names begin with before-systole-{}\n", logs->front(),
+                  time));
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <set>
 
 #include "agents/kit/rights.hpp"
 #include "agents/mysql/server/manifest.hpp"
@@ -48,14 +49,6 @@ Fd open_folder(const std::string& path) {
   return Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
 }
 
-/// Returns when the new name is on the disk.
-Result<void> rename_to(const std::string& from, const std::string& to) {
-  const Fd parent = open_folder(folder_of(from));
-  if (!parent || ::renameat(parent.get(), last_part(from).c_str(), AT_FDCWD, to.c_str()) != 0)
-    return errno_error(fmt::format("renaming '{}' to '{}'", from, to));
-  return flush_folder(folder_of(to));
-}
-
 /// Returns whether the server's user could move all files in the folder anyway.
 bool is_open_to(const Owner& owner, const Fd& folder) {
   const auto rights = owner.rights();
@@ -63,6 +56,27 @@ bool is_open_to(const Owner& owner, const Fd& folder) {
   if (!rights || ::fstat(folder.get(), &about) != 0) return false;
   return about.st_uid == ::geteuid() ||
          ((about.st_mode & S_ISVTX) == 0 && ::faccessat(folder.get(), ".", W_OK, AT_EACCESS) == 0);
+}
+
+/// Opens a folder in which root is to rename something. The server's user may have changed a part of the path since it
+/// was resolved, so the folder must be out of that user's reach, or one that the user could change anyway.
+Result<Fd> open_for_renaming(const Settings& settings, const std::string& path) {
+  Fd folder = open_folder(path);
+  if (!folder) return errno_error(fmt::format("opening '{}'", path));
+  if (::geteuid() != 0 || is_open_to(Owner(settings), folder)) return folder;
+  const auto user = Owner(settings).user();
+  return user ? agents::open_trusted_folder(path, *user) : user.error();
+}
+
+/// Returns when the new name is on the disk.
+Result<void> rename_to(const Settings& settings, const std::string& from, const std::string& to) {
+  const auto source = open_for_renaming(settings, folder_of(from));
+  if (!source) return source.error();
+  const auto target = open_for_renaming(settings, folder_of(to));
+  if (!target) return target.error();
+  if (::renameat(source->get(), last_part(from).c_str(), target->get(), last_part(to).c_str()) != 0)
+    return errno_error(fmt::format("renaming '{}' to '{}'", from, to));
+  return flush_folder(folder_of(to));
 }
 
 /// Returns the datadir without links. Fails if the server's user may have led the path to a folder of another user. For
@@ -105,60 +119,64 @@ ManifestEntry mark_of_kept(const Settings& settings, const std::string& datadir)
   return {settings, datadir, "kept"};
 }
 
-/// Returns the names in the folder that begin with `prefix`. A missing folder has none.
-Result<std::vector<std::string>> names_with(const std::string& folder, const std::string& prefix) {
-  auto names = list_folder(folder);
-  if (names) std::erase_if(*names, [&](const std::string& name) { return !name.starts_with(prefix); });
-  return names;
+/// Returns whether the server gives this name to a file of the log, or of the index, that an option names.
+bool is_file_of(const fs::path& log, bool is_index, const std::string& name) {
+  const std::string whole = log.filename(), prefix = whole.substr(0, whole.find('.')) + ".";
+  if (!name.starts_with(prefix)) return false;
+  std::string_view end = std::string_view(name).substr(prefix.size());
+  if (has({"index", "index_crash_safe", "~rec~"}, end)) return true;
+  if (is_index) return name == whole;
+  if (end.ends_with(".idx")) end.remove_suffix(4);
+  return end == "state" || (end.size() >= 6 && parse_int<std::uint64_t>(end));
 }
 
-/// Renames all files whose names begin with `from`, so that they begin with `to`. The server's user may have chosen the
-/// folder by a link.
-Result<void> rename_all(const Owner& owner, const std::string& folder, const std::string& from, const std::string& to) {
-  const auto rights = owner.rights();
+std::string name_aside(const std::string& file, const std::string& time) {
+  return fmt::format("{}/before-systole-{}.{}", folder_of(file), time, last_part(file));
+}
+
+/// Calls `change` for each file, and flushes the folders. The server's user may have chosen these by a link.
+template <class Change>
+Result<void> change_logs(const Settings& settings, const std::vector<std::string>& files, Change change) {
+  const auto rights = Owner(settings).rights();
   if (!rights) return rights.error();
-  const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!opened) return errno_error(fmt::format("cannot read '{}'", folder));
-  const auto names = names_with(folder, from);
-  if (!names) return names.error();
-  for (const std::string& name : *names)
-    if (::renameat(opened.get(), name.c_str(), opened.get(), (to + name.substr(from.size())).c_str()) != 0)
-      return errno_error(fmt::format("cannot rename '{}/{}'", folder, name));
-  return flush_folder(folder);
-}
-
-/// The folder of a log, and what the names of its files begin with.
-std::pair<std::string, std::string> files_of(const std::string& log) {
-  const fs::path base = fs::path(log).replace_extension();
-  return {base.parent_path(), base.filename().string() + "."};
+  std::set<std::string> folders;
+  for (const std::string& file : files) {
+    if (change(file) != 0 && errno != ENOENT) return errno_error(fmt::format("changing the old log '{}'", file));
+    folders.insert(folder_of(file));
+  }
+  for (const std::string& folder : folders)
+    if (auto flushed = flush_folder(folder); !flushed) return flushed;
+  return {};
 }
 
 }  // namespace
 
 Result<std::vector<std::string>> old_logs(const std::string& datadir, const std::vector<std::string>& options) {
-  std::vector<std::string> logs;
-  for (const std::string_view option : {"log-bin", "relay-log"}) {
-    auto log = option_value(options, option);
-    if (log && !log->starts_with('/') && leads_outside(datadir, *log)) log = real_path(datadir + "/" + *log);
-    if (!log || !log->starts_with('/')) continue;
-    const auto [folder, prefix] = files_of(*log);
-    const auto names = names_with(folder, prefix);
+  std::vector<std::string> files;
+  for (const std::string_view option : {"log-bin", "log-bin-index", "relay-log", "relay-log-index"}) {
+    const fs::path log = fs::path(datadir) / option_value(options, option).value_or("");
+    if (!leads_outside(datadir, log.parent_path())) continue;
+    const std::string folder = real_path(log.parent_path());
+    const auto names = list_folder(folder);
     if (!names) return names.error();
-    if (!names->empty()) logs.push_back(*log);
+    for (const std::string& name : *names)
+      if (is_file_of(log, option.ends_with("-index"), name)) files.push_back(folder + "/" + name);
   }
-  return logs;
+  return files;
 }
 
-Result<void> move_logs_aside(const Settings& settings, const std::string& log, const std::string& time) {
-  const auto files = files_of(log);
-  return rename_all(Owner(settings), files.first, files.second,
-                    fmt::format("before-systole-{}.{}", time, files.second));
+Result<void> move_logs_aside(const Settings& settings, const std::vector<std::string>& files, const std::string& time) {
+  return change_logs(settings, files,
+                     [&](const std::string& file) { return ::rename(file.c_str(), name_aside(file, time).c_str()); });
 }
 
-Result<void> move_logs_back(const Settings& settings, const std::string& log, const std::string& time) {
-  const auto files = files_of(log);
-  return rename_all(Owner(settings), files.first, fmt::format("before-systole-{}.{}", time, files.second),
-                    files.second);
+Result<void> move_logs_back(const Settings& settings, const std::vector<std::string>& files, const std::string& time) {
+  return change_logs(settings, files,
+                     [&](const std::string& file) { return ::rename(name_aside(file, time).c_str(), file.c_str()); });
+}
+
+Result<void> remove_logs(const Settings& settings, const std::vector<std::string>& files) {
+  return change_logs(settings, files, [](const std::string& file) { return ::unlink(file.c_str()); });
 }
 
 Result<void> flush_file_system(const std::string& folder) {
@@ -274,7 +292,7 @@ Result<void> CopyPlaces::settle(const Lock& lock) const {
   }
   if (!may_exist(ready())) return {};
   const auto name = free_name();
-  return name ? rename_to(ready(), *name) : name.error();
+  return name ? rename_to(settings_, ready(), *name) : name.error();
 }
 
 Result<void> CopyPlaces::check_movable(const std::string& database) const {
@@ -321,7 +339,7 @@ Result<void> CopyPlaces::make_ready(const Lock& lock, const std::string& databas
   if (auto marked = archives ? kept.set(*archives) : kept.remove(); !marked && marked.error().code != Errc::corrupt)
     return marked;
   if (auto flushed = flush_file_system(database); !flushed) return flushed;
-  return rename_to(database, ready());
+  return rename_to(settings_, database, ready());
 }
 
 Result<void> CopyPlaces::move_out() const {
@@ -329,7 +347,7 @@ Result<void> CopyPlaces::move_out() const {
   if (auto made = Owner(settings_).provide_folder(outgoing(), 0700); !made) return made;
   if (auto flushed = flush_folder(folder_of(outgoing())); !flushed) return flushed;
   if (auto moved = move_contents(settings_, datadir_, outgoing()); !moved) return moved;
-  return rename_to(ready(), entering());
+  return rename_to(settings_, ready(), entering());
 }
 
 Result<void> CopyPlaces::move_in() const {
@@ -337,7 +355,7 @@ Result<void> CopyPlaces::move_in() const {
   return remove_tree(entering());
 }
 
-Result<std::string> CopyPlaces::adopt(const Lock&) const {
+Result<std::string> CopyPlaces::adopt(const Lock&, const std::function<Result<void>()>& finish) const {
   if (!located_) return located_.error();
   const auto is_ready = path_exists(ready());
   if (!is_ready) return is_ready.error();
@@ -352,7 +370,8 @@ Result<std::string> CopyPlaces::adopt(const Lock&) const {
   if (!*has_replaced) return std::string();
   auto old = free_name();
   if (!old) return old;
-  if (const auto renamed = rename_to(outgoing(), *old); !renamed) return renamed.error();
+  if (const auto finished = finish ? finish() : Result<void>(); !finished) return finished.error();
+  if (const auto renamed = rename_to(settings_, outgoing(), *old); !renamed) return renamed.error();
   return old;
 }
 
@@ -365,7 +384,7 @@ Result<std::string> CopyPlaces::replace(const Lock& lock, const std::string& dat
 Result<void> CopyPlaces::fill(const Lock&, const std::string& database) const {
   if (!located_) return located_;
   if (auto flushed = flush_file_system(database); !flushed) return flushed;
-  if (auto renamed = rename_to(database, entering()); !renamed) return renamed;
+  if (auto renamed = rename_to(settings_, database, entering()); !renamed) return renamed;
   return move_in();
 }
 
@@ -383,7 +402,7 @@ std::size_t CopyPlaces::count_set_aside() const {
 }
 
 Result<void> CopyPlaces::abandon_incoming(const Lock&) const {
-  return is_folder(incoming()) && !may_exist(named("leaving")) ? rename_to(incoming(), named("leaving"))
+  return is_folder(incoming()) && !may_exist(named("leaving")) ? rename_to(settings_, incoming(), named("leaving"))
                                                                : Result<void>();
 }
 
@@ -394,7 +413,7 @@ bool CopyPlaces::can_remove_replaced() const {
 Result<void> CopyPlaces::discard(const std::string& database) const {
   const std::string leaving = named("leaving");
   if (auto gone = remove_tree(leaving); !gone) return gone;
-  if (auto renamed = rename_to(database, leaving); !renamed) return renamed;
+  if (auto renamed = rename_to(settings_, database, leaving); !renamed) return renamed;
   return remove_tree(leaving);
 }
 

@@ -42,12 +42,14 @@ Result<void> create_workspace(const Settings& settings, const std::string& works
 Result<void> keep_persisted(const Settings& settings, const std::string& database,
                             const std::function<void(const std::string&)>& warn);
 
-/// Returns the logs that these options name by a path ("/var/log/mysql/mysql-bin.log"), or through a link that
-/// leads out of the datadir, and that have files already.
+/// Returns the files of the binary log, the relay log and their indexes that these options put outside of the datadir.
+/// They do not move with a database, and the server would take them for the history of the next one.
 Result<std::vector<std::string>> old_logs(const std::string& datadir, const std::vector<std::string>& options);
-/// Renames the files of a log to "before-systole-TIME.NAME" in the same folder, or back, as the server's user.
-Result<void> move_logs_aside(const Settings& settings, const std::string& log, const std::string& time);
-Result<void> move_logs_back(const Settings& settings, const std::string& log, const std::string& time);
+// The next three use the rights of the server's user, and skip missing files.
+/// Renames each file to "before-systole-TIME.NAME" in its folder, or back.
+Result<void> move_logs_aside(const Settings& settings, const std::vector<std::string>& files, const std::string& time);
+Result<void> move_logs_back(const Settings& settings, const std::vector<std::string>& files, const std::string& time);
+Result<void> remove_logs(const Settings& settings, const std::vector<std::string>& files);
 
 class CopyPlaces {
  public:
@@ -70,7 +72,8 @@ class CopyPlaces {
   Result<void> make_ready(const Lock& lock, const std::string& database,
                           const std::optional<std::string>& archives = {}) const;
   /// Carries out or continues a replacement. Returns where the replaced database is now; "" if none was replaced.
-  Result<std::string> adopt(const Lock& lock) const;
+  /// `finish` is the last step of a replacement, and is repeated if that is interrupted.
+  Result<std::string> adopt(const Lock& lock, const std::function<Result<void>()>& finish = {}) const;
   /// Completes a replacement that has begun. One that has not is withdrawn, and its database is kept as a replaced one.
   Result<void> settle(const Lock& lock) const;
   /// Calls make_ready() and adopt(). It changes nothing while a server is running.

@@ -257,7 +257,9 @@ Result<PrimaryAddress> route_to(const PrimaryAddress& primary, LocalServer& serv
     if (const auto set = server.run("SET GLOBAL sync_relay_log=1", deadline); !set) return set.error();
   if (const auto ended = end_proxy(call); !ended) return ended.error();
   const ProxyRoute route{.resource = resource, .host = primary.host, .port = primary.port, .flushes = flushes};
-  const auto port = launch(call, settings, route, answer->text(0, "log"), deadline.within(launch_timeout));
+  std::string relay_log = answer->text(0, "log");
+  if (!relay_log.empty()) relay_log = std::filesystem::path(settings.datadir) / relay_log;
+  const auto port = launch(call, settings, route, relay_log, deadline.within(launch_timeout));
   if (!port) {
     call.log().notice(
         "replicating without a proxy, so writers are not slowed down for this replica, and each event "

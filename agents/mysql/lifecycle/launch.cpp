@@ -143,10 +143,13 @@ Result<void> set_dropped_logs_aside(const Settings& settings, const Program& pro
   const auto logs = !copied   ? copied.error()
                     : *copied ? old_logs(settings.datadir, program.options)
                               : std::vector<std::string>();
-  if (!logs) return logs.error();
-  for (const std::string& log : *logs)
-    if (auto moved = move_logs_aside(settings, log, std::to_string(std::time(nullptr))); !moved) return moved;
-  return {};
+  return logs ? move_logs_aside(settings, *logs, std::to_string(std::time(nullptr))) : logs.error();
+}
+
+/// A replica's are deleted, because each new copy would leave another set of them.
+Result<void> remove_replaced_logs(const Settings& settings, const Program& program) {
+  const auto logs = old_logs(settings.datadir, program.options);
+  return logs ? remove_logs(settings, *logs) : logs.error();
 }
 
 /// Has the server run `script`, and then its own init_file as far as a replica may.
@@ -247,18 +250,17 @@ bool SqlServer::is_working(Time deadline) {
 
 Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
-  const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
+  const bool is_primary = record.primary == cluster_.self(), is_only_copy = is_primary && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
     if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers) {
       disk_hung_ = true;
       return failure(answers.error().what);
     }
-  const auto old = CopyPlaces(settings_).adopt(lock);
+  const auto old = CopyPlaces(settings_).adopt(
+      lock, [&] { return is_primary ? Result<void>() : remove_replaced_logs(settings_, program_); });
   if (!old) return failure(old.error().what);
   if (!old->empty()) call_.log().notice("the copy replaces the database, which is now in '{}'", *old);
-  if (const auto moved =
-          record.primary == cluster_.self() ? set_dropped_logs_aside(settings_, program_) : Result<void>();
-      !moved)
+  if (const auto moved = is_primary ? set_dropped_logs_aside(settings_, program_) : Result<void>(); !moved)
     return failure(moved.error().what);
   if (const auto gone = remove_unfinished_redo_log(settings_, program_.options); !gone)
     call_.log().warning("{}", gone.error().what);
@@ -271,10 +273,10 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
   }
   if (const auto checked = LazyFlushing(settings_).note_exit(); !checked) return failure(checked.error().what);
   if (record.exists()) {
-    const auto lost = mark_lost_definitions(settings_, record.primary != cluster_.self());
+    const auto lost = mark_lost_definitions(settings_, !is_primary);
     if (!lost) return failure(lost.error().what);
     if (!lost->empty()) call_.log().warning("{}", *lost);
-    if (!lost->empty() && record.primary == cluster_.self()) agents::report_event(call_, *lost, true);
+    if (!lost->empty() && is_primary) agents::report_event(call_, *lost, true);
   }
   // Keep what the stop after a failed start must withdraw.
   cluster_.remember([&](LastKnown& last_known) {

@@ -2,6 +2,8 @@
 #include "agents/mysql/server/paths.hpp"
 
 #include <fmt/format.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -250,6 +252,20 @@ Result<void> check_self_contained(const std::string& datadir, const std::vector<
                fmt::format("the server keeps database files where no copy or backup can replace them: stop it, move "
                            "them to '{}', and remove {} from its configuration",
                            datadir, join(found, " and "))};
+}
+
+Result<void> check_logs_are_on_disk(const std::string& datadir, const std::vector<std::string>& options) {
+  const auto is_in_memory = [](fs::path folder) {
+    struct statfs about {};
+    while (::statfs(folder.c_str(), &about) != 0 && folder.has_relative_path()) folder = folder.parent_path();
+    return about.f_type == TMPFS_MAGIC || about.f_type == RAMFS_MAGIC;
+  };
+  for (const std::string& log : paths_in(options, "log-bin log-bin-index relay-log relay-log-index"))
+    if (is_in_memory((fs::path(datadir) / log).parent_path()) && !is_in_memory(datadir))
+      return Error{Errc::refused, fmt::format("the log '{}' is in memory, so a power failure would lose acknowledged "
+                                              "writes: put it on a disk",
+                                              log)};
+  return {};
 }
 
 std::vector<std::string> flat_layout_options() {

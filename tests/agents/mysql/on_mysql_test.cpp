@@ -325,6 +325,23 @@ TEST_F(OnUnusualMysql, a_copy_keeps_the_nodes_persisted_settings) {
   EXPECT_EQ(rig().sql("n2", "SELECT @@max_connections"), "77");
 }
 
+class OnMysqlWithOutsideLogs : public OnMysql {
+  std::string settings_of_node(const std::string& node) override {
+    return fmt::format("log-bin={0}/bin\nlog-bin-index={0}/list\nrelay-log={0}/relay\n", rig().folder(node) + "/run");
+  }
+};
+
+TEST_F(OnMysqlWithOutsideLogs, a_copy_has_none_of_the_replaced_history) {
+  ASSERT_TRUE(eventually([&] {  // the helper closes it again within a moment
+    return rig().sql("n2", "SET GLOBAL super_read_only=OFF").empty() &&
+           rig().sql("n2", "INSERT INTO d.t VALUES (4711)").empty();
+  }));
+  ASSERT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT COUNT(*) FROM d.t") == "0"; }));
+  const std::string of_copy = rig().sql("n2", "SELECT @@gtid_executed");
+  ASSERT_EQ(rig().sql("n1", fmt::format("SELECT GTID_SUBSET('{}', @@gtid_executed)", of_copy)), "1") << of_copy;
+  EXPECT_TRUE(follows("n2"));
+}
+
 TEST_F(OnMysql, the_old_semi_sync_plugins_are_named) {
   if (!fs::exists(mysql_prefix() + "/lib/plugin/semisync_master.so")) GTEST_SKIP() << "this release has none";
   ASSERT_EQ(rig().call("n2", "stop").code, 0);

@@ -159,11 +159,12 @@ class CreateAndJoin(PairTest, Scenarios):
         self.pair.at("n1", self.pair.service, "stop")
         self.addCleanup(self.pair.at, "n1", self.pair.service, "start")
         self.assertEqual(self.systole("n1", *CREATE[:-1])[0], 107)
-        settings = self.pair.rig.disk("n1", f"{DATADIR}/master.info")
-        settings.touch()
-        self.addCleanup(settings.unlink)
-        code, said = self.systole("n1", *CREATE)
-        self.assertEqual((code, "may be a replica" in said), (1, True), said)
+        for name in ("master.info", "old-relay-bin.index"):  # MySQL has its settings in a table
+            trace = self.pair.rig.disk("n1", f"{DATADIR}/{name}")
+            trace.touch()
+            code, said = self.systole("n1", *CREATE)
+            trace.unlink()
+            self.assertEqual((code, "may be a replica" in said), (1, True), said)
 
     @given("no obstacles")
     def test_a_port_that_cannot_be_checked_is_refused(self):

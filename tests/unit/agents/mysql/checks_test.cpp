@@ -241,6 +241,13 @@ TEST_F(ServerLayout, only_data_outside_the_datadir_is_refused) {
     EXPECT_FALSE(check_self_contained(data, {option})) << option;
 }
 
+TEST(ServerLogs, in_memory_are_refused) {
+  EXPECT_TRUE(check_logs_are_on_disk("/proc/data", {"--log-bin=bin", "--relay-log=/proc/logs/relay"}));
+  EXPECT_TRUE(check_logs_are_on_disk("/dev/shm/data", {"--relay-log=/dev/shm/relay"})) << "as the whole database is";
+  for (const char* const option : {"--relay-log=/dev/shm/missing/relay", "--log-bin-index=/dev/shm/list"})
+    EXPECT_FALSE(check_logs_are_on_disk("/proc/data", {option})) << option;
+}
+
 TEST_F(ServerLayout, a_copy_gets_what_the_options_name) {
   for (const char* const name : {"one", "two", "undo001", "undo002/t.frm", "#innodb_redo/1", "aria_log_control"})
     put(std::string("copy/") + name);

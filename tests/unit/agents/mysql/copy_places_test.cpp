@@ -153,6 +153,13 @@ TEST_F(Replacement, leaves_the_folders_of_root_alone) {
   EXPECT_EQ(CopyPlaces(settings_).datadir(), settings_.datadir);
   EXPECT_FALSE(resolved_before.fill(lock_, new_));
   EXPECT_EQ(content(top_ + "/data"), "ooo");
+  fs::create_directories(top_ + "/deep/data.systole-outgoing");
+  fs::create_directories(top_ + "/own/near/deep/data");
+  settings_.datadir = top_ + "/own/near/deep/data";
+  const CopyPlaces further_down(settings_);
+  fs::rename(top_ + "/own/near", top_ + "/own/far");
+  fs::create_directory_symlink(top_, top_ + "/own/near");
+  EXPECT_FALSE(further_down.adopt(lock_)) << "root would rename in its own folder";
   for (const char* const missing : {"/new-one", "/new/one"}) {
     settings_.datadir = top_ + "/own/way/elsewhere" + missing;
     EXPECT_EQ(CopyPlaces(settings_).datadir(), settings_.datadir) << "root would create it";

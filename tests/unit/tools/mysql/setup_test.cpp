@@ -218,23 +218,23 @@ TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
   const std::string folder = scratch_path("old-logs");
   mysql::Settings settings;
   settings.user = ::getpwuid(::geteuid())->pw_name;
-  const auto has_old_logs = [&](const std::string& log) {
-    return !mysql::old_logs(folder + "/data", {"--log-bin=" + log}).value().empty();
-  };
+  const auto old_logs = [&](const std::string& option) { return mysql::old_logs(folder + "/data", {option}).value(); };
   std::filesystem::create_directories(folder + "/data");
   std::filesystem::create_directory_symlink(folder, folder + "/data/logs");
-  std::ofstream(folder + "/data/mysql-bin.index") << "x";
-  EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
-  std::ofstream(folder + "/mysql-bin.index") << "x";
-  EXPECT_TRUE(has_old_logs(folder + "/mysql-bin.log"));
-  EXPECT_TRUE(has_old_logs(folder + "/mysql-bin"));
-  EXPECT_FALSE(has_old_logs(folder + "/mysql"));
-  EXPECT_TRUE(has_old_logs("logs/mysql-bin")) << "through a link";
-  EXPECT_FALSE(has_old_logs("mysql-bin")) << "it is replaced with the datadir";
-  ASSERT_TRUE(mysql::move_logs_aside(settings, folder + "/mysql-bin.log", "now"));
-  EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
-  ASSERT_TRUE(mysql::move_logs_back(settings, folder + "/mysql-bin.log", "now"));
-  EXPECT_TRUE(has_old_logs(folder + "/mysql-bin.log"));
+  for (const char* const name : {"data/bin.index", "bin.err", "bin.000001.gz", "binlog.000001"})
+    std::ofstream(folder + "/" + name) << "x";
+  EXPECT_TRUE(old_logs("--log-bin=" + folder + "/bin.log").empty());
+  const std::vector<std::string> logs{folder + "/bin.000001", folder + "/bin.index"}, list{folder + "/list.txt"};
+  for (const std::string& file : {logs[0], logs[1], list[0]}) std::ofstream(file) << "x";
+  for (const std::string& log : {folder + "/bin", folder + "/bin.example.org-log", std::string("logs/bin")})
+    for (const char* const option : {"--log-bin=", "--relay-log="}) EXPECT_EQ(old_logs(option + log), logs) << log;
+  EXPECT_EQ(old_logs("--log-bin-index=" + list[0]), list);
+  EXPECT_EQ(old_logs("--relay-log-index=logs/bin"), std::vector{logs[1]});
+  EXPECT_TRUE(old_logs("--log-bin=bin").empty()) << "it is replaced with the datadir";
+  ASSERT_TRUE(mysql::move_logs_aside(settings, logs, "now"));
+  EXPECT_TRUE(old_logs("--log-bin=logs/bin").empty());
+  ASSERT_TRUE(mysql::move_logs_back(settings, logs, "now"));
+  EXPECT_EQ(old_logs("--log-bin=logs/bin"), logs);
   std::filesystem::remove_all(folder);
 }
 
