@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <pwd.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -112,6 +114,41 @@ TEST(MysqlFailover, adopts_the_position_table_of_a_former_replica) {
   EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_binlog_pos RLIKE ',3-[0-9]+-13$'"), "1");
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n2", "n1"));
+}
+
+/// Runs the statements in a session of their own, which then ends.
+void run_in_session(Rig& rig, const std::string& node, const std::vector<std::string>& statements) {
+  const Deadline deadline = Deadline::in(wait_timeout);
+  auto session = sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                                       {.user = ::getpwuid(::geteuid())->pw_name, .password = {}}, deadline);
+  ASSERT_TRUE(session);
+  for (const std::string& each : statements) ASSERT_TRUE(session->query(each, deadline)) << each;
+}
+
+/// The replica has a prepared transaction with the same name as one that it has received. Returns the promotion.
+Answer promote_with_xa_name_taken(Rig& rig, const std::string& statement) {
+  rig.make_pair_of("n1", "n2");
+  rig.end_background("n2");
+  run_in_session(rig, "n2", {"SET sql_log_bin = 0", "XA START 'y'", statement, "XA END 'y'", "XA PREPARE 'y'"});
+  receive_without_applying(rig, "n1", "n2");
+  run_in_session(rig, "n1",
+                 {"XA START 'y'", "INSERT INTO d.t VALUES (31)", "XA END 'y'", "XA PREPARE 'y'", "XA COMMIT 'y'"});
+  rig.kill_server("n1");
+  return rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+}
+
+TEST(MysqlFailover, frees_an_xa_name_that_a_reader_has_taken) {
+  Rig rig({"n1", "n2"});
+  const Answer promoted = promote_with_xa_name_taken(rig, "SELECT 1");
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "31");
+}
+
+TEST(MysqlFailover, never_rolls_back_an_xa_transaction_that_has_written) {
+  Rig rig({"n1", "n2"});
+  const Answer promoted = promote_with_xa_name_taken(rig, "INSERT INTO d.t VALUES (99)");
+  EXPECT_TRUE(promoted.code != 0 && tests::has_facts(promoted.err, {"1440"})) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "XA RECOVER"), "1 1 0 y");
 }
 
 /// A replica applies different domains in any order. Guides for hand-made setups advise one for each server.

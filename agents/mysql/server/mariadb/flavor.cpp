@@ -11,6 +11,7 @@
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -91,6 +92,34 @@ class SqlDrainSteps final : public DrainSteps {
   const Settings& settings_;
   const Deadline deadline_;
 };
+
+/// Any client of a replica can take the name of an XA transaction that the applier needs next. Frees it, unless that
+/// could undo a write. Errc::not_found: the applier has stopped for another reason.
+Result<void> free_xa_name(LocalServer& server, DrainSteps& steps, Deadline deadline) {
+  constexpr unsigned er_xa_name_in_use = 1440, er_xa_unknown = 1397, er_xa_rolled_back = 1402;
+  const auto status = steps.replication();
+  if (!status) return status.error();
+  if (!*status || (*status)->sql_errno != er_xa_name_in_use) return Error{Errc::not_found, "no XA name is in use"};
+  const auto own = steps.variables();
+  const auto scan = own ? steps.scan(*own, own->applied()) : own.error();
+  if (!scan) return scan.error();
+  if (!scan->resume) return Error{Errc::not_found, "no transaction is left"};
+  const auto next = listed_events(server.connection(), "RELAYLOG",
+                                  {last_part(scan->resume->path), scan->resume->offset}, 1, deadline);
+  if (!next) return next.error();
+  const std::string name(next->empty() ? "" : between(next->front().info, "XA START ", " GTID").value_or(""));
+  if (name.empty() || name.find_first_not_of("X',0123456789abcdef") != name.npos)
+    return Error{Errc::not_found, "the next transaction has no XA name"};
+  if (const auto ended = server.disconnect_clients(deadline, false); !ended) return ended.error();
+  const auto writers = server.ask(
+      "SELECT COUNT(*) FROM information_schema.INNODB_TRX WHERE trx_mysql_thread_id = 0 AND trx_rows_modified > 0",
+      deadline);
+  if (!writers) return writers.error();
+  if (writers->value() != "0") return Error{Errc::refused, "a prepared transaction has written"};
+  const auto freed = server.ask("SET STATEMENT sql_log_bin = 0 FOR XA ROLLBACK " + name, deadline);
+  if (freed || freed.error().number == er_xa_unknown || freed.error().number == er_xa_rolled_back) return {};
+  return freed.error();
+}
 
 /// CHANGE MASTER does not flush the files without which the server cannot apply its relay log.
 Result<void> flush_replication_settings(const Settings& settings) {
@@ -272,7 +301,12 @@ class MariadbFlavor final : public Flavor {
 
   Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
     SqlDrainSteps steps(server, settings, deadline);
-    return as_history(drain_received(steps));
+    for (;;) {
+      const auto drained = drain_received(steps);
+      if (drained || drained.error().code != errc::not_applied || !steps.pause() ||
+          !free_xa_name(server, steps, deadline))
+        return as_history(drained);
+    }
   }
 
   Result<void> stop_replication(LocalServer& server, const Settings&, Deadline deadline, Log&) const override {
