@@ -65,6 +65,8 @@ void World::remove_node() {
     notify(fmt::format("node {} is to be removed", going_.value));
   }
   Node& going = nodes_[going_.value - 1];
+  // After a failed stop, the node rightly stays until a cleanup lets the cluster try again.
+  if (going.in_service && going.machine && !going.unstoppable.empty()) feed(going, ToolAsks{wire::ipc::Cleanup{}});
   if (going.in_service) return feed(going, Leave{});
   if (going.machine) return;
   lose_power(going);
