@@ -275,7 +275,7 @@ void prepare_for_new_log(Creation& it) {
 bool may_be_replica(const OwnServer& server) {
   const auto names = list_folder(server.settings.datadir);
   const auto is_trace = [](const std::string& name) {
-    return matches_one_of("master.info master-*.info *relay*.index", name);
+    return matches_one_of("master.info master-*.info *relay*.index *relay*.[0-9]*", name);
   };
   return !names || std::ranges::any_of(*names, is_trace) ||
          (!names->empty() && mysql::sets_option(server.options, "relay-log"));
@@ -285,7 +285,7 @@ void check_data(Creation& it) {
   const std::string& datadir = it.server.settings.datadir;
   if (const auto there = mysql::check_mounted(datadir, it.server.options); !there)
     return it.faults.push_back(there.error().what);
-  for (const auto check : {mysql::check_self_contained, mysql::check_logs_are_on_disk})
+  for (const auto check : {mysql::check_self_contained, mysql::check_log_paths})
     if (const auto fit = check(datadir, it.server.options); !fit && !it.cluster.cib.resource)
       it.faults.push_back(fit.error().what);
   const DataDir data = check_datadir(it.server.settings);

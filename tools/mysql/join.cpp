@@ -239,7 +239,7 @@ void check_primary(Joining& it) {
 
 /// Files outside the datadir are not moved aside with it.
 void check_other_files(Joining& it) {
-  for (const auto check : {mysql::check_self_contained, mysql::check_logs_are_on_disk})
+  for (const auto check : {mysql::check_self_contained, mysql::check_log_paths})
     if (const auto fit = check(it.server.settings.datadir, it.server.options); !fit)
       it.faults.push_back(fit.error().what);
   const auto logs = mysql::old_logs(it.server.settings.datadir, it.server.options);

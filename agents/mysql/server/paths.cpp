@@ -254,7 +254,7 @@ Result<void> check_self_contained(const std::string& datadir, const std::vector<
                            datadir, join(found, " and "))};
 }
 
-Result<void> check_logs_are_on_disk(const std::string& datadir, const std::vector<std::string>& options) {
+Result<void> check_log_paths(const std::string& datadir, const std::vector<std::string>& options) {
   const auto is_in_memory = [](fs::path folder) {
     struct statfs about {};
     while (::statfs(folder.c_str(), &about) != 0 && folder.has_relative_path()) folder = folder.parent_path();
@@ -265,6 +265,13 @@ Result<void> check_logs_are_on_disk(const std::string& datadir, const std::vecto
       return Error{Errc::refused, fmt::format("the log '{}' is in memory, so a power failure would lose acknowledged "
                                               "writes: put it on a disk",
                                               log)};
+  for (const std::string& index : paths_in(options, "log-bin-index relay-log-index"))
+    if (const std::size_t dot = index.find('.', index.rfind('/') + 1);
+        dot != index.npos && index.substr(dot) != ".index")
+      return Error{Errc::refused,
+                   fmt::format("the server would report '{0}' as '{1}.index', so its logs would not be found: stop it, "
+                               "rename the file to that, and change its configuration",
+                               index, index.substr(0, dot))};
   return {};
 }
 

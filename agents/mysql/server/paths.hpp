@@ -41,8 +41,9 @@ Result<void> check_mounted(const std::string& datadir, const std::vector<std::st
 
 /// Errc::refused: a part of the database is outside the datadir, which is all that a copy replaces.
 Result<void> check_self_contained(const std::string& datadir, const std::vector<std::string>& options);
-/// Errc::refused: the datadir outlasts a power failure, but the binary log or the relay log does not.
-Result<void> check_logs_are_on_disk(const std::string& datadir, const std::vector<std::string>& options);
+/// Errc::refused: the datadir outlasts a power failure, but the binary log or the relay log does not; or the name of an
+/// index is not the one that the server reports.
+Result<void> check_log_paths(const std::string& datadir, const std::vector<std::string>& options);
 /// A copy has the files of its engines in its top folder. With these options, a server finds them there, and does not
 /// open those of the real server.
 std::vector<std::string> flat_layout_options();

@@ -120,7 +120,7 @@ OcfCode MysqlAgent::validate(Call& call) {
     return call.fail(OcfCode::bad_arguments, "'{}' is MySQL, which has no extra-port: remove the parameter extra_port",
                      settings.binary);
   if (!program_.configuration_fault.empty()) return call.explain(OcfCode::not_installed, program_.configuration_fault);
-  if (const auto lasting = check_logs_are_on_disk(settings.datadir, program_.options); !lasting && settings.promotable)
+  if (const auto lasting = check_log_paths(settings.datadir, program_.options); !lasting && settings.promotable)
     return call.explain(OcfCode::not_installed, lasting.error().what);
   // If there are several, the server uses the first one.
   if (const auto other = option_value(program_.options, "user"); other && *other != settings.user)

@@ -116,6 +116,38 @@ TEST(MysqlFailover, adopts_the_position_table_of_a_former_replica) {
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n2", "n1"));
 }
 
+/// The change has waited for a restart, which a power failure brings.
+TEST(MysqlFailover, does_not_overlook_a_relay_log_with_its_former_name) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n2");
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
+  const std::string file = rig.folder("n2") + "/my.cnf", before = read_file(file).value();
+  const auto promote_with = [&](const std::string& option) {
+    EXPECT_EQ(rig.call("n2", "stop").code, 0);
+    EXPECT_TRUE(write_file(file, before + "[mysqld]\n" + option + "\n"));
+    EXPECT_EQ(rig.call("n2", "start").code, 0);
+    return rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  };
+  for (const char* const option : {"relay-log=other", "relay-log-index=list"})
+    ASSERT_NE(promote_with(option).code, 0) << option << ": rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");
+  const Answer promoted = promote_with("");
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
+}
+
+TEST(MysqlFailover, follows_and_takes_over_with_a_renamed_relay_log) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  std::ofstream(rig.folder("n2") + "/my.cnf", std::ios::app) << "[mysqld]\nrelay-log=other\n";
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  ASSERT_TRUE(rig.has_in_sync("n2"));
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
+}
+
 /// Runs the statements in a session of their own, which then ends.
 void run_in_session(Rig& rig, const std::string& node, const std::vector<std::string>& statements) {
   const Deadline deadline = Deadline::in(wait_timeout);

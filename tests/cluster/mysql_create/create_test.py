@@ -159,7 +159,7 @@ class CreateAndJoin(PairTest, Scenarios):
         self.pair.at("n1", self.pair.service, "stop")
         self.addCleanup(self.pair.at, "n1", self.pair.service, "start")
         self.assertEqual(self.systole("n1", *CREATE[:-1])[0], 107)
-        for name in ("master.info", "old-relay-bin.index"):  # MySQL has its settings in a table
+        for name in ("master.info", "old-relay-bin.000001"):  # MySQL has its settings in a table
             trace = self.pair.rig.disk("n1", f"{DATADIR}/{name}")
             trace.touch()
             code, said = self.systole("n1", *CREATE)

@@ -11,6 +11,7 @@
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/revocations.hpp"
 #include "common/base/handles.hpp"
@@ -92,6 +93,28 @@ class SqlDrainSteps final : public DrainSteps {
   const Settings& settings_;
   const Deadline deadline_;
 };
+
+/// errc::not_applied: the server was started with another name for its relay log or its index, so that what it had
+/// received would count as nothing.
+Result<void> check_relay_log_is_found(LocalServer& server, const Settings& settings, Deadline deadline) {
+  const auto status = server.replication(deadline);
+  if (!status || (*status && (*status)->sql_running)) return status ? Result<void>() : status.error();
+  const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+  if (!info) return info.error().code == Errc::not_found ? Result<void>() : info.error();
+  const std::vector<std::string> lines = split(*info, '\n');
+  if (lines.size() < 2 || lines[1].empty()) return {};
+  const std::string last = real_path(std::filesystem::path(settings.datadir) / lines[1]);
+  if (!may_exist(last)) return {};
+  const auto own = server.variables(deadline);
+  const auto logs = own ? map_relay_logs(*own, settings) : own.error();
+  if (!logs && logs.error().code != Errc::not_found) return logs.error();
+  if (logs && std::ranges::any_of(logs->files, [&](const LogFile& each) { return real_path(each.path) == last; }))
+    return {};
+  return Error{errc::not_applied,
+               fmt::format("the relay log '{}' is not in the server's index: restore the former relay-log "
+                           "and relay-log-index in its configuration",
+                           last)};
+}
 
 /// Any client of a replica can take the name of an XA transaction that the applier needs next. Frees it, unless that
 /// could undo a write. Errc::not_found: the applier has stopped for another reason.
@@ -300,6 +323,7 @@ class MariadbFlavor final : public Flavor {
   }
 
   Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
+    if (const auto found = check_relay_log_is_found(server, settings, deadline); !found) return found.error();
     SqlDrainSteps steps(server, settings, deadline);
     for (;;) {
       const auto drained = drain_received(steps);
@@ -325,6 +349,8 @@ class MariadbFlavor final : public Flavor {
 
   Result<void> change_primary(LocalServer& server, const Settings& settings, const Variables& own,
                               const std::string& change, Deadline deadline, Log& log) const override {
+    if (!check_relay_log_is_found(server, settings, deadline))  // the primary must send that again
+      if (const auto marked = MustFollow(settings).set(); !marked) return marked;
     // What this server wrote as a primary counts as replicated. MASTER_DEMOTE_TO_SLAVE would count only transactions
     // with the present server_id, which is a new one after each start.
     if (!contains(own.replicated, own.binlog_position)) {

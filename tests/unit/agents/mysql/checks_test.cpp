@@ -241,11 +241,18 @@ TEST_F(ServerLayout, only_data_outside_the_datadir_is_refused) {
     EXPECT_FALSE(check_self_contained(data, {option})) << option;
 }
 
+TEST(ServerLogs, need_an_index_that_the_server_can_name) {
+  for (const char* const name : {"list", "./a.b/list.index"})
+    EXPECT_TRUE(check_log_paths("/proc/data", {std::string("--log-bin-index=") + name})) << name;
+  for (const char* const option : {"--log-bin-index=bin.log.index", "--relay-log-index=/proc/relay.idx"})
+    EXPECT_FALSE(check_log_paths("/proc/data", {option})) << option;
+}
+
 TEST(ServerLogs, in_memory_are_refused) {
-  EXPECT_TRUE(check_logs_are_on_disk("/proc/data", {"--log-bin=bin", "--relay-log=/proc/logs/relay"}));
-  EXPECT_TRUE(check_logs_are_on_disk("/dev/shm/data", {"--relay-log=/dev/shm/relay"})) << "as the whole database is";
+  EXPECT_TRUE(check_log_paths("/proc/data", {"--log-bin=bin", "--relay-log=/proc/logs/relay"}));
+  EXPECT_TRUE(check_log_paths("/dev/shm/data", {"--relay-log=/dev/shm/relay"})) << "as the whole database is";
   for (const char* const option : {"--relay-log=/dev/shm/missing/relay", "--log-bin-index=/dev/shm/list"})
-    EXPECT_FALSE(check_logs_are_on_disk("/proc/data", {option})) << option;
+    EXPECT_FALSE(check_log_paths("/proc/data", {option})) << option;
 }
 
 TEST_F(ServerLayout, a_copy_gets_what_the_options_name) {
