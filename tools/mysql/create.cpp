@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole mysql create` makes the existing server, with its data, the first instance of a promotable clone.
 #include <fmt/format.h>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include "agents/kit/logging.hpp"
@@ -18,6 +19,7 @@
 #include "common/net/tcp.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/folders.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/applications.hpp"
@@ -273,12 +275,16 @@ void prepare_for_new_log(Creation& it) {
 
 /// Returns whether a stopped server has traces of replication. A promotion would apply its relay log.
 bool may_be_replica(const OwnServer& server) {
-  const auto names = list_folder(server.settings.datadir);
-  const auto is_trace = [](const std::string& name) {
-    return matches_one_of("master.info master-*.info *relay*.index *relay*.[0-9]*", name);
+  const auto may_have = [](const std::string& folder, const std::string& patterns) {
+    const auto names = list_folder(folder);
+    return !names ||
+           std::ranges::any_of(*names, [&](const std::string& name) { return matches_one_of(patterns, name); });
   };
-  return !names || std::ranges::any_of(*names, is_trace) ||
-         (!names->empty() && mysql::sets_option(server.options, "relay-log"));
+  const std::filesystem::path datadir = server.settings.datadir;
+  const auto log = mysql::option_value(server.options, "relay-log");
+  const std::string name = log ? last_part(*log) : "";
+  return may_have(datadir, "master.info master-*.info *relay*.[0-9]*") ||
+         (log && may_have((datadir / *log).parent_path(), name.substr(0, name.find('.')) + "*.[0-9]*"));
 }
 
 void check_data(Creation& it) {

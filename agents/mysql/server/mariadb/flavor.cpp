@@ -17,6 +17,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
