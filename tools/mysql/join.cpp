@@ -349,9 +349,9 @@ Result<void> put_back(const Joining& it, const std::string& old) {
   const auto lock = lock_instance(it.names.resource);
   if (!lock) return lock.error();
   if (places.is_pending() && !places.is_moving()) return places.discard(places.ready());
-  if (const auto settled = places.settle(*lock); !settled) return settled;
+  if (const auto settled = places.settle(*lock, it.server.options); !settled) return settled;
   if (!may_exist(old)) return {};
-  const auto copy = places.replace(*lock, old);
+  const auto copy = places.replace(*lock, old, it.server.options);
   return copy ? places.discard(*copy) : copy.error();
 }
 
@@ -368,7 +368,7 @@ Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
   if (!lock) return lock.error();
   if (const auto made = provide_datadir(it.server.settings); !made) return made;
   const mysql::CopyPlaces places(it.server.settings);
-  if (const auto settled = places.settle(*lock); !settled) return settled;
+  if (const auto settled = places.settle(*lock, it.server.options); !settled) return settled;
   if (!it.needs_copy()) {
     // The interrupted replacement may have been that of put_back().
     if (check_datadir(it.server.settings).state != State::copied)
@@ -389,7 +389,7 @@ Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
   // The service must not start a part of a database.
   undo.add(
       fmt::format("restore '{}'", places.datadir()), [&it, &old] { return put_back(it, old); }, Undo::Weight::decides);
-  const auto replaced = places.replace(*lock, mysql::database_in(places.incoming()));
+  const auto replaced = places.replace(*lock, mysql::database_in(places.incoming()), it.server.options);
   if (!replaced) return replaced.error();
   old = *replaced;
   if (!it.has_no_user_data()) say(fmt::format("  - moved the content of '{}' to '{}'\n", places.datadir(), old));
@@ -415,7 +415,7 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
       [&]() -> Result<void> {  // before a rollback could start the service on a part of a database
         if (it.data.state != State::moving) return {};
         const auto lock = lock_instance(it.names.resource);
-        return lock ? mysql::CopyPlaces(it.server.settings).settle(*lock) : lock.error();
+        return lock ? mysql::CopyPlaces(it.server.settings).settle(*lock, it.server.options) : lock.error();
       },
       [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },
 

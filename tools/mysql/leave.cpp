@@ -197,7 +197,7 @@ std::vector<std::string> plan_of(const Leaving& it) {
 Result<void> forget_replication(const Leaving& it) {
   const auto lock = lock_instance(it.names.resource);
   if (!lock) return lock.error();
-  if (const auto whole = mysql::CopyPlaces(it.server.settings).settle(*lock); !whole) return whole;
+  if (const auto whole = mysql::CopyPlaces(it.server.settings).settle(*lock, it.server.options); !whole) return whole;
   const mysql::Dialect& dialect = it.server.dialect;
   const auto forget = [&](const MysqlClient& client) -> Result<void> {
     const auto accounts = client.ask(fmt::format("SELECT Host FROM {} WHERE User = {}",

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ctime>
 #include <filesystem>
 #include <set>
 
@@ -175,10 +176,6 @@ Result<void> move_logs_back(const Settings& settings, const std::vector<std::str
                      [&](const std::string& file) { return ::rename(name_aside(file, time).c_str(), file.c_str()); });
 }
 
-Result<void> remove_logs(const Settings& settings, const std::vector<std::string>& files) {
-  return change_logs(settings, files, [](const std::string& file) { return ::unlink(file.c_str()); });
-}
-
 Result<void> flush_file_system(const std::string& folder) {
   const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return opened && ::syncfs(opened.get()) == 0 ? Result<void>() : errno_error(fmt::format("flushing '{}'", folder));
@@ -285,9 +282,9 @@ Result<void> CopyPlaces::check_no_server() const {
                                          datadir_, server->pid())};
 }
 
-Result<void> CopyPlaces::settle(const Lock& lock) const {
+Result<void> CopyPlaces::settle(const Lock& lock, const std::vector<std::string>& options) const {
   if (is_moving()) {
-    const auto old = adopt(lock);
+    const auto old = adopt(lock, options);
     return old ? Result<void>() : old.error();
   }
   if (!may_exist(ready())) return {};
@@ -331,7 +328,7 @@ Result<void> CopyPlaces::check_replaceable() const {
 
 Result<void> CopyPlaces::make_ready(const Lock& lock, const std::string& database,
                                     const std::optional<std::string>& archives) const {
-  if (auto settled = settle(lock); !settled) return settled;
+  if (auto settled = settle(lock, {}); !settled) return settled;  // adopt() follows, and finds any old logs
   if (const auto name = free_name(); !name) return name.error();
   if (auto movable = check_movable(database); !movable) return movable;
   // An earlier attempt may have left the mark. A damaged manifest never counts as having it.
@@ -355,7 +352,15 @@ Result<void> CopyPlaces::move_in() const {
   return remove_tree(entering());
 }
 
-Result<std::string> CopyPlaces::adopt(const Lock&, const std::function<Result<void>()>& finish) const {
+Result<void> CopyPlaces::retire_logs(const std::vector<std::string>& options) const {
+  const auto logs = old_logs(settings_.datadir, options);
+  if (!logs) return logs.error();
+  if (!mark_of_kept(settings_, outgoing()).is_set())
+    return move_logs_aside(settings_, *logs, std::to_string(std::time(nullptr)));
+  return change_logs(settings_, *logs, [](const std::string& file) { return ::unlink(file.c_str()); });
+}
+
+Result<std::string> CopyPlaces::adopt(const Lock&, const std::vector<std::string>& options) const {
   if (!located_) return located_.error();
   const auto is_ready = path_exists(ready());
   if (!is_ready) return is_ready.error();
@@ -370,15 +375,16 @@ Result<std::string> CopyPlaces::adopt(const Lock&, const std::function<Result<vo
   if (!*has_replaced) return std::string();
   auto old = free_name();
   if (!old) return old;
-  if (const auto finished = finish ? finish() : Result<void>(); !finished) return finished.error();
+  if (const auto retired = retire_logs(options); !retired) return retired.error();
   if (const auto renamed = rename_to(settings_, outgoing(), *old); !renamed) return renamed.error();
   return old;
 }
 
-Result<std::string> CopyPlaces::replace(const Lock& lock, const std::string& database) const {
+Result<std::string> CopyPlaces::replace(const Lock& lock, const std::string& database,
+                                        const std::vector<std::string>& options) const {
   if (const auto alone = check_no_server(); !alone) return alone.error();
   if (const auto decided = make_ready(lock, database); !decided) return decided.error();
-  return adopt(lock);
+  return adopt(lock, options);
 }
 
 Result<void> CopyPlaces::fill(const Lock&, const std::string& database) const {

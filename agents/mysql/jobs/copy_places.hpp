@@ -45,11 +45,10 @@ Result<void> keep_persisted(const Settings& settings, const std::string& databas
 /// Returns the files of the binary log, the relay log and their indexes that these options put outside of the datadir.
 /// They do not move with a database, and the server would take them for the history of the next one.
 Result<std::vector<std::string>> old_logs(const std::string& datadir, const std::vector<std::string>& options);
-// The next three use the rights of the server's user, and skip missing files.
+// The next two use the rights of the server's user, and skip missing files.
 /// Renames each file to "before-systole-TIME.NAME" in its folder, or back.
 Result<void> move_logs_aside(const Settings& settings, const std::vector<std::string>& files, const std::string& time);
 Result<void> move_logs_back(const Settings& settings, const std::vector<std::string>& files, const std::string& time);
-Result<void> remove_logs(const Settings& settings, const std::vector<std::string>& files);
 
 class CopyPlaces {
  public:
@@ -72,12 +71,13 @@ class CopyPlaces {
   Result<void> make_ready(const Lock& lock, const std::string& database,
                           const std::optional<std::string>& archives = {}) const;
   /// Carries out or continues a replacement. Returns where the replaced database is now; "" if none was replaced.
-  /// `finish` is the last step of a replacement, and is repeated if that is interrupted.
-  Result<std::string> adopt(const Lock& lock, const std::function<Result<void>()>& finish = {}) const;
+  /// Its old_logs(), by the server's `options`, share its fate: they are deleted if it will be, and renamed if not.
+  Result<std::string> adopt(const Lock& lock, const std::vector<std::string>& options) const;
   /// Completes a replacement that has begun. One that has not is withdrawn, and its database is kept as a replaced one.
-  Result<void> settle(const Lock& lock) const;
+  Result<void> settle(const Lock& lock, const std::vector<std::string>& options) const;
   /// Calls make_ready() and adopt(). It changes nothing while a server is running.
-  Result<std::string> replace(const Lock& lock, const std::string& database) const;
+  Result<std::string> replace(const Lock& lock, const std::string& database,
+                              const std::vector<std::string>& options) const;
   /// Moves the complete database into a datadir that has none. Other files stay there.
   Result<void> fill(const Lock& lock, const std::string& database) const;
 
@@ -116,6 +116,7 @@ class CopyPlaces {
   Result<void> check_no_server() const;
   Result<void> move_out() const;
   Result<void> move_in() const;
+  Result<void> retire_logs(const std::vector<std::string>& options) const;
 
   Settings settings_;
   std::string datadir_;

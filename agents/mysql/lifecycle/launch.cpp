@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <signal.h>
 
-#include <ctime>
 #include <filesystem>
 
 #include "agents/kit/manager.hpp"
@@ -137,21 +136,6 @@ Result<void> check_new_copy(const Variables& variables, const Settings& settings
   return forget_copied(settings);
 }
 
-/// A primary that has never run is a restored backup. Logs outside of its datadir belong to the replaced database.
-Result<void> set_dropped_logs_aside(const Settings& settings, const Program& program) {
-  const auto copied = copied_at(settings);
-  const auto logs = !copied   ? copied.error()
-                    : *copied ? old_logs(settings.datadir, program.options)
-                              : std::vector<std::string>();
-  return logs ? move_logs_aside(settings, *logs, std::to_string(std::time(nullptr))) : logs.error();
-}
-
-/// A replica's are deleted, because each new copy would leave another set of them.
-Result<void> remove_replaced_logs(const Settings& settings, const Program& program) {
-  const auto logs = old_logs(settings.datadir, program.options);
-  return logs ? remove_logs(settings, *logs) : logs.error();
-}
-
 /// Has the server run `script`, and then its own init_file as far as a replica may.
 Result<void> provide_start_script(const Settings& settings, const std::vector<std::string>& configured,
                                   std::string script, ServerOptions& options) {
@@ -256,12 +240,9 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
       disk_hung_ = true;
       return failure(answers.error().what);
     }
-  const auto old = CopyPlaces(settings_).adopt(
-      lock, [&] { return is_primary ? Result<void>() : remove_replaced_logs(settings_, program_); });
+  const auto old = CopyPlaces(settings_).adopt(lock, program_.options);
   if (!old) return failure(old.error().what);
   if (!old->empty()) call_.log().notice("the copy replaces the database, which is now in '{}'", *old);
-  if (const auto moved = is_primary ? set_dropped_logs_aside(settings_, program_) : Result<void>(); !moved)
-    return failure(moved.error().what);
   if (const auto gone = remove_unfinished_redo_log(settings_, program_.options); !gone)
     call_.log().warning("{}", gone.error().what);
   if (Reply prepared = prepare_machine(lock, settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())

@@ -479,7 +479,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   const Settings here = settings_on(rig, "n2");
   ASSERT_TRUE(Owner(here).provide_folder(old, 0700));
   fs::rename(datadir + "/d", old + "/d");
-  fs::rename(CopyPlaces(here).adopt(Lock(nullptr)).value(), old);
+  fs::rename(CopyPlaces(here).adopt(Lock(nullptr), {}).value(), old);
   ASSERT_TRUE(Owner(here).provide_folder(datadir + "/.systole-entering", 0700));
   fs::rename(datadir + "/d", datadir + "/.systole-entering/d");
   fs::rename(datadir + "/mysql", datadir + "/.systole-entering/mysql");
@@ -615,7 +615,7 @@ TEST(MysqlFirstCopy, never_replaces_the_database_by_itself) {
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const Answer running = rig.call("n2", "copy");
   EXPECT_EQ(running.code, 1) << running.err;
-  EXPECT_FALSE(CopyPlaces(settings_on(rig, "n2")).replace(Lock(nullptr), fresh_folder(rig, "other")));
+  EXPECT_FALSE(CopyPlaces(settings_on(rig, "n2")).replace(Lock(nullptr), fresh_folder(rig, "other"), {}));
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
   const std::string identity = database_identity(settings_on(rig, "n2")).value();
   const Answer copied = rig.call("n2", "copy", {{"CRM_meta_timeout", "120000"}});

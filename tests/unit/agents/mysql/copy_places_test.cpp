@@ -22,6 +22,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -96,16 +97,35 @@ TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
     SetUp();
     const CopyPlaces places(settings_);
     std::filesystem::rename(new_, places.ready());
-    died = dies_at(step, [&] { return places.adopt(lock_).has_value(); });
+    died = dies_at(step, [&] { return places.adopt(lock_, {}).has_value(); });
     const std::string left = content(settings_.datadir);
     EXPECT_TRUE(places.is_moving() || left == "ooo" || left == "nnn") << left;
-    ASSERT_TRUE(places.adopt(lock_));
+    ASSERT_TRUE(places.adopt(lock_, {}));
     EXPECT_EQ(content(settings_.datadir), "nnn");
     ASSERT_EQ(places.replaced().size(), 1U);
     EXPECT_EQ(content(places.replaced().front().path), "ooo");
     EXPECT_FALSE(places.is_pending());
   }
   EXPECT_GT(step, 12);
+}
+
+TEST_F(Replacement, deletes_outside_logs_only_if_they_are_archived) {
+  const std::vector<std::string> options{"--log-bin=" + top_ + "/logs/bin", "--relay-log=" + top_ + "/logs/relay"};
+  for (const bool is_archived : {false, true})
+    for (int step = 0, died = 1; died != 0; ++step) {
+      SCOPED_TRACE(step);
+      SetUp();
+      std::filesystem::create_directory(top_ + "/logs");
+      for (const char* const name : {"bin.000001", "bin.index", "relay.000007", "relay.index"})
+        std::ofstream(top_ + "/logs/" + name) << name;
+      const CopyPlaces places(settings_);
+      ASSERT_TRUE(places.make_ready(lock_, new_, is_archived ? std::optional<std::string>("") : std::nullopt));
+      died = dies_at(step, [&] { return places.adopt(lock_, options).has_value(); }) ? 1 : 0;
+      ASSERT_TRUE(places.is_moving() ? places.settle(lock_, options).has_value()
+                                     : places.adopt(lock_, options).has_value());
+      EXPECT_TRUE(old_logs(settings_.datadir, options).value().empty());
+      EXPECT_EQ(list_folder(top_ + "/logs").value().size(), is_archived ? 0U : 4U);
+    }
 }
 
 TEST_F(Replacement, does_not_begin_if_files_cannot_be_moved) {
@@ -115,7 +135,7 @@ TEST_F(Replacement, does_not_begin_if_files_cannot_be_moved) {
   const std::string schema = settings_.datadir + "/mysql";
   ASSERT_EQ(::mount(schema.c_str(), schema.c_str(), nullptr, MS_BIND, nullptr), 0);
   const CopyPlaces places(settings_);
-  EXPECT_FALSE(places.replace(lock_, new_));
+  EXPECT_FALSE(places.replace(lock_, new_, {}));
   EXPECT_FALSE(places.is_pending());
   EXPECT_EQ(content(settings_.datadir), "ooo");
   ASSERT_EQ(::umount(schema.c_str()), 0);
@@ -159,7 +179,7 @@ TEST_F(Replacement, leaves_the_folders_of_root_alone) {
   const CopyPlaces further_down(settings_);
   fs::rename(top_ + "/own/near", top_ + "/own/far");
   fs::create_directory_symlink(top_, top_ + "/own/near");
-  EXPECT_FALSE(further_down.adopt(lock_)) << "root would rename in its own folder";
+  EXPECT_FALSE(further_down.adopt(lock_, {})) << "root would rename in its own folder";
   for (const char* const missing : {"/new-one", "/new/one"}) {
     settings_.datadir = top_ + "/own/way/elsewhere" + missing;
     EXPECT_EQ(CopyPlaces(settings_).datadir(), settings_.datadir) << "root would create it";
@@ -181,15 +201,15 @@ TEST_F(Replacement, ignores_a_program_with_a_very_long_path) {
   ASSERT_TRUE(stranger.begin({.argv = {"bash", "-c", script}}, {0, 1, 2}));
   const std::string name = "/proc/" + std::to_string(stranger.pid()) + "/comm";
   for (const Time end = boot_time() + 1min; read_file(name).value() != "sleep\n";) ASSERT_TRUE(pause_for(10ms, end));
-  const auto replaced = CopyPlaces(settings_).replace(lock_, new_);
+  const auto replaced = CopyPlaces(settings_).replace(lock_, new_, {});
   EXPECT_TRUE(replaced) << replaced.error().what;
   EXPECT_TRUE(remove_tree(top_));
 }
 
 TEST_F(Replacement, is_reverted_by_another_one) {
   const CopyPlaces places(settings_);
-  const std::string old = places.replace(lock_, new_).value();
-  ASSERT_TRUE(places.discard(places.replace(lock_, old).value()));
+  const std::string old = places.replace(lock_, new_, {}).value();
+  ASSERT_TRUE(places.discard(places.replace(lock_, old, {}).value()));
   EXPECT_EQ(content(settings_.datadir), "ooo");
   EXPECT_EQ(content(top_), "ooo");
 }
@@ -198,7 +218,7 @@ TEST_F(Replacement, that_supersedes_another_deletes_no_database) {
   const CopyPlaces places(settings_);
   make_database(top_ + "/first", "f");
   ASSERT_TRUE(places.make_ready(lock_, top_ + "/first", "archives"));
-  const std::string old = places.replace(lock_, new_).value();
+  const std::string old = places.replace(lock_, new_, {}).value();
   ASSERT_TRUE(places.remove_replaced());
   EXPECT_EQ(content(settings_.datadir), "nnn");
   EXPECT_EQ(content(old), "ooo");
@@ -208,7 +228,7 @@ TEST_F(Replacement, that_supersedes_another_deletes_no_database) {
 TEST_F(Replacement, keeps_a_database_with_a_damaged_manifest) {
   std::ofstream(settings_.datadir + "/systole_manifest") << "{";
   const CopyPlaces places(settings_);
-  ASSERT_TRUE(places.replace(lock_, new_));
+  ASSERT_TRUE(places.replace(lock_, new_, {}));
   EXPECT_EQ(content(settings_.datadir), "nnn");
   EXPECT_FALSE(places.can_remove_replaced());
 }
