@@ -136,7 +136,9 @@ Result<History> SqlServer::drain(const Lock&, Time deadline) {
     SessionGuard guard(settings_, call_.log(), "the received transactions");
     std::optional<Precedence> precedence;
     if (!precedence_) precedence.emplace(server, settings_, guard, rejoin_grace);
-    return program_.drain != nullptr ? program_.drain(server, settings_, end) : flavor_.drain(server, settings_, end);
+    if (program_.drain != nullptr) return program_.drain(server, settings_, end);
+    const auto own = cluster_.own_copy();
+    return own ? flavor_.drain(server, settings_, own->exists(), end) : own.error();
   });
 }
 

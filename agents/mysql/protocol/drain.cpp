@@ -135,15 +135,13 @@ Result<GtidList> apply_from_files(DrainSteps& steps, const GtidList& known) {
 /// Without its replication settings the server ignores the relay log. RESET SLAVE deletes both, so a relay log that is
 /// left means that the settings were damaged. Before the database was in a cluster, a person may have deleted them in
 /// order not to apply it.
-Result<GtidList> drain_without_settings(DrainSteps& steps) {
+Result<GtidList> drain_without_settings(DrainSteps& steps, bool is_member) {
   const auto variables = steps.variables();
   if (!variables) return variables.error();
   const auto scan = steps.scan(*variables, variables->applied());
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   if (!scan || scan->received.empty()) return variables->applied();
-  const auto is_ours = steps.has_record();
-  if (!is_ours) return is_ours.error();
-  if (!*is_ours) {  // it must be gone before the database gets a record
+  if (!is_member) {  // it must be gone before the node gets a record
     if (const auto gone = steps.discard_relay_log(); !gone) return gone.error();
     return variables->applied();
   }
@@ -153,10 +151,10 @@ Result<GtidList> drain_without_settings(DrainSteps& steps) {
   return apply_scanned(steps, *scan, {}, false);
 }
 
-Result<GtidList> drain_once(DrainSteps& steps) {
+Result<GtidList> drain_once(DrainSteps& steps, bool is_member) {
   auto status = steps.replication();
   if (!status) return status.error();
-  if (!*status) return drain_without_settings(steps);
+  if (!*status) return drain_without_settings(steps, is_member);
   if (const auto stopped = steps.stop_receiver(); !stopped) return stopped.error();
   if (!(*status)->sql_running) return apply_from_files(steps, (*status)->received);
   if (!(*status)->by_gtid && !(*status)->drain_interrupted()) {  // only its files say what it has received
@@ -165,7 +163,7 @@ Result<GtidList> drain_once(DrainSteps& steps) {
   }
   status = steps.replication();  // includes what arrived while the receiver was stopping
   if (!status) return status.error();
-  if (!*status) return drain_without_settings(steps);
+  if (!*status) return drain_without_settings(steps, is_member);
   const auto received = (*status)->drain_interrupted() ? received_by(steps) : (*status)->received;
   if (!received) return received.error();
   const auto applied = wait_applied(steps, *received);
@@ -181,14 +179,14 @@ Result<GtidList> drain_once(DrainSteps& steps) {
 
 // A crash can tear the last event of a relay log. When the parallel applier reads that event, it drops the transactions
 // that wait for a worker. A single applier has applied them by then.
-Result<GtidList> drain_received(DrainSteps& steps) {
-  const auto drained = drain_once(steps);
+Result<GtidList> drain_received(DrainSteps& steps, bool is_member) {
+  const auto drained = drain_once(steps, is_member);
   if (drained || drained.error().code != errc::not_applied) return drained;
   const auto status = steps.replication();
   if (!status || !*status || (*status)->sql_errno != er_relay_log_read_failure) return drained;
   const auto workers = steps.set_workers(0);
   if (!workers) return workers.error();
-  const auto again = drain_once(steps);
+  const auto again = drain_once(steps, is_member);
   [[maybe_unused]]  // without workers, the server is only slower until its next start
   const auto restored = steps.set_workers(*workers);
   return again;

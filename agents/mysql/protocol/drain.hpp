@@ -23,8 +23,6 @@ class DrainSteps {
   virtual Result<RelayScan> scan(const Variables& variables, const GtidList& applied) = 0;
   /// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
   virtual Result<bool> logged_only_maintenance(const GtidList& known) = 0;
-  /// Returns whether the database has a primary record, as each one has that was ever the primary or in sync.
-  virtual Result<bool> has_record() = 0;
   /// Waits for a moment. Returns false at the deadline.
   virtual bool pause() = 0;
 
@@ -45,8 +43,9 @@ class DrainSteps {
 
 /// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
 /// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
-/// because it was deleted, or a crash has removed the transactions before it (RelayGap).
-Result<GtidList> drain_received(DrainSteps& steps);
+/// because it was deleted, or a crash has removed the transactions before it (RelayGap). `is_member`: this node has
+/// a primary record. If not, a relay log without replication settings predates the cluster, and is discarded.
+Result<GtidList> drain_received(DrainSteps& steps, bool is_member);
 
 /// Returns everything that the server has received, applied or not, even if it was restarted since.
 Result<GtidList> received_by(DrainSteps& steps);

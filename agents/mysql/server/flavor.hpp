@@ -49,8 +49,9 @@ class Flavor {
   virtual Result<History> history(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
   /// See FollowSteps::received().
   virtual Result<History> received(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
-  /// See Server::drain().
-  virtual Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const = 0;
+  /// See Server::drain() and drain_received().
+  virtual Result<History> drain(LocalServer& server, const Settings& settings, bool is_member,
+                                Deadline deadline) const = 0;
   /// Stops both threads at once, and keeps the relay log.
   virtual Result<void> stop_replication(LocalServer& server, const Settings& settings, Deadline deadline,
                                         Log& log) const = 0;

@@ -192,7 +192,9 @@ class SqlFollowSteps final : public FollowSteps {
     return *status ? server_.stop_receiver(deadline_) : Result<void>();
   }
   Result<void> stop_replication() override { return flavor_.stop_replication(server_, settings_, deadline_, log_); }
-  Result<History> drain() override { return flavor_.drain(server_, settings_, deadline_.within(deadline_.left() / 2)); }
+  Result<History> drain() override {
+    return flavor_.drain(server_, settings_, true, deadline_.within(deadline_.left() / 2));
+  }
   Result<std::optional<std::string>> archive_received(const PeerHistory& peer) override {
     return keep_received(server_, settings_, peer, primary_.host, upstream_.archives, deadline_);
   }

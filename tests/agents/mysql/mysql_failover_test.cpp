@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
-#include <pwd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -148,23 +147,14 @@ TEST(MysqlFailover, follows_and_takes_over_with_a_renamed_relay_log) {
   ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
 }
 
-/// Runs the statements in a session of their own, which then ends.
-void run_in_session(Rig& rig, const std::string& node, const std::vector<std::string>& statements) {
-  const Deadline deadline = Deadline::in(wait_timeout);
-  auto session = sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
-                                       {.user = ::getpwuid(::geteuid())->pw_name, .password = {}}, deadline);
-  ASSERT_TRUE(session);
-  for (const std::string& each : statements) ASSERT_TRUE(session->query(each, deadline)) << each;
-}
-
 /// The replica has a prepared transaction with the same name as one that it has received. Returns the promotion.
 Answer promote_with_xa_name_taken(Rig& rig, const std::string& statement) {
   rig.make_pair_of("n1", "n2");
   rig.end_background("n2");
-  run_in_session(rig, "n2", {"SET sql_log_bin = 0", "XA START 'y'", statement, "XA END 'y'", "XA PREPARE 'y'"});
+  rig.run_in_session("n2", {"SET sql_log_bin = 0", "XA START 'y'", statement, "XA END 'y'", "XA PREPARE 'y'"});
   receive_without_applying(rig, "n1", "n2");
-  run_in_session(rig, "n1",
-                 {"XA START 'y'", "INSERT INTO d.t VALUES (31)", "XA END 'y'", "XA PREPARE 'y'", "XA COMMIT 'y'"});
+  rig.run_in_session("n1",
+                     {"XA START 'y'", "INSERT INTO d.t VALUES (31)", "XA END 'y'", "XA PREPARE 'y'", "XA COMMIT 'y'"});
   rig.kill_server("n1");
   return rig.call("n2", "promote", Rig::promotion("n2", "n2"));
 }
@@ -241,10 +231,12 @@ TEST(MysqlFailover, ignores_a_relay_log_from_before_the_cluster) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
-  rig.end_background("n2");
+  for (const char* const node : {"n1", "n2"}) rig.end_background(node);
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin = 0 FOR DROP DATABASE systole"), "");
   for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
-  ASSERT_TRUE(std::filesystem::remove(rig.folder("n2") + "/data/master.info"));
+  for (const char* const file :
+       {"/data/master.info", "/data/systole_manifest", "/kept/records/db", "/../cluster/cluster/db"})
+    ASSERT_TRUE(std::filesystem::remove(rig.folder("n2") + file)) << file;
   for (int round = 0; round < 2; ++round) {
     ASSERT_EQ(rig.call("n2", "start").code, 0);
     const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
@@ -252,6 +244,19 @@ TEST(MysqlFailover, ignores_a_relay_log_from_before_the_cluster) {
     EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "0");
     ASSERT_EQ(rig.call("n2", "stop").code, 0);
   }
+}
+
+/// A dump drops the table of the record for a moment, and a power failure can empty the settings.
+TEST(MysqlFailover, applies_its_relay_log_without_settings_and_record_table) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  rig.end_background("n2");
+  ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin = 0 FOR DROP TABLE IF EXISTS systole.record"), "");
+  for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
+  std::filesystem::resize_file(rig.folder("n2") + "/data/master.info", 0);
+  ASSERT_EQ(rig.call("n2", "start").code, 0);
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
 }
 
 /// n2 stands for a server outside the cluster that has the same account, as hand-made setups do.

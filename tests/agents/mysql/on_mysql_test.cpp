@@ -88,14 +88,6 @@ class OnMysql : public ::testing::Test {
     ASSERT_TRUE(follows("n1"));
   }
 
-  void in_one_session(const std::string& node, const std::vector<std::string>& script) {
-    auto client =
-        sql::Connection::open({.socket = rig().folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
-                              {.user = "root", .password = {}}, Deadline::in(30s));
-    ASSERT_TRUE(client);
-    for (const std::string& statement : script) ASSERT_TRUE(client->query(statement, Deadline::in(30s))) << statement;
-  }
-
   /// n2 has acknowledged one transaction and not applied it. Then both servers crash.
   void crash_with_one_received() {
     for (const char* const node : {"n1", "n2"}) rig().end_background(node);
@@ -212,7 +204,7 @@ const std::vector<std::string> dump{"SET sql_log_bin=0",
                                     "INSERT INTO d.t VALUES (4711)"};
 
 TEST_F(OnMysql, a_dump_with_gtids_reaches_the_replica_as_a_copy) {
-  in_one_session("n1", dump);
+  rig().run_in_session("n1", dump);
   EXPECT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT k FROM d.t") == "4711"; }));
   EXPECT_TRUE(follows("n2"));
 }
@@ -220,7 +212,7 @@ TEST_F(OnMysql, a_dump_with_gtids_reaches_the_replica_as_a_copy) {
 TEST_F(OnMysql, a_database_with_unlogged_transactions_is_kept_beside_its_copy) {
   rig().end_background("n2");
   run("n2", "SET GLOBAL super_read_only=OFF");
-  in_one_session("n2", dump);
+  rig().run_in_session("n2", dump);
   ASSERT_EQ(rig().call("n2", "stop").code, 0);
   ASSERT_EQ(rig().call("n2", "start").code, 0);
   ASSERT_TRUE(monitored_until("n2", [&] { return rig().log("n2").find("the copy is ready") != std::string::npos; }));
@@ -320,7 +312,7 @@ TEST_F(OnUnusualMysql, a_log_with_the_hosts_name_is_cut) {
 TEST_F(OnUnusualMysql, a_copy_keeps_the_nodes_persisted_settings) {
   run("n1", "SET PERSIST collation_server=utf8mb4_bin");
   run("n2", "SET PERSIST max_connections=77");
-  in_one_session("n1", dump);
+  rig().run_in_session("n1", dump);
   ASSERT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT k FROM d.t") == "4711"; }));
   EXPECT_EQ(rig().sql("n2", "SELECT @@max_connections"), "77");
 }
@@ -377,7 +369,8 @@ TEST_F(OnMysql, persisted_settings_do_not_overrule_the_agent) {
 }
 
 TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
-  in_one_session("n1", {"SET NAMES latin1 COLLATE latin1_bin",
+  rig().run_in_session("n1",
+                       {"SET NAMES latin1 COLLATE latin1_bin",
                         "CREATE EVENT d.`z\xe4hle` ON SCHEDULE EVERY 1 SECOND DO INSERT INTO d.t SELECT IFNULL(MAX(k), "
                         "0) + 1 FROM d.t"});
   ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM systole.events", "1"));
@@ -407,8 +400,8 @@ TEST_F(OnMysql, the_comparison_reads_no_view_in_a_tables_place) {
 TEST_F(OnMysql, the_comparison_finds_a_row_that_no_log_shows) {
   rig().end_background("n2");
   run("n1", "CREATE TABLE d.notes (k INT PRIMARY KEY, body TEXT, made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)");
-  in_one_session("n1", {"INSERT INTO d.notes (k, body) VALUES (1, 'a')", "SET sql_log_bin=0",
-                        "UPDATE d.notes SET made = '2020-01-01'"});
+  rig().run_in_session("n1", {"INSERT INTO d.notes (k, body) VALUES (1, 'a')", "SET sql_log_bin=0",
+                              "UPDATE d.notes SET made = '2020-01-01'"});
   const Environment environment = rig().environment("n2", "monitor");
   agents::Call call(about_mysql(), environment, "monitor", boot_time());
   const Settings settings = settings_of(call);

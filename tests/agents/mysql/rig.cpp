@@ -249,12 +249,23 @@ Answer Rig::call_program(const std::string& program, const std::string& node, co
   return {.code = ran->code, .out = ran->out, .err = ran->err, .took = boot_time() - begin};
 }
 
-sql::Reply Rig::query(const std::string& node, const std::string& statement) const {
-  const Deadline deadline = Deadline::in(wait_timeout);
+Result<sql::Connection> Rig::connect(const std::string& node) const {
   auto connection = sql::Connection::open({.socket = folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
-                                          {.user = user_name(), .password = {}}, deadline);
+                                          {.user = user_name(), .password = {}}, Deadline::in(wait_timeout));
+  if (!connection) return Error(connection.error());
+  return std::move(*connection);
+}
+
+sql::Reply Rig::query(const std::string& node, const std::string& statement) const {
+  auto connection = connect(node);
   if (!connection) return sql::Failure{connection.error()};
-  return connection->query(statement, deadline);
+  return connection->query(statement, Deadline::in(wait_timeout));
+}
+
+void Rig::run_in_session(const std::string& node, const std::vector<std::string>& statements) const {
+  auto session = connect(node);
+  ASSERT_TRUE(session) << session.error().what;
+  for (const std::string& each : statements) ASSERT_TRUE(session->query(each, Deadline::in(wait_timeout))) << each;
 }
 
 std::string Rig::sql(const std::string& node, const std::string& statement) {

@@ -58,6 +58,8 @@ class Rig {
   /// Runs a statement as the user that runs the test, who has all rights. Returns all cells, separated by blanks, or
   /// "error: …".
   std::string sql(const std::string& node, const std::string& statement);
+  /// Runs the statements in a session of their own, which then ends. Each must succeed.
+  void run_in_session(const std::string& node, const std::vector<std::string>& statements) const;
   void kill_server(const std::string& node);
   std::optional<ServerProcess> server(const std::string& node) const;
   std::string slave(const std::string& node, const std::string& column);
@@ -99,6 +101,7 @@ class Rig {
   Environment environment(const std::string& node, const std::string& action) const;
 
  private:
+  Result<sql::Connection> connect(const std::string& node) const;
   void prepare_first_promotion(const std::string& node) const;
   bool knows(const std::string& node, const Record& record) const;
   void make_node(const std::string& node);

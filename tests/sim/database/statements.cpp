@@ -36,7 +36,6 @@ class PortProcess::Statements final : public mysql::FollowSteps, public mysql::D
     });
   }
 
-  Result<bool> has_record() override { return true; }  // no server has a past outside the cluster
   Result<void> discard_relay_log() override { return Error{Errc::invalid, "this is not simulated"}; }
 
   Result<mysql::RelayScan> scan(const mysql::Variables&, const GtidList&) override {
@@ -176,7 +175,7 @@ Result<History> PortProcess::drain_until(Time deadline) {
   end_lock();
   database().delays = false;
   Statements statements(*this, "", deadline);
-  const auto drained = drain_received(statements);
+  const auto drained = drain_received(statements, true);  // no server has a past outside the cluster
   if (!drained && drained.error().code == Errc::corrupt) world_.count("drain impossible");
   return Statements::as_history(drained);
 }

@@ -47,11 +47,6 @@ class SqlDrainSteps final : public DrainSteps {
   Result<bool> logged_only_maintenance(const GtidList& known) override {
     return mysql::logged_only_maintenance(server_, settings_, known, deadline_);
   }
-  Result<bool> has_record() override {
-    const auto row = server_.ask("SELECT record FROM systole.record WHERE id = 1", deadline_);
-    if (!row && !row.error().is_missing_table()) return row.error();
-    return row.has_value();
-  }
   bool pause() override { return pause_for(poll_pause, deadline_.at()); }
 
   Result<void> stop_receiver() override { return server_.stop_receiver(deadline_); }
@@ -95,26 +90,32 @@ class SqlDrainSteps final : public DrainSteps {
   const Deadline deadline_;
 };
 
+/// Returns the file that relay-log.info names; "" if there is none, or it has been deleted.
+Result<std::string> last_relay_log(const Settings& settings) {
+  const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+  if (!info) return info.error().code == Errc::not_found ? Result<std::string>("") : info.error();
+  const std::vector<std::string> lines = split(*info, '\n');
+  if (lines.size() < 2 || lines[1].empty()) return std::string();
+  const std::string path = real_path(std::filesystem::path(settings.datadir) / lines[1]);
+  return may_exist(path) ? path : std::string();
+}
+
 /// errc::not_applied: the server was started with another name for its relay log or its index, so that what it had
 /// received would count as nothing.
 Result<void> check_relay_log_is_found(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status || (*status && (*status)->sql_running)) return status ? Result<void>() : status.error();
-  const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
-  if (!info) return info.error().code == Errc::not_found ? Result<void>() : info.error();
-  const std::vector<std::string> lines = split(*info, '\n');
-  if (lines.size() < 2 || lines[1].empty()) return {};
-  const std::string last = real_path(std::filesystem::path(settings.datadir) / lines[1]);
-  if (!may_exist(last)) return {};
+  const auto last = last_relay_log(settings);
+  if (!last || last->empty()) return last ? Result<void>() : last.error();
   const auto own = server.variables(deadline);
   const auto logs = own ? map_relay_logs(*own, settings) : own.error();
   if (!logs && logs.error().code != Errc::not_found) return logs.error();
-  if (logs && std::ranges::any_of(logs->files, [&](const LogFile& each) { return real_path(each.path) == last; }))
+  if (logs && std::ranges::any_of(logs->files, [&](const LogFile& each) { return real_path(each.path) == *last; }))
     return {};
   return Error{errc::not_applied,
                fmt::format("the relay log '{}' is not in the server's index: restore the former relay-log "
                            "and relay-log-index in its configuration",
-                           last)};
+                           *last)};
 }
 
 /// Any client of a replica can take the name of an XA transaction that the applier needs next. Frees it, unless that
@@ -181,20 +182,12 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
 /// After a power failure, the files with the replication settings can be empty, or name a relay log that was deleted
 /// since. That would keep the server from applying its relay log.
 Result<void> remove_unflushed_settings(const Settings& settings) {
-  for (const char* const name : {"/master.info", "/relay-log.info"}) {
-    std::error_code missing;
-    if (std::filesystem::file_size(settings.datadir + name, missing) != 0) continue;
-    if (const auto removed = Owner(settings).remove_file(settings.datadir + name); !removed) return removed;
-  }
-  const std::string info = settings.datadir + "/relay-log.info";
-  const auto text = Owner(settings).read_file(info);
-  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
-  const std::vector<std::string> lines = split(*text, '\n');
-  std::error_code unknown;
-  if (lines.size() < 2 || std::filesystem::exists(std::filesystem::path(settings.datadir) / lines[1], unknown) ||
-      unknown)
-    return {};
-  return Owner(settings).remove_file(info);  // a drain finds its place by GTID
+  const std::string source = settings.datadir + "/master.info";
+  if (std::error_code missing; std::filesystem::file_size(source, missing) == 0)
+    if (const auto removed = Owner(settings).remove_file(source); !removed) return removed;
+  const auto last = last_relay_log(settings);
+  if (!last || !last->empty()) return last ? Result<void>() : last.error();
+  return Owner(settings).remove_file(settings.datadir + "/relay-log.info");  // a drain finds its place by GTID
 }
 
 /// Returns statements that do nothing the second time: a start can fail after clients have been admitted. A line of an
@@ -323,14 +316,18 @@ class MariadbFlavor final : public Flavor {
     return as_history(received_by(steps));
   }
 
-  Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
+  Result<History> drain(LocalServer& server, const Settings& settings, bool is_member,
+                        Deadline deadline) const override {
     if (const auto found = check_relay_log_is_found(server, settings, deadline); !found) return found.error();
     SqlDrainSteps steps(server, settings, deadline);
     for (;;) {
-      const auto drained = drain_received(steps);
-      if (drained || drained.error().code != errc::not_applied || !steps.pause() ||
-          !free_xa_name(server, steps, deadline))
-        return as_history(drained);
+      const auto drained = drain_received(steps, is_member);
+      if (drained || drained.error().code != errc::not_applied || !steps.pause()) return as_history(drained);
+      const auto freed = free_xa_name(server, steps, deadline);
+      if (freed) continue;
+      if (freed.error().code == Errc::not_found) return drained.error();
+      return Error{errc::not_applied,
+                   fmt::format("{}; that XA name cannot be freed: {}", drained.error().what, freed.error().what)};
     }
   }
 

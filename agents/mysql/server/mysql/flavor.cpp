@@ -255,7 +255,7 @@ class MysqlFlavor final : public Flavor {
     return history(server, settings, deadline);
   }
 
-  Result<History> drain(LocalServer& server, const Settings& settings, Deadline deadline) const override {
+  Result<History> drain(LocalServer& server, const Settings& settings, bool, Deadline deadline) const override {
     auto own = read_own(server, deadline);
     if (own && own->status) {
       if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
