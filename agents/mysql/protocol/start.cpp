@@ -126,6 +126,14 @@ Result<void> await_server(const Instance& instance, Time deadline) {
   }
 }
 
+/// The database was to be replaced only because no server started with it.
+Result<void> withdraw_replacement(const Instance& instance) {
+  const auto status = instance.host.job_status(Job::replacement);
+  if (!status || status->kind == JobStatus::Kind::none) return status ? Result<void>() : status.error();
+  if (const auto ended = end_jobs(instance, {Job::replacement}); !ended) return ended;
+  return instance.state.change_repairs([](Repairs& all) { all = {.rewinds_before_copy = all.rewinds_before_copy}; });
+}
+
 /// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
 /// with all of them, and the comparison of histories finds them.
 Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, const Request& request) {
@@ -138,6 +146,8 @@ Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, 
   release_writers();
   if (creates && !request.continues && delays_promotion(instance, plan.record, creates))
     return continue_start(instance, request);
+  if (const auto free = creates ? withdraw_replacement(instance) : Result<void>(); !free)  // they share a workspace
+    return failure(free.error().what);
   if (!is_launched)
     if (Reply prepared = prepare(instance, lock, plan, request.deadline); !prepared.is_ok()) return prepared;
   if (plan.replaced)
@@ -257,14 +267,6 @@ void end_permit(const Instance& instance, const Lock& lock, Time end, Time deadl
   while (instance.host.pause(20ms, end))
     if (const SeenServer seen = instance.server.sample(end); seen.acknowledges && seen.streams) break;
   instance.warn_unless(instance.server.revoke_acknowledgement_on_reconnect(lock, deadline), "semi-sync");
-}
-
-/// The database was to be replaced only because no server started with it.
-Result<void> withdraw_replacement(const Instance& instance) {
-  const auto status = instance.host.job_status(Job::replacement);
-  if (!status || status->kind == JobStatus::Kind::none) return status ? Result<void>() : status.error();
-  if (const auto ended = end_jobs(instance, {Job::replacement}); !ended) return ended;
-  return instance.state.change_repairs([](Repairs& all) { all = {.rewinds_before_copy = all.rewinds_before_copy}; });
 }
 
 Reply start_server(const Instance& instance, const Request& request) {
