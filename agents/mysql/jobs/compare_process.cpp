@@ -261,8 +261,11 @@ class Comparer {
     auto done = read_log(received_);
     if (done && (are_definitions_due_ || !proof_.unproven().empty() || boot_time() >= next_applied_)) {
       done = read_log(applied_);
-      if (done) done = watch_domains();
       next_applied_ = boot_time() + quiet_log;
+    }
+    if (done && boot_time() >= next_domains_) {
+      done = watch_domains();
+      next_domains_ = boot_time() + quiet_log;
     }
     if (done && !(evidence_.damaged.empty() && evidence_.damaged_on_primary.empty()) && boot_time() >= next_reopen_) {
       next_reopen_ = boot_time() + reopen_after;
@@ -811,7 +814,7 @@ class Comparer {
   bool has_judged_definitions_ = false;
   bool is_undone_ = false;  // a crash explains why they differ
   Time next_reopen_{}, next_record_{}, next_round_{}, next_pass_{}, next_definitions_{}, definitions_expire_{},
-      next_applied_{};
+      next_applied_{}, next_domains_{};
   ComparisonState kept_;
   bool is_stored_ = true;
   bool is_busy_ = false;  // see RangeEnded
