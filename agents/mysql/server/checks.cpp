@@ -443,11 +443,10 @@ std::optional<Finding> judge_row_images(std::string_view format, std::string_vie
   return Finding{
       Check::row_images,
       Severity::note,
-      fmt::format(
-          "{}: the errant transactions of a former primary can be rolled back (mariadb-binlog --flashback) only "
-          "if the binary log contains complete rows; otherwise such a node needs a new copy. Set "
-          "binlog-format=ROW and binlog-row-image=FULL on each node, also in its configuration",
-          rows ? fmt::format("binlog-row-image is {}", row_image) : fmt::format("binlog-format is {}", format)),
+      fmt::format("{}: the errant transactions of a former primary can be rolled back only "
+                  "if the binary log contains complete rows; otherwise such a node needs a new copy. Set "
+                  "binlog-format=ROW and binlog-row-image=FULL on each node, also in its configuration",
+                  rows ? fmt::format("binlog-row-image is {}", row_image) : fmt::format("binlog-format is {}", format)),
       {},
       {"SET GLOBAL binlog_format = 'ROW', GLOBAL binlog_row_image = 'FULL'"}};
 }

@@ -8,6 +8,7 @@
 #include <array>
 
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -23,6 +24,7 @@ constexpr std::string_view
     truncated = "a replica would truncate values to fit its columns if they differ from the primary's",
     by_statement = "a statement can have another result on the replica (UUID(), LIMIT without ORDER BY, triggers)",
     other_engine = "tables with other engines can differ after a crash, and a replica would use its own default",
+    too_long = "a replica would stop at a large row that the primary has accepted",
     never_purged = "relay logs would fill a replica's disk",
     not_found = "the agent must flush and repair this file, or a replica cannot take over after a power failure",
     read_early = "clients would read writes that can still be lost";
@@ -49,6 +51,7 @@ constexpr std::array guarded{
     GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
     GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},
+    GuardedSetting{"slave-max-allowed-packet", AtStart::overruled, false, "1G", too_long},
     GuardedSetting{"master-info-file", AtStart::overruled, false, "master.info", not_found},
     GuardedSetting{"relay-log-info-file", AtStart::overruled, false, "relay-log.info", not_found},
 
@@ -76,6 +79,7 @@ constexpr std::array guarded_on_mysql{
     GuardedSetting{"binlog-error-action", AtStart::overruled, true, "ABORT_SERVER", unlogged},
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
     GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},
+    GuardedSetting{"replica-max-allowed-packet", AtStart::overruled, false, "1G", too_long},
 
     GuardedSetting{"sync-binlog", AtStart::fixed, true, "1", unflushed},
     GuardedSetting{"innodb-flush-log-at-trx-commit", AtStart::fixed, true, "1", unflushed},
@@ -120,12 +124,12 @@ bool is_number(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }
 
-/// Normalizes switches, which can be written in several ways.
+/// Normalizes switches and sizes, which can be written in several ways.
 std::string plain(std::string_view value) {
   const std::string word = lower(trim(value));
   if (word == "on" || word == "yes" || word == "true") return "1";
   if (word == "off" || word == "no" || word == "false") return "0";
-  return word;
+  return word.empty() ? word : plain_number(word).value_or(word);
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ using tests::has_facts;
 TEST(Checks, logs_without_full_row_images_are_a_finding) {
   EXPECT_FALSE(judge_row_images("ROW", "FULL"));
   for (const auto& [format, image] : {std::pair{"MIXED", "FULL"}, {"ROW", "MINIMAL"}, {"row", "NOBLOB"}})
-    EXPECT_TRUE(has_facts(judge_row_images(format, image).value().text, {"--flashback"}));
+    EXPECT_TRUE(has_facts(judge_row_images(format, image).value().text, {"binlog-row-image=FULL"}));
 }
 
 TEST(Checks, super_ignores_read_only_before_mariadb_10_11) {

@@ -92,7 +92,8 @@ TEST(SameData, overrules_what_the_user_says_on_the_command_line) {
   const auto said = overruled_options(options.additional);
   ASSERT_EQ(said.size(), 2U);
   EXPECT_TRUE(said.front().starts_with("slave-skip-errors=all")) << said.front();
-  EXPECT_TRUE(overruled_options({"--binlog-format=row", "--slave-exec-mode=strict"}).empty());
+  EXPECT_TRUE(overruled_options({"--binlog-format=row", "--slave-exec-mode=strict", "--slave-max-allowed-packet=1024M"})
+                  .empty());
 }
 
 /// A setting that must have one value, and a value with which copies differ or lose acknowledged writes.
@@ -112,6 +113,7 @@ constexpr std::array guards{
     Guard{"binlog-format", "MIXED", "--binlog-format=ROW", "SET GLOBAL binlog_format='ROW'"},
     Guard{"default-storage-engine", "MyISAM", "--default-storage-engine=InnoDB",
           "SET GLOBAL default_storage_engine='InnoDB'"},
+    Guard{"slave-max-allowed-packet", "16M", "--slave-max-allowed-packet=1G", ""},
     Guard{"relay-log-purge", "0", "--relay-log-purge=ON", ""},
     Guard{"master-info-file", "/var/log/mysql/master.info", "--master-info-file=master.info", ""},
     Guard{"relay-log-info-file", "relay.info", "--relay-log-info-file=relay-log.info", ""},
