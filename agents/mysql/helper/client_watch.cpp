@@ -86,9 +86,10 @@ void ClientWatch::collect(const Result<std::string>& answer) {
 }
 
 /// A replica cannot see that a stranded client has been changed, so it goes by the primary's report. A new primary
-/// inherits no finding, because it sees the next write itself.
+/// inherits no finding, because it sees the next write itself. A new helper of the same primary does.
 void ClientWatch::forget_changed(const SeenServer& seen, const SyncCoordinator& sync) {
-  if (seen.writable && begun_ == Time{}) report_ = {};
+  epoch_ = seen.writable ? sync.record().epoch : 0;
+  if (seen.writable && begun_ == Time{} && stored_.epoch != epoch_) report_ = {};
   if (seen.writable || only_bypassing(report_.list).empty()) return;
   const std::string self = instance_.cluster.self();
   DatabaseFacts facts{sync.record(), sync.reports()};
@@ -102,7 +103,7 @@ void ClientWatch::forget_changed(const SeenServer& seen, const SyncCoordinator& 
 }
 
 void ClientWatch::remember() {
-  const RememberedClients now{only_bypassing(report_.list), report_.address, shut_out_};
+  const RememberedClients now{only_bypassing(report_.list), report_.address, shut_out_, epoch_};
   if (now != stored_ && state_file(instance_.call).change([&](State& state) { state.clients = now; })) stored_ = now;
 }
 

@@ -29,7 +29,7 @@ class ClientWatch {
   RememberedClients stored_;
   std::vector<std::string> shut_out_;
   ClientReport report_;
-  std::uint64_t times_written_to_ = 0;
+  std::uint64_t times_written_to_ = 0, epoch_ = 0;
   Time begun_{}, next_census_{}, next_list_{};
   Time succeeded_ = boot_time(), troubled_ = boot_time();
 };

@@ -45,6 +45,7 @@ struct Layout {
 struct RememberedClients {
   std::string bypassing = {}, address = {};
   std::vector<std::string> shut_out = {};
+  std::uint64_t epoch = 0;  // in which this node found them as the primary; 0: it has been a replica since
   bool operator==(const RememberedClients&) const = default;
 };
 

@@ -165,6 +165,17 @@ class Cases:
         self.assertEqual(code, 0, said)
         self.wait_for_status(r"All is well\.")
 
+    def test_a_finding_outlasts_a_new_parameter(self):
+        job = self.application("hourly", self.own_address)
+        self.wait(lambda: ("hourly", self.own_address) in self.clients("wrong_address"), "the finding")
+        job.close()
+        self.assertEqual(self.systole("config", "set", "db.max_slave_lag=3000", "--yes")[0], 0)
+        self.application("later", VIP, pooled=True)
+        self.wait(lambda: ("later", VIP) in self.clients("writes"), "a census after the change")
+        self.assertIn(("hourly", self.own_address), self.clients("wrong_address"))
+        self.assertEqual(self.systole("config", "set", "db.direct_clients=balancer@* hourly@*", "--yes")[0], 0)
+        self.wait_for_status(r"All is well\.")
+
     def test_a_stranded_client_is_named_until_it_is_changed(self):
         blog = self.application("blog", self.own_address)
         self.wait(lambda: ("blog", self.own_address) in self.clients("wrong_address"), "the finding")

@@ -213,6 +213,7 @@ FIELDS(mysql::LastKnown, readable, published, sent_s, primary, primary_host, wri
 FIELDS(mysql::NodeState::SeenMember, member_s, fenced)
 FIELDS(mysql::BackupState, report, is_fault_certain, archived_s, retry_s, server_pid)
 FIELDS(mysql::State, helper, repairs, last_known, layout.source, layout.options, members, comparison, failure,
-       port_is_closed, served_ms, served_epoch, clients.bypassing, clients.address, clients.shut_out, backups)
+       port_is_closed, served_ms, served_epoch, clients.bypassing, clients.address, clients.shut_out, clients.epoch,
+       backups)
 
 }  // namespace systole::formats
