@@ -397,9 +397,7 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
   // The server is off, even if the cluster manager does not answer what follows.
   if (call_.action() == "stop")
     agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
-  for (const std::string& file : {settings_.pid, settings_.socket})
-    if (const auto gone = is_new_machine(settings_) ? Result<void>() : Owner(settings_).remove_file(file); !gone)
-      call_.log().info("{}", gone.error().what);
+  // The pid file and the socket of a killed server stay until the next start: they may be on a disk that hangs.
   if (const auto ended = end_proxy(call_); !ended) call_.log().info("{}", ended.error().what);
   cluster_.withdraw();
   return {};

@@ -6,6 +6,7 @@
 #include "agents/mysql/helper/long_start.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/lifecycle/apply_variables.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/protocol/lock.hpp"
@@ -15,6 +16,7 @@
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
@@ -75,8 +77,12 @@ Reply continue_start(LocalInstance& local, std::optional<Version> old_tables) {
   });
 }
 
-/// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
+/// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact. A killed
+/// one leaves its pid file. If the disk hangs, even a listing can block, and a failover would wait for it.
 void flush_unrecovered_tables(Call& call, const Settings& settings) {
+  if (const auto was_killed = path_exists(settings.pid); was_killed && *was_killed) return;
+  if (const auto user = Owner(settings).user(); user && !check_disk_answers(settings.datadir, *user, call.deadline()))
+    return;
   if (const auto tables = unrecovered_tables(settings); tables && tables->empty()) return;
   if (const auto flushed = flush_file_system(settings.datadir); !flushed)
     call.log().warning("{}", flushed.error().what);

@@ -13,6 +13,7 @@ from harness.programs import build_folder
 from harness.waiting import wait_until
 
 DATADIR = "/var/lib/mysql"
+DEVICE = "/var/lib/device"  # has the image of that file system. While it is frozen, the journal hangs, too
 PAST_FAILOVER = 17  # seconds
 
 
@@ -25,6 +26,8 @@ class HangingDisk(PairTest):
         cls.pair.at("n1", "crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false")
         cls.pair.at("n1", "systole", "mysql", "create", "--ip", f"{VIP}/24", "--yes")
         cls.pair.at("n2", "systole", "mysql", "join", "--yes")
+        # MySQL's default place. A stop must not touch it.
+        cls.pair.at("n1", "systole", "config", "set", f"db.pid={DATADIR}/server.pid", "--yes")
 
     def setUp(self):
         for node in ("n2", "n1"):
@@ -36,18 +39,19 @@ class HangingDisk(PairTest):
     def give_own_disk(self, node):
         self.pair.at(node, "systole", "standby", node, "--wait")
         self.pair.at(node, "sh", "-c", f"""set -e
-            mkfs.ext4 -q -d {DATADIR} /var/lib/disk.img 1G; mount -o loop /var/lib/disk.img {DATADIR}
+            mkdir {DEVICE}; mkfs.ext4 -q /var/lib/disk.img 2G; mount -o loop /var/lib/disk.img {DEVICE}
+            mkfs.ext4 -q -d {DATADIR} {DEVICE}/data.img 1G; mount -o loop {DEVICE}/data.img {DATADIR}
             rmdir {DATADIR}/lost+found; chown mysql: {DATADIR}""")
         self.pair.at(node, "systole", "standby", node, "--off", "--wait")
         self.wait_for_cluster(0, "All is well.", 60)
 
     @contextlib.contextmanager
-    def frozen(self, node):
-        self.pair.at(node, "fsfreeze", "--freeze", DATADIR)
+    def frozen(self, node, folder=DATADIR):
+        self.pair.at(node, "fsfreeze", "--freeze", folder)
         try:
             yield time.monotonic()
         finally:
-            self.pair.at(node, "fsfreeze", "--unfreeze", DATADIR)
+            self.pair.at(node, "fsfreeze", "--unfreeze", folder)
 
     def wait_for_writes(self):
         before = len(self.pair.acknowledged())
@@ -72,7 +76,7 @@ class HangingDisk(PairTest):
         self.pair.end_children("writers")
 
     def test_the_replica_takes_over_from_either_node(self):
-        for _ in range(2):  # one of the nodes leads the cluster
+        for folder in (DEVICE, DEVICE, DATADIR, DATADIR):  # one of the nodes leads the cluster
             wait_until(self.pair.redundant, 60, "two copies")
             primary = self.pair.redundant()
             replica = "n2" if primary == "n1" else "n1"
@@ -81,7 +85,7 @@ class HangingDisk(PairTest):
                 time.sleep(2)  # as for a snapshot
             self.wait_for_writes()
             self.assertEqual(self.pair.role(primary), "primary")
-            with self.frozen(primary) as since:
+            with self.frozen(primary, folder) as since:
                 wait_until(lambda: self.pair.role(replica) == "primary", 60, "the replica to take over", 0.2,
                            lambda: self.cluster_status()[1])
                 self.wait_for_writes()
