@@ -186,7 +186,8 @@ Result<void> extend(Timeline& timeline, const ServerLog& log, const Record& reco
   for (const LogSource& ask : others) {
     if (appended || appended.error().code != errc::archive_ended) break;
     // A former primary may have transactions that are about to be rolled back.
-    if (const auto other = ask(); other && other->epoch == log.epoch) append_from(other, timeline);
+    if (const auto other = ask(); other && (other->epoch == log.epoch || !diverged(other->state, log.state)))
+      append_from(other, timeline);
     appended = Appender(log, timeline).run();
   }
   if (!appended) return appended;

@@ -35,6 +35,7 @@ class MysqlArchive : public ::testing::Test {
   /// The last `waiting_bytes` of the log are not committed.
   LogSource server(const Logs& logs, std::string_view state, std::size_t waiting_bytes = 0) {
     ServerLog log{.host = "n1", .state = at(state), .asked = {now_s_, now_s_}};
+    log.epoch = record_.epoch;
     for (const LogMaker& each : logs) log.files.push_back({std::to_string(log.files.size()), each.size()});
     log.files.back().position -= waiting_bytes;
     log.committed = [state = log.state] { return state; };
@@ -177,6 +178,15 @@ TEST_F(MysqlArchive, a_damaged_file_in_the_middle_is_a_gap) {
 TEST_F(MysqlArchive, another_server_fills_a_gap_in_the_primarys_log) {
   back_up(2, 50);
   archive(server({log_of(5, 9)}, "0-1-9"), {server({log_of(1, 6)}, "0-1-6")});
+  EXPECT_EQ(all().size(), 1U);
+  EXPECT_EQ(plan().value().transactions, 7U);
+}
+
+TEST_F(MysqlArchive, a_former_primary_fills_it_unless_it_is_ahead) {
+  back_up(2, 50);
+  const LogSource former = server({log_of(1, 6)}, "0-1-6"), ahead = server({log_of(1, 12)}, "0-1-12");
+  record_.epoch += 1;
+  archive(server({log_of(7, 9)}, "0-1-9"), {ahead, former});
   EXPECT_EQ(all().size(), 1U);
   EXPECT_EQ(plan().value().transactions, 7U);
 }
