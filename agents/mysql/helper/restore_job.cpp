@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 #include <utime.h>
 
+#include <chrono>
+
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/backup/backups.hpp"
 #include "agents/mysql/backup/table_copy.hpp"
@@ -277,6 +279,9 @@ class RestoreJob {
   void archive_briefly() const {
     Worker worker(30s);
     worker.run([this] {
+      archive(false);
+      // A restore leaves out the second that it names, so the archive must reach one more than its last write.
+      pause_for(1s + 20ms - std::chrono::system_clock::now().time_since_epoch() % 1s, never);
       archive(false);
       return "done";
     });

@@ -4,6 +4,7 @@
 
 usage: restore_test.py BUILD_FOLDER [unittest's arguments]"""
 import fcntl
+import json
 import os
 import re
 import shlex
@@ -12,7 +13,7 @@ import subprocess
 import time
 import unittest
 
-from backup_test import DIR, PATIENCE, Case
+from backup_test import DIR, MARIADB, PATIENCE, Case
 from harness.programs import SOURCES
 from harness.scenarios import NEW, SPENT, Scenarios, given
 from harness.waiting import wait_until
@@ -154,7 +155,10 @@ class Story(Scenarios, RestoreCase):
 
     @given("dropped", leaves="restored")
     def test_it_says_where_the_dropped_writes_are(self):
-        self.sql("n1", "CREATE DATABASE dropped")
+        self.sql("n1", "CREATE DATABASE dropped; CREATE TABLE dropped.t (k SERIAL); "
+                       "CREATE USER last@localhost; GRANT INSERT ON dropped.* TO last@localhost")
+        self.pair.background("last", "n1", "sh", "-c", f"while {shlex.join(MARIADB)} -u last -e "
+                             "'INSERT INTO dropped.t VALUES ()'; do echo; sleep 0.05; done")
         node, _, _, *words = self.guide("Go back to a moment")[1]
         said = self.systole(node, *words)
         self.sql("n2", "CREATE DATABASE soon_after")
@@ -166,6 +170,13 @@ class Story(Scenarios, RestoreCase):
         until = self.gtid_before("CREATE DATABASE later")
         self.systole("n1", "restore", "--until", until, "--table", "demo.ledger", "--as", "soon_after.ledger")
         self.assertEqual(int(self.sql("n2", "SELECT COUNT(*) FROM soon_after.ledger")), len(self.rows("n2")))
+        self.pair.children.pop("last").wait(PATIENCE)
+        former = sorted(self.pair.rig.disk("n2", DIR).glob("db-n2/timeline-*/manifest"))[-2].read_text()
+        span = json.loads(former.split("\n", 1)[1])["span"]
+        end = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(span["to_s"]))
+        self.systole("n2", "restore", "--until", end, "--table", "dropped.t", "--as", "soon_after.t")
+        self.assertGreaterEqual(int(self.sql("n2", "SELECT COUNT(*) FROM soon_after.t")),
+                                (self.pair.logs / "last.out").read_text().count("\n"), "the last writes are missing")
         self.assertNotIn(", and from", self.systole("n2", "restore", "--list"), "the archive has a gap")
         wait_until(lambda: self.sql("n2", "SHOW TABLES FROM systole LIKE 'password'"), PATIENCE, "the password's round")
         first = min(max(self.pair.rig.disk("n2", DIR).glob("db-n2/timeline-*")).glob("backup-*"))
