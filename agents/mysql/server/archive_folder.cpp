@@ -98,14 +98,6 @@ Result<void> write_readable(const ArchivePlace& at, const std::string& folder, c
                          deadline);
 }
 
-/// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
-std::string name_of_kept(const ArchivePlace& at, const ErrantToArchive& what) {
-  const ErrantTransaction& last = what.errant.transactions.back();
-  return archive_name(
-      fmt::format("{}-{}{}", utc(last.time_s), last.name(), what.fate == Fate::dropped ? "-received" : ""), at.resource,
-      was_acknowledged(at, what));
-}
-
 Result<void> write_summary(const ArchivePlace& at, const std::string& folder, const ErrantToArchive& what) {
   std::ifstream readable(folder + "/tail.sql");
   const ArchiveSummary archive{.resource = at.resource,
@@ -144,6 +136,13 @@ bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
   return at.was_primary_alone() || std::ranges::any_of(what.errant.transactions, is_of_client);
 }
 
+std::string archive_name_of(const ArchivePlace& at, const ErrantToArchive& what) {
+  const ErrantTransaction& last = what.errant.transactions.back();
+  return archive_name(
+      fmt::format("{}-{}{}", utc(last.time_s), last.name(), what.fate == Fate::dropped ? "-received" : ""), at.resource,
+      was_acknowledged(at, what));
+}
+
 ArchivePlace archive_place(const agents::Call& call) {
   const auto node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_timeout); };
   return {.folder = archives_folder(call.paths()),
@@ -176,7 +175,7 @@ Result<std::string> archive_errant(const ArchivePlace& at, const std::string& na
 }
 
 Result<std::string> archive_errant_once(const ArchivePlace& at, const ErrantToArchive& what, Deadline deadline) {
-  const std::string name = name_of_kept(at, what);
+  const std::string name = archive_name_of(at, what);
   if (::access(fmt::format("{}/{}/summary", at.folder, name).c_str(), F_OK) == 0)
     return fmt::format("{}/{}", at.folder, name);
   return archive_errant(at, name, what, deadline);

@@ -39,12 +39,15 @@ struct ErrantToArchive {
 /// read-only server.
 bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what);
 
+/// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
+std::string archive_name_of(const ArchivePlace& at, const ErrantToArchive& what);
+
 /// Saves the tail and returns the path of its folder. undo.sql is created only for Fate::undone, and only then is it an
 /// error if mariadb-binlog cannot be run.
 Result<std::string> archive_errant(const ArchivePlace& at, const std::string& name, const ErrantToArchive& what,
                                    Deadline deadline);
 
-/// Calls archive_errant() with a name that is always the same for the same tail, unless the archive exists already.
+/// Calls archive_errant() with that name, unless the archive exists already.
 Result<std::string> archive_errant_once(const ArchivePlace& at, const ErrantToArchive& what, Deadline deadline);
 
 }  // namespace systole::mysql

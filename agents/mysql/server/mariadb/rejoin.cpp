@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
 #include <fstream>
 
 #include "agents/mysql/binlog/archive_summary.hpp"
@@ -239,8 +238,7 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   if (!obstacle->empty()) return RejoinOutcome{*obstacle};
   if (const auto noted = note_read_only_id(server, settings_, deadline); !noted) return noted.error();
   const ErrantToArchive tail{.settings = settings_, .errant = *errant, .files = logs->files, .primary = primary.host};
-  const auto name = RejoinMark(settings_).set_once(
-      archive_name(utc(std::time(nullptr)), at_.place.resource, was_acknowledged(at_.place, tail)));
+  const auto name = RejoinMark(settings_).set_once(archive_name_of(at_.place, tail));
   if (!name) return name.error();
   at_.notify(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
                          primary.host));
