@@ -536,7 +536,7 @@ class ConfigCommand {
     const auto request =
         last && !last->attributes.empty() ? mysql::parse_admin_request(last->attributes[0].value) : std::nullopt;
     if (!request || request->kind != mysql::AdminRequest::Kind::restart || request->why.empty())
-      return "see 'systole status'";
+      return "'systole mysql restart' says what is in the way";
     return without_controls(request->why) + ". 'systole mysql restart' tries again";
   }
 

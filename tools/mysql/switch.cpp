@@ -121,8 +121,11 @@ int report_failure(ToolContext& here, const std::string& target, const std::stri
         "{}: this node is not part of the cluster at the moment ('systole status' says why), so the outcome is not "
         "known here. Run 'systole mysql status' on {}\n",
         switch_tool, target);
+  else if (const auto view = read_view(); view && view->record.primary == target)
+    here.err += fmt::format("{}: {} is the new primary, but the switchover is incomplete: {}.\n{}", switch_tool, target,
+                            why, status_or_error(view));
   else
-    here.err += fmt::format("{}: {} was not promoted: {}.\n{}", switch_tool, target, why, status_or_error(read_view()));
+    here.err += fmt::format("{}: {} was not promoted: {}.\n{}", switch_tool, target, why, status_or_error(view));
   return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
 }
 

@@ -124,7 +124,8 @@ Result<Backups> Backups::open(const Settings& settings, const std::string& resou
                                      : check_backup_setting(settings, *options, "to", folder_of(made.folder_));
   if (!safe) return safe.error();
   if (struct stat about{}; use == Use::read) {
-    if (::stat(made.folder_.c_str(), &about) != 0) return errno_error(fmt::format("cannot open '{}'", made.folder_));
+    if (::stat(made.folder_.c_str(), &about) != 0)
+      return errno_error(fmt::format("cannot open '{}' on {}", made.folder_, node));
     if (about.st_uid == owner->user) return made;
     return Error{
         Errc::permission,

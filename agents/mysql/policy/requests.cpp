@@ -271,7 +271,7 @@ class RequestSteps {
 
   std::string why_start_would_fail(const std::string& node) const {
     const Release& release = database_.reports.at(node).release;
-    if (release.is_installing) return "the package manager is running on " + node;
+    if (release.is_installing) return fmt::format("the package manager was running on {} a moment ago", node);
     if (release.replaced && !release.installed) return fmt::format("the new server program on {} does not run", node);
     if (release.installed && release.running && release.installed->series() < release.running->series())
       return fmt::format("{} has an older series installed, which cannot use its data", node);

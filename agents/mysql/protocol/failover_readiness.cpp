@@ -121,7 +121,8 @@ std::optional<Obstacle> congestion_of_primary(const DatabaseFacts& facts) {
                     "'SHOW PROCESSLIST' shows the connections: end some of them, or raise max_connections"};
   if (!report.locked) return std::nullopt;
   return Obstacle{fmt::format("statements on {} wait for a lock of all tables", primary),
-                  "a backup may hold it. 'SHOW PROCESSLIST' shows the connections: KILL the one with the lock"};
+                  "a backup may hold it for a moment. If it lasts, 'SHOW PROCESSLIST' shows the connections: "
+                  "KILL the one with the lock"};
 }
 
 }  // namespace
@@ -397,8 +398,8 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
                     node));
   if (report.tasks.awaits_restart)
     all.push_back(
-        fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as another "
-                    "one can serve the clients. If that has failed, run 'systole mysql restart'",
+        fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as that "
+                    "harms no client. 'systole mysql restart' does it now, or says what is in the way",
                     node));
   if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
     all.push_back(fmt::format(
