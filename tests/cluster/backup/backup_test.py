@@ -477,6 +477,7 @@ class Jobs(Inspected):
         self.assertEqual([self.pair.server(node) for node in self.pair.names], servers)
 
     def test_a_reset_log_is_reported_and_removes_no_backup(self):
+        self.assert_no_gap(time.time() + 1)  # a gap needs a span before it
         before = self.backups()
         self.pair.at("n1", *MARIADB, "-e", self.pair.worded("RESET MASTER"))
         self.await_finding("backup_gap")
