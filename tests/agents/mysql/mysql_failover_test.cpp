@@ -15,6 +15,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/places/places.hpp"
@@ -133,6 +134,29 @@ TEST(MysqlFailover, does_not_overlook_a_relay_log_with_its_former_name) {
     ASSERT_NE(promote_with(option).code, 0) << option << ": rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");
   const Answer promoted = promote_with("");
   ASSERT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
+}
+
+TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n2");
+  ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+  for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
+  const std::string data = rig.folder("n2") + "/data/";
+  for (const auto names = list_folder(data); const std::string& name : names.value())
+    if (name.find("relay") != name.npos && name != "relay-log.info") std::filesystem::remove(data + name);
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(rig.call("n2", "stop").code, 0);
+    ASSERT_EQ(rig.call("n2", "start").code, 0);
+    ASSERT_NE(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0)
+        << "rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");
+  }
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  const Answer resumed = rig.call("n1", "promote", Rig::promotion("n1", "n1 n2"));
+  ASSERT_EQ(resumed.code, 0) << resumed.err;
+  ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
+  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
 }
 

@@ -90,14 +90,13 @@ class SqlDrainSteps final : public DrainSteps {
   const Deadline deadline_;
 };
 
-/// Returns the file that relay-log.info names; "" if there is none, or it has been deleted.
+/// Returns the file that relay-log.info names; "" if there is none. It may have been purged since.
 Result<std::string> last_relay_log(const Settings& settings) {
   const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
   if (!info) return info.error().code == Errc::not_found ? Result<std::string>("") : info.error();
   const std::vector<std::string> lines = split(*info, '\n');
   if (lines.size() < 2 || lines[1].empty()) return std::string();
-  const std::string path = real_path(std::filesystem::path(settings.datadir) / lines[1]);
-  return may_exist(path) ? path : std::string();
+  return real_path(std::filesystem::path(settings.datadir) / lines[1]);
 }
 
 /// errc::not_applied: the server was started with another name for its relay log or its index, so that what it had
@@ -106,7 +105,7 @@ Result<void> check_relay_log_is_found(LocalServer& server, const Settings& setti
   const auto status = server.replication(deadline);
   if (!status || (*status && (*status)->sql_running)) return status ? Result<void>() : status.error();
   const auto last = last_relay_log(settings);
-  if (!last || last->empty()) return last ? Result<void>() : last.error();
+  if (!last || last->empty() || !may_exist(*last)) return last ? Result<void>() : last.error();
   const auto own = server.variables(deadline);
   const auto logs = own ? map_relay_logs(*own, settings) : own.error();
   if (!logs && logs.error().code != Errc::not_found) return logs.error();
@@ -179,6 +178,22 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
   return Error{Errc::protocol, "replication begins when 'systole mysql upgrade' has rebuilt " + *table};
 }
 
+/// The server always keeps the file that it is writing. If none is left, as on a disk that was replaced or is not
+/// mounted, it would begin an empty relay log, and what it has acknowledged would count as nothing.
+Result<void> note_lost_relay_log(const Settings& settings, Log& log) {
+  const auto last = last_relay_log(settings);
+  if (!last || last->empty()) return last ? Result<void>() : last.error();
+  const auto names = list_folder(folder_of(*last));
+  if (!names) return names.error();
+  const auto is_sibling = [stem = std::filesystem::path(*last).stem().string() + "."](std::string_view name) {
+    return name.starts_with(stem) && parse_int<std::uint64_t>(name.substr(stem.size()));
+  };
+  if (std::ranges::any_of(*names, is_sibling)) return {};
+  log.warning("the relay log '{}' is gone, so this node is not promoted before it has followed the primary again",
+              *last);
+  return MustFollow(settings).set();
+}
+
 /// After a power failure, the files with the replication settings can be empty, or name a relay log that was deleted
 /// since. That would keep the server from applying its relay log.
 Result<void> remove_unflushed_settings(const Settings& settings) {
@@ -186,7 +201,7 @@ Result<void> remove_unflushed_settings(const Settings& settings) {
   if (std::error_code missing; std::filesystem::file_size(source, missing) == 0)
     if (const auto removed = Owner(settings).remove_file(source); !removed) return removed;
   const auto last = last_relay_log(settings);
-  if (!last || !last->empty()) return last ? Result<void>() : last.error();
+  if (!last || (!last->empty() && may_exist(*last))) return last ? Result<void>() : last.error();
   return Owner(settings).remove_file(settings.datadir + "/relay-log.info");  // a drain finds its place by GTID
 }
 
@@ -258,8 +273,10 @@ Result<void> convert_to_gtids(LocalServer& server, const Settings& settings, con
 
 class MariadbFlavor final : public Flavor {
  public:
-  Result<void> prepare(const Preparation& what, Deadline, Log&) const override {
+  Result<void> prepare(const Preparation& what, Deadline, Log& log) const override {
     if (const auto written = write_positions_of_copy(what); !written) return written;
+    if (what.options.replicates && what.options.acknowledges)
+      if (const auto noted = note_lost_relay_log(what.settings, log); !noted) return noted;
     return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 
