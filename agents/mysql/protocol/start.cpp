@@ -306,6 +306,7 @@ Reply start_server(const Instance& instance, const Request& request) {
 Reply start(const Instance& instance, const Request& request) {
   const Reply reply = start_server(instance, request);
   if (reply.is_ok() && !reply.continues) instance.host.start_helper();
+  if (!reply.is_ok()) step_aside(instance, request.deadline);  // the manager promotes nothing between its attempts
   return reply;
 }
 
