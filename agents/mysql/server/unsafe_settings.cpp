@@ -164,7 +164,9 @@ std::vector<std::string> overruled_options(const std::vector<std::string>& optio
   std::vector<std::string> all;
   for (const GuardedSetting& setting : guarded_settings(product)) {
     if (setting.at_start != AtStart::overruled) continue;
-    const auto value = option_value(options, setting.option);
+    auto value = option_value(options, setting.option);
+    if (!value && setting.option.starts_with("replica-"))  // MySQL still accepts the former name
+      value = option_value(options, "slave" + std::string(setting.option.substr(setting.option.find('-'))));
     if (value && plain(*value) != plain(setting.wanted))
       all.push_back(fmt::format("{}={} in the server's configuration is overridden with '{}': {}", setting.option,
                                 *value, setting.wanted, setting.why));

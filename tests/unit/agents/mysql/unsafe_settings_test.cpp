@@ -92,6 +92,7 @@ TEST(SameData, overrules_what_the_user_says_on_the_command_line) {
   const auto said = overruled_options(options.additional);
   ASSERT_EQ(said.size(), 2U);
   EXPECT_TRUE(said.front().starts_with("slave-skip-errors=all")) << said.front();
+  EXPECT_EQ(overruled_options({"--slave-max-allowed-packet=1M"}, Product::mysql).size(), 1U);
   EXPECT_TRUE(overruled_options({"--binlog-format=row", "--slave-exec-mode=strict", "--slave-max-allowed-packet=1024M"})
                   .empty());
 }
