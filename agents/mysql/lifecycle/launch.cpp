@@ -319,7 +319,9 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
     if (!server) return server.error();
     SessionGuard guard(settings_, call_.log(), "the start");
     const Precedence precedence(*server, settings_, guard, rejoin_grace);
-    return flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline), call_.log());
+    const auto matched = check_tables_match_log(*server, settings_, Deadline(deadline));
+    const auto found = flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline), call_.log());
+    return matched ? found : matched.error();
   }();
   if (!unproven) {
     call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",

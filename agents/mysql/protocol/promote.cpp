@@ -200,7 +200,8 @@ class Promotion {
     const auto mark = retried([&] { return instance_.manager.mark(within(tool_timeout)); });
     if (!mark) return mark.error();
     if (!is_below_mark(*mark, record_of(facts), instance_.self(), position)) return {};
-    return Error{Errc::refused, fmt::format("this database {}: see 'systole mysql status'", below_mark_words)};
+    return Error{Errc::refused,
+                 fmt::format("this database {}. If no node has them, run 'systole mysql force'", below_mark_words)};
   }
 
   /// Errc::timeout: the server is still working. The rest of the promotion needs time, too.

@@ -7,15 +7,18 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ctime>
 #include <filesystem>
 #include <map>
 #include <span>
 #include <utility>
 
 #include "agents/mysql/binlog/errant.hpp"
+#include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/policy/crash_doubts.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/manifest.hpp"
+#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -225,7 +228,48 @@ Result<CrashDoubts> doubts_in_encrypted(const Settings& settings, std::span<cons
   return doubts;
 }
 
+/// Returns the bytes with which a row event begins this time in a DATETIME column.
+std::string logged_datetime(std::time_t time_s) {
+  std::tm at{};
+  ::gmtime_r(&time_s, &at);
+  const std::int64_t day = std::int64_t{(at.tm_year + 1900) * 13 + at.tm_mon + 1} << 5 | at.tm_mday;
+  const std::int64_t packed = std::int64_t{1} << 39 | day << 17 | at.tm_hour << 12 | at.tm_min << 6 | at.tm_sec;
+  std::string bytes;
+  for (int shift = 32; shift >= 0; shift -= 8) bytes += static_cast<char>(packed >> shift);
+  return bytes;
+}
+
 }  // namespace
+
+Result<void> check_tables_match_log(LocalServer& server, const Settings& settings, Deadline deadline) {
+  constexpr std::int64_t margin_s = 2;
+  const auto logs = map_binary_logs(server, settings, deadline, 3);
+  if (!logs) return logs.error();
+  if (logs->files.empty() || real_path(folder_of(logs->files.back().path)) == real_path(settings.datadir) ||
+      RejoinMark(settings).may_be_set())
+    return {};
+  const auto row =
+      server.ask("SELECT TIMESTAMPDIFF(SECOND, '1970-01-01', written) FROM systole.canary WHERE id = 1", deadline);
+  if (!row) return row.error().is_missing_table() ? Result<void>() : row.error();
+  const auto written_s = parse_int<std::int64_t>(row->value());
+  if (!written_s) return {};
+  std::optional<LoggedTransaction> last;
+  for (auto file = logs->files.rbegin(); file != logs->files.rend() && !last; ++file) {
+    const auto read = read_transactions(*file, [&](const LoggedTransaction& each) {
+      if (each.table == "systole.canary") last = each;
+      return true;
+    });
+    if (!read) return read.error().code == Errc::invalid ? Result<void>() : read.error();  // it is encrypted
+  }
+  // A dump inserts a row with an old time.
+  if (!last || last->time_s <= *written_s + margin_s ||
+      chars_of(last->bytes).find(logged_datetime(*written_s)) != std::string_view::npos)
+    return {};
+  const auto marked = MustFollow(settings).set();
+  return marked ? IncompleteMark(settings).set_once(
+                      "its tables are older than its binary log, as after a restore of only the datadir")
+                : marked;
+}
 
 Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
   // The newest log belongs to this start, and the one before it may belong to a failed start.

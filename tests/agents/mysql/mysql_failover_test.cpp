@@ -155,9 +155,26 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   const Answer resumed = rig.call("n1", "promote", Rig::promotion("n1", "n1 n2"));
   ASSERT_EQ(resumed.code, 0) << resumed.err;
-  ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
-  ASSERT_NO_FATAL_FAILURE(rig.switch_over("n1", "n2"));
-  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
+  EXPECT_EQ(rig.sql("n1", "SELECT COUNT(*) FROM d.t"), "30");
+}
+
+TEST(MysqlFailover, a_datadir_older_than_its_log_is_not_promoted) {
+  Rig rig({"n1", "n2"});
+  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app)
+      << "[mysqld]\nlog-bin=" << rig.folder("n1") << "/run/bin\n";
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.check_datadir_older_than_log("n1", "n2");
+}
+
+/// The manager would promote nothing until the last attempt has failed, and one on a hanging disk takes seconds.
+TEST(MysqlFailover, a_primary_whose_start_fails_steps_aside) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  for (const char* const action : {"demote", "stop"}) ASSERT_EQ(rig.call("n1", action).code, 0);
+  ASSERT_EQ(rig.attribute("n1", "fail-count-db#takeover_0"), "");
+  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app) << "[mysqld]\ninnodb-page-size=4k\n";
+  ASSERT_EQ(rig.call("n1", "start").code, 1);
+  EXPECT_EQ(rig.attribute("n1", "fail-count-db#takeover_0"), "INFINITY");
 }
 
 TEST(MysqlFailover, follows_and_takes_over_with_a_renamed_relay_log) {

@@ -405,6 +405,27 @@ void Rig::switch_over(const std::string& primary, const std::string& replica) {
   ASSERT_TRUE(has_in_sync(primary));
 }
 
+void Rig::check_datadir_older_than_log(const std::string& primary, const std::string& replica) {
+  const std::string both = primary + " " + replica,
+                    write = "REPLACE INTO systole.canary VALUES (1, UTC_TIMESTAMP(6) - INTERVAL {} HOUR)";
+  const auto restart_after = [&](const std::vector<std::string>& statements) {
+    EXPECT_TRUE(has_in_sync(replica));
+    run_in_session(primary, statements);
+    for (const char* const action : {"demote", "stop", "start"}) EXPECT_EQ(call(primary, action).code, 0) << action;
+    const Answer promoted = call(primary, "promote", promotion(primary, both));
+    if (promoted.code == 0) call(replica, "notify", after_promotion(primary, both));
+    return promoted.code;
+  };
+  run_in_session(primary, {"CREATE DATABASE IF NOT EXISTS systole",
+                           "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6))"});
+  const auto hours_ago = [&](int hours) { return fmt::format(fmt::runtime(write), hours); };
+  ASSERT_EQ(restart_after({hours_ago(0)}), 0) << log(primary);
+  ASSERT_EQ(restart_after({hours_ago(5)}), 0) << log(primary);
+  EXPECT_NE(restart_after({hours_ago(0), "SET sql_log_bin = 0", hours_ago(1)}), 0);
+  EXPECT_TRUE(
+      eventually([&] { return parse_report(attribute(primary, "db-report")).value_or(Report{}).is_below_mark; }));
+}
+
 Writer::Writer(Rig& rig, const std::string& node, int first)
     : thread_([this, socket = rig.folder(node) + "/run/socket", first] { work(socket, first); }) {}
 

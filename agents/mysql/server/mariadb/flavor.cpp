@@ -180,7 +180,7 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
 
 /// The server always keeps the file that it is writing. If none is left, as on a disk that was replaced or is not
 /// mounted, it would begin an empty relay log, and what it has acknowledged would count as nothing.
-Result<void> note_lost_relay_log(const Settings& settings, Log& log) {
+Result<void> note_lost_relay_log(const Settings& settings) {
   const auto last = last_relay_log(settings);
   if (!last || last->empty()) return last ? Result<void>() : last.error();
   const auto names = list_folder(folder_of(*last));
@@ -189,9 +189,7 @@ Result<void> note_lost_relay_log(const Settings& settings, Log& log) {
     return name.starts_with(stem) && parse_int<std::uint64_t>(name.substr(stem.size()));
   };
   if (std::ranges::any_of(*names, is_sibling)) return {};
-  log.warning("the relay log '{}' is gone, so this node is not promoted before it has followed the primary again",
-              *last);
-  return MustFollow(settings).set();
+  return IncompleteMark(settings).set_once(fmt::format("its relay log '{}' is gone", *last));
 }
 
 /// After a power failure, the files with the replication settings can be empty, or name a relay log that was deleted
@@ -273,10 +271,10 @@ Result<void> convert_to_gtids(LocalServer& server, const Settings& settings, con
 
 class MariadbFlavor final : public Flavor {
  public:
-  Result<void> prepare(const Preparation& what, Deadline, Log& log) const override {
+  Result<void> prepare(const Preparation& what, Deadline, Log&) const override {
     if (const auto written = write_positions_of_copy(what); !written) return written;
     if (what.options.replicates && what.options.acknowledges)
-      if (const auto noted = note_lost_relay_log(what.settings, log); !noted) return noted;
+      if (const auto noted = note_lost_relay_log(what.settings); !noted) return noted;
     return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 
