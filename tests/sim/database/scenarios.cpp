@@ -368,9 +368,13 @@ void World::play_damaged_replica(int n, int replica) {
     cluster_.ask(n, wire::ipc::Cleanup{resource, joiner.name});
   }
   if (dice_.chance(1, 2)) return;
-  if (!run_until(90s, [&] { return joiner.server.alive && why_unsettled().empty(); }))
-    fail("a damaged replica has not returned", false);
-  if (joiner.repairs.request.wants_copy) fail("a server that starts is still to be replaced", false);
+  bool was_withdrawn = false;  // the helper may then answer the administrator's request itself
+  const auto has_returned = [&] {
+    was_withdrawn = was_withdrawn || !joiner.repairs.request.wants_copy;
+    return joiner.server.alive && why_unsettled().empty();
+  };
+  if (!run_until(90s, has_returned)) fail("a damaged replica has not returned", false);
+  if (!was_withdrawn) fail("a server that starts is still to be replaced", false);
 }
 
 /// The third database is preferred, nearer, or the target of a switchover. A fault may interrupt the change.
