@@ -49,7 +49,7 @@ Reply close_for_writers(const Instance& instance, Time deadline) {
   if (const auto killed = instance.server.kill(); !killed) return failure(killed.error().what);
   cover("demote: killed while commits waited");
   return failure(
-      "commits are waiting for a replica that does not answer: the server was killed, so that none of them is "
+      "commits are waiting for the replica or for the disk: the server was killed, so that none of them is "
       "acknowledged");
 }
 
