@@ -200,6 +200,8 @@ class Promotion {
     const auto mark = retried([&] { return instance_.manager.mark(within(tool_timeout)); });
     if (!mark) return mark.error();
     if (!is_below_mark(*mark, record_of(facts), instance_.self(), position)) return {};
+    // A primary keeps its score over a restart. Further attempts would stop the helper that says what is wrong.
+    instance_.warn_unless(instance_.manager.set_score(score_never, within(tool_timeout)), "the promotion score");
     return Error{Errc::refused,
                  fmt::format("this database {}. If no node has them, run 'systole mysql force'", below_mark_words)};
   }

@@ -424,6 +424,8 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   EXPECT_NE(restart_after({hours_ago(0), "SET sql_log_bin = 0", hours_ago(1)}), 0);
   EXPECT_TRUE(
       eventually([&] { return parse_report(attribute(primary, "db-report")).value_or(Report{}).is_below_mark; }));
+  for (const char* const action : {"stop", "start"}) ASSERT_EQ(call(primary, action).code, 0);
+  EXPECT_EQ(attribute(primary, "master-db"), "-INFINITY") << "the manager would try again at once";
 }
 
 Writer::Writer(Rig& rig, const std::string& node, int first)
