@@ -121,7 +121,7 @@ int report_failure(ToolContext& here, const std::string& target, const std::stri
         "{}: this node is not part of the cluster at the moment ('systole status' says why), so the outcome is not "
         "known here. Run 'systole mysql status' on {}\n",
         switch_tool, target);
-  else if (const auto view = read_view(); view && view->record.primary == target)
+  else if (const auto view = read_view(); view && view->record.primary == target && is_primary(*view))
     here.err += fmt::format("{}: {} is the new primary, but the switchover is incomplete: {}.\n{}", switch_tool, target,
                             why, status_or_error(view));
   else

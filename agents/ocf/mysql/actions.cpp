@@ -81,8 +81,9 @@ Reply continue_start(LocalInstance& local, std::optional<Version> old_tables) {
 /// one leaves its pid file. If the disk hangs, even a listing can block, and a failover would wait for it.
 void flush_unrecovered_tables(Call& call, const Settings& settings) {
   if (const auto was_killed = path_exists(settings.pid); was_killed && *was_killed) return;
-  if (const auto user = Owner(settings).user(); user && !check_disk_answers(settings.datadir, *user, call.deadline()))
-    return;
+  if (const auto user = Owner(settings).user())
+    if (const auto answers = check_disk_answers(settings.datadir, *user, call.deadline()); !answers)
+      return call.log().warning("tables outside InnoDB are not flushed: {}", answers.error().what);
   if (const auto tables = unrecovered_tables(settings); tables && tables->empty()) return;
   if (const auto flushed = flush_file_system(settings.datadir); !flushed)
     call.log().warning("{}", flushed.error().what);
