@@ -10,6 +10,7 @@
 #include <ctime>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -243,7 +244,8 @@ std::string logged_datetime(std::time_t time_s) {
 
 Result<void> check_tables_match_log(LocalServer& server, const Settings& settings, Deadline deadline) {
   constexpr std::int64_t margin_s = 2;
-  const auto logs = map_binary_logs(server, settings, deadline, 3);
+  constexpr std::size_t used_logs_max = 3;
+  auto logs = map_binary_logs(server, settings, deadline, 1);
   if (!logs) return logs.error();
   if (logs->files.empty() || real_path(folder_of(logs->files.back().path)) == real_path(settings.datadir) ||
       RejoinMark(settings).may_be_set())
@@ -253,9 +255,12 @@ Result<void> check_tables_match_log(LocalServer& server, const Settings& setting
   if (!row) return row.error().is_missing_table() ? Result<void>() : row.error();
   const auto written_s = parse_int<std::int64_t>(row->value());
   if (!written_s) return {};
+  if (logs = map_binary_logs(server, settings, deadline); !logs) return logs.error();
   std::optional<LoggedTransaction> last;
-  for (auto file = logs->files.rbegin(); file != logs->files.rend() && !last; ++file) {
+  std::set<std::string> used;  // each failed start can add a log without transactions
+  for (auto file = logs->files.rbegin(); file != logs->files.rend() && !last && used.size() < used_logs_max; ++file) {
     const auto read = read_transactions(*file, [&](const LoggedTransaction& each) {
+      used.insert(file->path);
       if (each.table == "systole.canary") last = each;
       return true;
     });

@@ -421,7 +421,9 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   const auto hours_ago = [&](int hours) { return fmt::format(fmt::runtime(write), hours); };
   ASSERT_EQ(restart_after({hours_ago(0)}), 0) << log(primary);
   ASSERT_EQ(restart_after({hours_ago(5)}), 0) << log(primary);
-  EXPECT_NE(restart_after({hours_ago(0), "SET sql_log_bin = 0", hours_ago(1)}), 0);
+  std::vector<std::string> restored{hours_ago(0), "SET sql_log_bin = 0", hours_ago(1)};
+  restored.insert(restored.end(), 5, "FLUSH LOCAL BINARY LOGS");  // as after failed starts
+  EXPECT_NE(restart_after(restored), 0);
   EXPECT_TRUE(
       eventually([&] { return parse_report(attribute(primary, "db-report")).value_or(Report{}).is_below_mark; }));
   for (const char* const action : {"stop", "start"}) ASSERT_EQ(call(primary, action).code, 0);
