@@ -156,8 +156,9 @@ Reply prepare_machine(const Lock& lock, const Settings& settings, Call& call, Cl
   // Fail at once: the server would need seconds to fail, and the promotion of another node would wait for it.
   if (is_full(settings.datadir))
     return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
-  // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
-  if (const auto gone = owner.remove_file(settings.pid); !gone) return Reply{OcfCode::permission, gone.error().what};
+  // No server runs here. A server could not replace root's files, which a manual start may have left.
+  for (const std::string& file : {settings.pid, settings.socket})
+    if (const auto gone = owner.remove_file(file); !gone) return Reply{OcfCode::permission, gone.error().what};
   if (!is_creation_due(settings)) return {};
   const auto made = create_database(lock, settings, call, cluster, record, deadline);
   if (made) return {};
