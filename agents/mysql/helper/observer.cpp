@@ -100,10 +100,8 @@ void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, 
     port_filter_.step(peers, !seen.writable && fault && fault->kind == Fault::Kind::network);
   }
   if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
-  faults_.step({.replication = std::move(fault),
-                .log_folder = sampler_.log_folder(),
-                .record = sync_.record(),
-                .leads = sync_.leads()});
+  faults_.step(
+      {.replication = std::move(fault), .log = sampler_.log(), .record = sync_.record(), .leads = sync_.leads()});
   log_.state.disk_hangs = faults_.disk_hangs();
   publisher_.step(seen, sync_.record(), faults_.shown());
 }

@@ -44,7 +44,7 @@ class FaultReporter {
 
   struct Seen {
     std::optional<Fault> replication = {};  // of this server, or of the one that is to be brought in sync
-    std::string log_folder = {};
+    std::string log = {};                   // the base name of the binary log
     Record record = {};
     bool leads = false;
   };

@@ -15,6 +15,7 @@
 #include <set>
 
 #include "agents/kit/rights.hpp"
+#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -128,7 +129,7 @@ bool is_file_of(const fs::path& log, bool is_index, const std::string& name) {
   if (has({"index", "index_crash_safe", "~rec~"}, end)) return true;
   if (is_index) return name == whole;
   if (end.ends_with(".idx")) end.remove_suffix(4);
-  return end == "state" || (end.size() >= 6 && parse_int<std::uint64_t>(end));
+  return end == "state" || end == stamp_extension || (end.size() >= 6 && parse_int<std::uint64_t>(end));
 }
 
 std::string name_aside(const std::string& file, const std::string& time) {

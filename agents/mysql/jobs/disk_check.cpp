@@ -9,7 +9,9 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <ctime>
 #include <filesystem>
+#include "agents/mysql/server/log_stamp.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -55,12 +57,16 @@ bool may_be_full(const std::string& folder) {
 
 /// Returns errno if it shows a problem of the disk, or `scarce`. Other errors are ignored. Without `writes`, this
 /// writes only to a folder whose disk may be full.
-int check(const std::vector<std::string>& folders, bool writes) {
+int check(const std::vector<std::string>& folders, const std::string& log, bool writes) {
   for (std::size_t i = 0; i < folders.size(); ++i) {
     const int problem = writes || may_be_full(folders[i]) ? write_to(folders[i]) : 0;
     if (problem == ENOSPC || problem == EDQUOT || problem == EROFS || problem == EIO || problem == EACCES)
       return problem | (i == 0 ? 0 : second_folder);
   }
+  if (writes && !log.empty())
+    if (const auto stamped = advance_stamps(folders.front(), log, static_cast<std::uint64_t>(std::time(nullptr)));
+        !stamped && stamped.error().code == Errc::permission)
+      return EACCES;  // the next check finds the faults of a disk
   return std::ranges::all_of(folders, has_enough) ? 0 : scarce;
 }
 
@@ -72,6 +78,12 @@ constexpr const char* cache_folder = "#binlog_cache_files";  // beside the binar
 bool is_full(const std::string& folder) {
   struct statvfs about {};
   return ::statvfs(folder.c_str(), &about) == 0 && about.f_blocks > 0 && about.f_bavail == 0;
+}
+
+void DiskCheck::add_log(const std::string& log) {
+  if (log.empty() || folders_.size() > 1 || folder_of(log) == folders_.front()) return;
+  folders_.push_back(folder_of(log));
+  log_ = log;
 }
 
 void DiskCheck::step(Time now) {
@@ -93,9 +105,11 @@ void DiskCheck::step(Time now) {
   begun_ = now;
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
-  worker_.ask((writes ? "w" : "r") + join(folders_, "\n"), [](const std::string& question) {
-    return std::to_string(check(split(question.substr(1), '\n'), question.front() == 'w'));
-  });
+  worker_.ask(fmt::format("{}\n{}\n{}", writes ? "w" : "r", log_, join(folders_, "\n")),
+              [](const std::string& question) {
+                const std::vector<std::string> lines = split(question, '\n');
+                return std::to_string(check({lines.begin() + 2, lines.end()}, lines[1], lines[0] == "w"));
+              });
 }
 
 Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {

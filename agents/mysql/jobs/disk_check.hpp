@@ -28,10 +28,9 @@ class DiskCheck {
   DiskCheck(const std::string& folder, std::optional<ProcessUser> as)
       : folders_{folder}, worker_(std::nullopt, std::move(as)) {}
 
-  /// Adds a second folder. An empty name is ignored.
-  void add(const std::string& folder) {
-    if (!folder.empty() && folders_.size() == 1 && folder != folders_.front()) folders_.push_back(folder);
-  }
+  /// Also checks the folder of the binary log with this base name, and advances the stamps (log_stamp.hpp). An empty
+  /// name is ignored.
+  void add_log(const std::string& log);
   /// Starts or ends a check if it is time. Call this often; it never waits.
   void step(Time now);
   /// Whether a check has ended or timed out.
@@ -51,6 +50,7 @@ class DiskCheck {
   void ended(Time now, int code);
 
   std::vector<std::string> folders_;
+  std::string log_;
   Worker worker_;
   Time begun_{}, next_{}, next_write_{};
   bool has_answer_ = false, scarce_ = false, hangs_ = false;

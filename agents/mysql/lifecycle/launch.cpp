@@ -17,6 +17,7 @@
 #include "agents/mysql/policy/init_file.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
+#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -233,12 +234,13 @@ bool SqlServer::is_working(Time deadline) {
 }
 
 Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) {
-  // A start that hangs until its timeout would hold up the promotion of another node.
+  // A start that hangs until its timeout would hold up the promotion of another node. So would further attempts, which
+  // the manager does not make after this code. The start watch has it try again when the disk answers.
   const bool is_primary = record.primary == cluster_.self(), is_only_copy = is_primary && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
     if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers) {
       disk_hung_ = true;
-      return failure(answers.error().what);
+      return {.code = OcfCode::not_installed, .reason = answers.error().what};
     }
   const auto old = CopyPlaces(settings_).adopt(lock, program_.options);
   if (!old) return failure(old.error().what);
@@ -254,6 +256,9 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
   }
   if (const auto checked = LazyFlushing(settings_).note_exit(); !checked) return failure(checked.error().what);
   if (record.exists()) {
+    const auto restored = mark_restored_datadir(settings_, program_.options);
+    if (!restored) return failure(restored.error().what);
+    if (!restored->empty()) call_.log().warning("this database is not promoted: {}", *restored);
     const auto lost = mark_lost_definitions(settings_, !is_primary);
     if (!lost) return failure(lost.error().what);
     if (!lost->empty()) call_.log().warning("{}", *lost);
@@ -319,9 +324,7 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
     if (!server) return server.error();
     SessionGuard guard(settings_, call_.log(), "the start");
     const Precedence precedence(*server, settings_, guard, rejoin_grace);
-    const auto matched = check_tables_match_log(*server, settings_, Deadline(deadline));
-    const auto found = flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline), call_.log());
-    return matched ? found : matched.error();
+    return flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline), call_.log());
   }();
   if (!unproven) {
     call_.log().warning("all tables will be compared, because the crash recovery cannot be checked: {}",

@@ -68,11 +68,11 @@ void set_score(const Instance& instance, int score, Time deadline) {
 }
 
 /// A primary whose data a crash may have changed resumes only if the in-sync replica cannot take over; see
-/// promotion_score(). One that must follow does not resume at all.
+/// promotion_score().
 void score_damaged_primary(const Instance& instance, const Record& record, Time deadline) {
   if (record.primary != instance.self()) return;
   if (const auto why = instance.manifest.why_incomplete(); why && !why->empty())
-    set_score(instance, instance.manifest.must_follow() ? score_never : score_lagging, deadline);
+    set_score(instance, score_lagging, deadline);
 }
 
 Reply prepare(const Instance& instance, const Lock& lock, const StartPlan& plan, Time deadline) {

@@ -78,11 +78,8 @@ void Supervisor::keep_mark(const SeenServer& seen) {
     old_mark_ = *text;
   }
   const bool is_meant = !is_replaced(record, instance_.self(), identity_);
-  // The position of a restored datadir can come from a newer binary log. Its start has found that out.
-  const bool is_disowned =
-      record.primary == instance_.self() && !seen.why_incomplete.empty() && instance_.manifest.must_follow();
   const bool is_below =
-      is_meant && !seen.writable && (is_disowned || is_below_mark(*old_mark_, record, instance_.self(), seen.received));
+      is_meant && !seen.writable && is_below_mark(*old_mark_, record, instance_.self(), seen.received);
   if (!std::exchange(is_below_mark_, is_below) && is_below)
     instance_.host.report_loss(
         fmt::format("the database on {} {}, and is not promoted", instance_.self(), below_mark_words));

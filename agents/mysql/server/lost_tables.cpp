@@ -7,8 +7,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <ctime>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <set>
 #include <span>
@@ -19,7 +19,6 @@
 #include "agents/mysql/policy/crash_doubts.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/manifest.hpp"
-#include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -229,56 +228,26 @@ Result<CrashDoubts> doubts_in_encrypted(const Settings& settings, std::span<cons
   return doubts;
 }
 
-/// Returns the bytes with which a row event begins this time in a DATETIME column.
-std::string logged_datetime(std::time_t time_s) {
-  std::tm at{};
-  ::gmtime_r(&time_s, &at);
-  const std::int64_t day = std::int64_t{(at.tm_year + 1900) * 13 + at.tm_mon + 1} << 5 | at.tm_mday;
-  const std::int64_t packed = std::int64_t{1} << 39 | day << 17 | at.tm_hour << 12 | at.tm_min << 6 | at.tm_sec;
-  std::string bytes;
-  for (int shift = 32; shift >= 0; shift -= 8) bytes += static_cast<char>(packed >> shift);
-  return bytes;
+/// Returns whether a log has transactions. Each start that fails can add one that has none, and ends like a shutdown.
+bool is_used(const LogFile& log) {
+  constexpr std::size_t encrypted_and_empty_max = 4096;
+  const auto head = read_transactions(log, [](const LoggedTransaction&) { return false; });
+  return head ? !head->first.empty() : log.bytes.size() > encrypted_and_empty_max;
+}
+
+/// Returns the logs that can show the last crash, and that of this start.
+Result<MappedLogs> map_last_logs(LocalServer& server, const Settings& settings, Deadline deadline) {
+  for (std::size_t count = 3;; ++count) {
+    auto logs = map_binary_logs(server, settings, deadline, count);
+    if (!logs || logs->files.size() < count || std::any_of(logs->files.begin(), logs->files.end() - 1, is_used))
+      return logs;
+  }
 }
 
 }  // namespace
 
-Result<void> check_tables_match_log(LocalServer& server, const Settings& settings, Deadline deadline) {
-  constexpr std::int64_t margin_s = 2;
-  constexpr std::size_t used_logs_max = 3;
-  auto logs = map_binary_logs(server, settings, deadline, 1);
-  if (!logs) return logs.error();
-  if (logs->files.empty() || real_path(folder_of(logs->files.back().path)) == real_path(settings.datadir) ||
-      RejoinMark(settings).may_be_set())
-    return {};
-  const auto row =
-      server.ask("SELECT TIMESTAMPDIFF(SECOND, '1970-01-01', written) FROM systole.canary WHERE id = 1", deadline);
-  if (!row) return row.error().is_missing_table() ? Result<void>() : row.error();
-  const auto written_s = parse_int<std::int64_t>(row->value());
-  if (!written_s) return {};
-  if (logs = map_binary_logs(server, settings, deadline); !logs) return logs.error();
-  std::optional<LoggedTransaction> last;
-  std::set<std::string> used;  // each failed start can add a log without transactions
-  for (auto file = logs->files.rbegin(); file != logs->files.rend() && !last && used.size() < used_logs_max; ++file) {
-    const auto read = read_transactions(*file, [&](const LoggedTransaction& each) {
-      used.insert(file->path);
-      if (each.table == "systole.canary") last = each;
-      return true;
-    });
-    if (!read) return read.error().code == Errc::invalid ? Result<void>() : read.error();  // it is encrypted
-  }
-  // A dump inserts a row with an old time.
-  if (!last || last->time_s <= *written_s + margin_s ||
-      chars_of(last->bytes).find(logged_datetime(*written_s)) != std::string_view::npos)
-    return {};
-  const auto marked = MustFollow(settings).set();
-  return marked ? IncompleteMark(settings).set_once(
-                      "its tables are older than its binary log, as after a restore of only the datadir")
-                : marked;
-}
-
 Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
-  // The newest log belongs to this start, and the one before it may belong to a failed start.
-  auto logs = map_binary_logs(server, settings, deadline, 3);
+  auto logs = map_last_logs(server, settings, deadline);
   if (!logs) return logs.error();
   std::vector<LogFile>& last = logs->files;
   if (!last.empty()) last.pop_back();
@@ -292,6 +261,7 @@ Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, b
   }
   if (!doubts) return doubts.error();
   if (doubts->unlogged_after_s == INT64_MAX) return TableSet();
+  std::erase_if(last, std::not_fn(is_used));
   auto done = check_for_lost_xa(server, settings, last, deadline);
   if (done) done = check_for_lost_tables(server, settings, last, replica, deadline);
   if (done) done = check_interrupted_applier(server, settings, doubts->definitions, deadline);

@@ -26,9 +26,6 @@ class LostTables : public ManifestEntry {
 /// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
 /// database must not be promoted. Returns the tables that may disagree with the log.
 Result<TableSet> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline);
-/// A server takes its position from the binary log. If that is in another folder, the datadir can be restored without
-/// it, and no high-water mark would show that. The canary's row does, and the database then needs a copy or `force`.
-Result<void> check_tables_match_log(LocalServer& server, const Settings& settings, Deadline deadline);
 /// Call this on a new primary before clients can write.
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 

@@ -13,6 +13,7 @@
 #include "agents/mysql/server/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -259,7 +260,6 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   const auto& variables = sample.variables;
   seen.writable = !variables->read_only;
   log_ = text("logs");
-  log_folder_ = log_.substr(0, log_.rfind('/') == std::string::npos ? 0 : log_.rfind('/'));
   seen.source_on = number("source").value_or(0) != 0;
   seen.acknowledges = text("acks") == "ON";
   may_restart_ = may_restart_ || seen.acknowledges;
@@ -385,7 +385,7 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
   };
   std::vector<std::string> files = index ? *index : std::vector<std::string>{};
   if (files.empty() && applier_.end.file.empty()) return std::nullopt;
-  if (files.empty()) files.push_back(log_folder_ + "/" + applier_.end.file);
+  if (files.empty()) files.push_back(folder_of(log_) + "/" + applier_.end.file);
   if (!exists(files.back())) return DeletedLogs{.path = files.back(), .purge_to = ""};
   const auto oldest = std::ranges::find_if(files, exists);
   if (oldest == files.begin() || oldest == files.end()) return std::nullopt;

@@ -80,8 +80,6 @@ class Sampler {
   const std::optional<Fault>& fault() const { return fault_; }
   /// How far a replica was behind at the last sample, see LagMeter.
   Duration lag() const { return lag_; }
-  /// The folder of the server's binary logs; "": not known yet.
-  const std::string& log_folder() const { return log_folder_; }
 
   /// The connection whose commit waits for disk space and blocks all others, as of the last sample; 0: none.
   unsigned long waits_for_room() const { return waits_for_room_; }
@@ -150,7 +148,6 @@ class Sampler {
   std::vector<Change> changes_;
   std::string why_not_;
   std::optional<Fault> fault_;
-  std::string log_folder_;
   unsigned long waits_for_room_ = 0;
   std::string log_, log_index_;
   std::optional<std::uint64_t> refused_;  // clients for lack of connections, by the server's counter

@@ -263,6 +263,23 @@ TEST(MysqlLostTable, of_a_primary_that_resumes_is_dropped_everywhere) {
   EXPECT_TRUE(flows(rig, "n2"));
 }
 
+TEST(MysqlLostTable, is_noticed_behind_the_logs_of_failed_starts) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(die_while_a_table_is_made(rig));
+  const std::string config = rig.folder("n1") + "/my.cnf", sound = *read_file(config);
+  ASSERT_TRUE(write_file(config, sound + "[mysqld]\ninit-file=" + config + ".sql\n"));
+  ASSERT_TRUE(write_file(config + ".sql", "SHUTDOWN;\n"));
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_EQ(rig.call("n1", "start").code, 1);
+    ASSERT_EQ(rig.call("n1", "stop").code, 0);
+  }
+  ASSERT_TRUE(write_file(config, sound));
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  ASSERT_EQ(rig.sql("n1", "SHOW TABLES IN d LIKE 'made'"), "") << "else there is nothing to be noticed";
+  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
+  EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SHOW TABLES IN d LIKE 'made'").empty(); }));
+}
+
 TEST(MysqlLostTable, of_a_former_primary_comes_back_with_a_copy) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(die_while_a_table_is_made(rig));

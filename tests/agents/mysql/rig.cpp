@@ -20,6 +20,7 @@
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/places/places.hpp"
 
 namespace systole::mysql {
@@ -406,28 +407,25 @@ void Rig::switch_over(const std::string& primary, const std::string& replica) {
 }
 
 void Rig::check_datadir_older_than_log(const std::string& primary, const std::string& replica) {
-  const std::string both = primary + " " + replica,
-                    write = "REPLACE INTO systole.canary VALUES (1, UTC_TIMESTAMP(6) - INTERVAL {} HOUR)";
-  const auto restart_after = [&](const std::vector<std::string>& statements) {
-    EXPECT_TRUE(has_in_sync(replica));
-    run_in_session(primary, statements);
-    for (const char* const action : {"demote", "stop", "start"}) EXPECT_EQ(call(primary, action).code, 0) << action;
+  const std::string both = primary + " " + replica, datadir = folder(primary) + "/data", saved = datadir + ".saved";
+  const auto restart_around = [&](const std::string& script) {
+    for (const char* const action : {"demote", "stop"}) EXPECT_EQ(call(primary, action).code, 0) << action;
+    EXPECT_EQ(run_program(Command{.argv = {"sh", "-ec", script, datadir, saved}}, boot_time() + wait_timeout)->code, 0);
+    EXPECT_EQ(call(primary, "start").code, 0);
     const Answer promoted = call(primary, "promote", promotion(primary, both));
     if (promoted.code == 0) call(replica, "notify", after_promotion(primary, both));
     return promoted.code;
   };
-  run_in_session(primary, {"CREATE DATABASE IF NOT EXISTS systole",
-                           "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6))"});
-  const auto hours_ago = [&](int hours) { return fmt::format(fmt::runtime(write), hours); };
-  ASSERT_EQ(restart_after({hours_ago(0)}), 0) << log(primary);
-  ASSERT_EQ(restart_after({hours_ago(5)}), 0) << log(primary);
-  std::vector<std::string> restored{hours_ago(0), "SET sql_log_bin = 0", hours_ago(1)};
-  restored.insert(restored.end(), 5, "FLUSH LOCAL BINARY LOGS");  // as after failed starts
-  EXPECT_NE(restart_after(restored), 0);
-  EXPECT_TRUE(
-      eventually([&] { return parse_report(attribute(primary, "db-report")).value_or(Report{}).is_below_mark; }));
-  for (const char* const action : {"stop", "start"}) ASSERT_EQ(call(primary, action).code, 0);
-  EXPECT_EQ(attribute(primary, "master-db"), "-INFINITY") << "the manager would try again at once";
+  const std::string stamp = folder(primary) + "/run/bin.stamp";
+  ASSERT_TRUE(has_in_sync(replica));
+  ASSERT_TRUE(eventually([&] { return std::filesystem::exists(stamp); }));
+  ASSERT_EQ(restart_around("cp -a $0 $1; rm -r $0; cp -a $1 $0"), 0) << log(primary);
+  run_in_session(primary, {"CREATE DATABASE newer"});
+  ASSERT_TRUE(eventually([&] { return read_file(stamp).value() > read_file(saved + "/systole_stamp").value(); }));
+  EXPECT_NE(restart_around("rm -r $0; cp -a $1 $0"), 0);
+  EXPECT_NE(restart_around("true"), 0) << "the next start has forgotten it";
+  force(primary);
+  EXPECT_EQ(call(primary, "promote", promotion(primary, primary)).code, 0) << log(primary);
 }
 
 Writer::Writer(Rig& rig, const std::string& node, int first)

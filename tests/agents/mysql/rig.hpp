@@ -93,8 +93,8 @@ class Rig {
   /// Swaps the roles as a manager would, and waits until the former primary is in sync. The notification comes before
   /// any monitor, because it restarts replication in the background, which can cost a replica its place in sync.
   void switch_over(const std::string& primary, const std::string& replica);
-  /// Restarts a primary whose binary log is outside its datadir: as it is, after a dump of the canary's row was loaded,
-  /// and with an older state of that row. Only the last must keep it from being promoted.
+  /// Restarts a primary whose binary log is outside its datadir: with a current copy of the datadir, and with an older
+  /// one, which is promoted only by force.
   void check_datadir_older_than_log(const std::string& primary, const std::string& replica);
   /// Returns what the cluster tells an agent when `node` is promoted while the instances on the nodes `live` run.
   static Extra promotion(const std::string& node, const std::string& live);

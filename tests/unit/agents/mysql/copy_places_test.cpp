@@ -17,6 +17,7 @@
 #include <functional>
 
 #include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "common/os/child.hpp"
@@ -107,6 +108,30 @@ TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
     EXPECT_FALSE(places.is_pending());
   }
   EXPECT_GT(step, 12);
+}
+
+TEST_F(Replacement, by_hand_is_noticed_by_the_stamp_of_the_log) {
+  const std::string log = top_ + "/logs.d/bin", stamp = settings_.datadir + "/systole_stamp";
+  const std::vector<std::string> options{"--log-bin=" + log + ".log"};
+  const auto is_noticed = [&] { return !mark_restored_datadir(settings_, options).value().empty(); };
+  std::filesystem::create_directory(folder_of(log));
+  for (int step = 0, died = 1; died != 0; ++step) {
+    died = dies_at(step, [&] { return advance_stamps(settings_.datadir, log, 100).has_value(); }) ? 1 : 0;
+    ASSERT_FALSE(is_noticed()) << step;
+  }
+  for (const std::string& restored : {read_file(stamp).value(), std::string("garbled")}) {
+    ASSERT_TRUE(give_identity(settings_));
+    ASSERT_TRUE(advance_stamps(settings_.datadir, log, 5));  // the clock was set back
+    ASSERT_TRUE(write_file(stamp, restored));
+    ASSERT_TRUE(advance_stamps(settings_.datadir, log, 900));  // the server was started by hand
+    EXPECT_TRUE(is_noticed());
+    EXPECT_EQ(database_identity(settings_).value(), no_database);
+    EXPECT_TRUE(IncompleteMark(settings_).is_set());
+    EXPECT_FALSE(is_noticed());
+  }
+  ASSERT_TRUE(advance_stamps(settings_.datadir, log, 1000));
+  ASSERT_TRUE(CopyPlaces(settings_).replace(lock_, new_, options));
+  EXPECT_FALSE(is_noticed()) << "a copy begins a new log";
 }
 
 TEST_F(Replacement, deletes_outside_logs_only_if_they_are_archived) {

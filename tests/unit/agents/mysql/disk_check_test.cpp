@@ -141,7 +141,7 @@ TEST_F(SmallDisk, is_not_judged_by_a_killed_or_frozen_test) {
 TEST_F(SmallDisk, of_the_binary_logs_counts_as_well) {
   fill();
   DiskCheck disk("/tmp", std::nullopt);
-  disk.add(folder);
+  disk.add_log(folder + "/bin");
   check(disk);
   ASSERT_TRUE(disk.fault());
   EXPECT_EQ(disk.fault()->text, folder + ": No space left on device");
