@@ -425,6 +425,9 @@ Reply postpone_promotion(const Instance& instance, std::string_view why, Time de
   cover("promotion postponed");
   instance.warn_unless(instance.manager.set_score(score_never, instance.within(tool_timeout, deadline)),
                        "the promotion score could not be set");
+  // A primary that has stepped aside may be ready sooner, and no helper runs here that would call it back.
+  if (const auto reports = instance.manager.reports(instance.within(tool_timeout, deadline)))
+    let_stopped_nodes_return(instance, *reports, instance.within(tool_timeout, deadline));
   return failure(fmt::format("{}: {}", promotion_postponed, why));
 }
 

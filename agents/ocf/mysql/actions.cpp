@@ -144,6 +144,9 @@ OcfCode MysqlAgent::promote(Call& call) {
     if (!pause_for(20ms, end))
       return answer(call, operations::postpone_promotion(instance, "the server is still starting", request.deadline));
   if (start.is_unfinished()) return call.explain(OcfCode::error, "the start has failed");
+  if (const auto answers = check_disk_answers(settings.datadir, unprivileged_user(settings), request.deadline);
+      !answers)
+    return answer(call, operations::postpone_promotion(instance, answers.error().what, request.deadline));
   const Time soon = instance.within(settings.sql_timeout, request.deadline);
   if (const auto taken = local.server.take_precedence("the promotion", promotion_grace, soon); !taken)
     return call.explain(OcfCode::error, taken.error().what);

@@ -53,6 +53,10 @@ class HangingDisk(PairTest):
         finally:
             self.pair.at(node, "fsfreeze", "--unfreeze", folder)
 
+    def set_failure_timeout(self, value):
+        self.pair.at("n1", "cibadmin", "--modify", "--xml-text",
+                     f'<nvpair id="db-clone-meta-failure-timeout" value="{value}"/>')
+
     def wait_for_writes(self):
         before = len(self.pair.acknowledged())
         wait_until(lambda: len(self.pair.acknowledged()) > before + 20, 60, "writes", 0.1,
@@ -95,6 +99,28 @@ class HangingDisk(PairTest):
             self.wait_for_cluster(0, "All is well.", 180)
         self.pair.end_children("writers")
         found = self.pair.verify(nodes=[replica])[replica]
+        self.assertEqual((found["lost"], found["duplicated"]), (0, 0), found)
+
+    def test_the_primary_resumes_if_its_successors_disk_hangs(self):
+        # An expired failure would bring the primary back, too, but a minute later.
+        self.set_failure_timeout("1h")
+        self.addCleanup(self.set_failure_timeout, "60s")
+        for folder, how in ((DEVICE, "crash"), (DATADIR, "crash"), (DATADIR, "switchover")):
+            primary = wait_until(self.pair.redundant, 60, "two copies")
+            replica = "n2" if primary == "n1" else "n1"
+            self.wait_for_writes()
+            with self.frozen(replica, folder) as since:
+                if how == "crash":
+                    self.pair.at(primary, "sh", "-c", "kill -KILL $(cat /var/lib/mysql/server.pid)")
+                else:
+                    self.pair.at(primary, "sh", "-c", "systole mysql switch --yes || true")
+                wait_until(lambda: self.pair.role(primary) == "primary", 120, "the primary to resume", 0.2,
+                           lambda: self.cluster_status()[1])
+                self.wait_for_writes()
+                print(f"{how}: clients write again after {time.monotonic() - since:.1f} s")
+            self.wait_for_cluster(0, "All is well.", 180)
+        self.pair.end_children("writers")
+        found = self.pair.verify(nodes=[primary])[primary]
         self.assertEqual((found["lost"], found["duplicated"]), (0, 0), found)
 
 
