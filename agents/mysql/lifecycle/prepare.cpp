@@ -156,7 +156,13 @@ Reply prepare_machine(const Lock& lock, const Settings& settings, Call& call, Cl
   // Fail at once: the server would need seconds to fail, and the promotion of another node would wait for it.
   if (is_full(settings.datadir))
     return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
-  // No server runs here. A server could not replace root's files, which a manual start may have left.
+  // It must answer: a killed server keeps listening while one of its threads waits for a disk.
+  if (const auto other = LocalServer::connect(settings, deadline.within(1s), false);
+      other || other.error().code == Errc::permission)
+    return Reply{OcfCode::error,
+                 fmt::format("a server with another datadir listens on '{}': stop it, or set the parameter socket",
+                             settings.socket)};
+  // A server could not replace root's files, which a manual start may have left.
   for (const std::string& file : {settings.pid, settings.socket})
     if (const auto gone = owner.remove_file(file); !gone) return Reply{OcfCode::permission, gone.error().what};
   if (!is_creation_due(settings)) return {};

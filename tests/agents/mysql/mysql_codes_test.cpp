@@ -232,6 +232,14 @@ TEST(MysqlCodes, stale_pid_file_and_socket_do_not_prevent_a_start) {
   EXPECT_EQ(started.code, 0) << started.err;
 }
 
+TEST(MysqlCodes, a_start_leaves_the_socket_of_another_server_alone) {
+  Rig rig({"n1", "n2"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  const Answer started = rig.call("n2", "start", {{"socket", rig.folder("n1") + "/run/socket"}});
+  EXPECT_NE(started.err.find("a server with another datadir listens"), std::string::npos) << started.err;
+  EXPECT_EQ(rig.call("n1", "monitor").code, 0);
+}
+
 TEST(MysqlCodes, of_a_damaged_database_come_with_the_servers_last_error) {
   Rig rig({"n1"});
   fs::resize_file(rig.folder("n1") + "/data/ibdata1", 1'000'000);
