@@ -138,7 +138,8 @@ Result<History> SqlServer::drain(const Lock&, Time deadline) {
     if (!precedence_) precedence.emplace(server, settings_, guard, rejoin_grace);
     if (program_.drain != nullptr) return program_.drain(server, settings_, end);
     const auto own = cluster_.own_copy();
-    return own ? flavor_.drain(server, settings_, own->exists(), end) : own.error();
+    return own ? flavor_.drain(server, settings_, own->exists() || identity_mark(settings_).may_be_set(), end)
+               : own.error();
   });
 }
 

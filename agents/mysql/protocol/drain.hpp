@@ -44,7 +44,8 @@ class DrainSteps {
 /// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
 /// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
 /// because it was deleted, or a crash has removed the transactions before it (RelayGap). `is_member`: this node has
-/// a primary record. If not, a relay log without replication settings predates the cluster, and is discarded.
+/// a primary record, or the database has an identity. If not, a relay log without replication settings predates the
+/// cluster, and is discarded.
 Result<GtidList> drain_received(DrainSteps& steps, bool is_member);
 
 /// Returns everything that the server has received, applied or not, even if it was restarted since.
