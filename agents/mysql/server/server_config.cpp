@@ -3,11 +3,13 @@
 
 #include <fmt/format.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <array>
 #include <filesystem>
 
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -73,7 +75,10 @@ Result<Dialect> dialect_of_program(const Settings& settings, const Environment& 
 }
 
 Result<Dialect> ask_program(const Settings& settings, const Environment& env, Deadline deadline) {
-  const auto ran = run_program({settings.binary, "--no-defaults", "--version"}, env, deadline.at());
+  Command command{.argv = {find_in_path(settings.binary, env).value_or(settings.binary), "--no-defaults", "--version"}};
+  // Even so, MySQL opens mysqld-auto.cnf in its default datadir, which the server's user can replace by a link.
+  if (const auto user = Owner(settings).user(); user && ::geteuid() == 0) command.as = *user;
+  const auto ran = run_program(command, deadline.at());
   if (!ran) return ran.error();
   if (ran->code != 0) return Error{Errc::io, fmt::format("'{} --version' exited with {}", settings.binary, ran->code)};
   return Dialect::of_program(ran->out);
