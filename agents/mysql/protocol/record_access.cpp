@@ -266,11 +266,18 @@ void publish_down(const Instance& instance, Time deadline) {
     if (!unproven) return unproven.error();
     Report report = down_report(*own, identity);
     report.sync_unproven = *unproven;
+    if (own->in_sync == instance.self())  // else the status would say that it has every acknowledged write
+      if (const auto lacks = instance.manifest.why_incomplete()) report.why_incomplete = words_for_report(*lacks);
     add_replacement(instance, report);
     return instance.manager.publish(report, deadline);
   };
   if (const auto reported = knows ? publish() : instance.manager.withdraw_report(deadline); !reported)
     instance.inform(reported.error().what);
+}
+
+bool is_serving(const Instance& instance, const std::string& primary, Time deadline) {
+  const auto peer = instance.server.ask_peer(primary, instance.within(2s, deadline));
+  return peer ? peer->writable : peer.error().code == Errc::too_big || peer.error().code == Errc::permission;
 }
 
 void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,

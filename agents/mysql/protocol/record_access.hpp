@@ -73,6 +73,9 @@ enum class WhenToLeave {
 /// serves.
 void leave_sync(const Instance& instance, WhenToLeave when, Time deadline,
                 const std::function<bool(const std::string& primary)>& confirms = {});
+/// Asks the primary's server, because its report outlives its machine by the deadtime. A replica that left sync then
+/// could not take over.
+bool is_serving(const Instance& instance, const std::string& primary, Time deadline);
 
 /// Returns false if the members are unknown. The answer may save a wait, but does not prove that the node is off.
 bool has_left_cluster(const Instance& instance, const std::string& node, Time deadline);

@@ -46,12 +46,6 @@ bool is_replication_stuck(const Instance& instance, Time deadline) {
   return true;
 }
 
-/// The primary's report outlives its machine by the deadtime. A replica that left the record then could not take over.
-bool is_serving(const Instance& instance, const std::string& primary, Time deadline) {
-  const auto peer = instance.server.ask_peer(primary, instance.within(2s, deadline));
-  return peer ? peer->writable : peer.error().code == Errc::too_big || peer.error().code == Errc::permission;
-}
-
 /// The helper has ended, and a shutdown can take minutes. Meanwhile the report must not show a primary.
 void withdraw_role(const Instance& instance, Time deadline) {
   if (const auto own = instance.state.read(); own && own->primary != instance.self()) return;

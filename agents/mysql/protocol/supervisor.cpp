@@ -42,6 +42,8 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   }
   if (seen.receiver_has_quit)
     with_lock("the receiver", [&](const Lock& lock) { return instance_.server.start_receiver(lock, quickly()); });
+  if (const Record& record = sync_.record(); record.in_sync == instance_.self() && (!seen.alive || seen.applier_failed))
+    seen.primary_is_silent = !is_serving(instance_, record.primary, quickly());
   seen.age = age_of_reports();
   seen.is_below_mark = is_below_mark_;
   if (seen.streams && !seen.writable && sync_.has_several_replicas()) measure_merits();

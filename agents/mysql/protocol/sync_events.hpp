@@ -47,6 +47,7 @@ struct SeenServer {
   Duration longest_statement = {};   // of those that are running
   bool receiver_is_stopped = false;  // it neither receives nor tries to connect
   bool is_below_mark = false;        // see high_water.hpp
+  bool primary_is_silent = false;    // this replica in sync has failed, and its primary's server does not answer it
   std::uint64_t unapplied = 0;       // as a replica: the number of transactions that wait for the applier
   bool flushes_lazily = false;       // see FlushLazily
   // These are only passed on in the report.

@@ -137,8 +137,8 @@ void ReplicaSync::stay_in_sync(Time now, const Report* primary, SyncEffects& out
   if (view_.has_newer_primary()) return leave_sync("the primary runs a newer release series", out);
   if (is_current && !broken_since_ && view_.is_fit(primary->prefers))
     return leave_sync(primary->prefers + " takes its place", out);
-  if (!primary_lives || !broken_since_) return restarted_at_.reset();
   // A replica stays in sync if its primary is gone, because it is the one to be promoted.
+  if (!primary_lives || !broken_since_ || (view_.server.primary_is_silent && !waits)) return restarted_at_.reset();
   if (!view_.server.alive) return leave_sync("its server has exited", out);
   if (view_.server.applier_failed) return leave_sync("its applier stopped with an error", out);
   if (!waits || now - *broken_since_ < view_.rules.ack_timeout) return;

@@ -13,6 +13,8 @@
 
 namespace systole::mysql {
 
+inline constexpr unsigned er_xa_name_in_use = 1440;
+
 /// What a server needs before it is launched.
 struct Preparation {
   const Settings& settings;

@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/protocol/report.hpp"
 #include "agents/mysql/server/literal.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -148,6 +149,7 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
     if (name.find("relay") != name.npos && name != "relay-log.info") std::filesystem::remove(data + name);
   for (int round = 0; round < 2; ++round) {
     ASSERT_EQ(rig.call("n2", "stop").code, 0);
+    EXPECT_EQ(parse_report(rig.attribute("n2", "db-report")).value().why_incomplete.empty(), round == 0);
     ASSERT_EQ(rig.call("n2", "start").code, 0);
     ASSERT_NE(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0)
         << "rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");

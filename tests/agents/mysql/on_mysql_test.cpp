@@ -267,6 +267,24 @@ TEST_F(OnMysql, a_statement_with_an_emoji_hides_no_session) {
   rig().kill_server("n2");
 }
 
+TEST_F(OnMysql, an_xa_name_of_a_client_prevents_no_promotion) {
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  run("n1", "CREATE USER reader@localhost");
+  ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM mysql.user WHERE User = 'reader'", "1"));
+  const Deadline deadline = Deadline::in(wait_timeout);
+  auto client = sql::Connection::open({.socket = rig().folder("n2") + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                                      {.user = "reader", .password = {}}, deadline);
+  ASSERT_TRUE(client && client->query("XA START 'k'", deadline));
+  rig().end_background("n2");  // it would leave sync while the primary serves
+  rig().run_in_session("n1", {"XA START 'k'", "UPDATE d.t SET k = 2", "XA END 'k'", "XA PREPARE 'k'", "XA COMMIT 'k'"});
+  ASSERT_TRUE(shows("n2", "SELECT MAX(LAST_ERROR_NUMBER) FROM performance_schema.replication_applier_status_by_worker",
+                    "1440"));
+  rig().kill_server("n1");
+  const Answer promoted = rig().call("n2", "promote", Rig::promotion("n2", "n2"));
+  EXPECT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig().sql("n2", "SELECT k FROM d.t"), "2");
+}
+
 TEST_F(OnMysql, a_replica_with_a_renamed_relay_log_is_not_promoted) {
   ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
   configure("n2", "relay-log=other\n");

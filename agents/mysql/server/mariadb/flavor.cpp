@@ -120,7 +120,7 @@ Result<void> check_relay_log_is_found(LocalServer& server, const Settings& setti
 /// Any client of a replica can take the name of an XA transaction that the applier needs next. Frees it, unless that
 /// could undo a write. Errc::not_found: the applier has stopped for another reason.
 Result<void> free_xa_name(LocalServer& server, DrainSteps& steps, Deadline deadline) {
-  constexpr unsigned er_xa_name_in_use = 1440, er_xa_unknown = 1397, er_xa_rolled_back = 1402;
+  constexpr unsigned er_xa_unknown = 1397, er_xa_rolled_back = 1402;
   const auto status = steps.replication();
   if (!status) return status.error();
   if (!*status || (*status)->sql_errno != er_xa_name_in_use) return Error{Errc::not_found, "no XA name is in use"};

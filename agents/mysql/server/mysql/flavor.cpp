@@ -271,6 +271,8 @@ class MysqlFlavor final : public Flavor {
         return Error{errc::not_applied, "replication was started during the drain"};
       if (!own->status->sql_running) {
         if (++starts > 2) return applier_failure(*own);
+        if (own->status->sql_errno == er_xa_name_in_use)  // any client can take the name that the applier needs
+          if (const auto ended = server.disconnect_clients(deadline, false); !ended) return ended.error();
         if (const auto started = resume_applier(server, *own, deadline); !started) return started.error();
       }
       const GtidSet left = own->unapplied();

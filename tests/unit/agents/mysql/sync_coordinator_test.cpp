@@ -137,6 +137,17 @@ TEST_F(Story, a_dead_replica_leaves_sync_while_its_primary_runs) {
   EXPECT_TRUE(find<WriteRecord>(out)->own_first);
 }
 
+TEST_F(Story, a_failed_replica_stays_while_its_primary_may_be_dead) {
+  for (const bool is_alive : {false, true}) {
+    begin("e=1 q=1 p=n2 s=n1");
+    cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 1, .sequence = 1};
+    server_ = {.alive = is_alive, .answers = is_alive, .applier_failed = is_alive, .primary_is_silent = true};
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(find<WriteRecord>(look()), nullptr);
+    cluster_.reports["n2"].stalled = true;  // so only the link between the servers is cut
+    EXPECT_NE(find<WriteRecord>(look(2s)), nullptr);
+  }
+}
+
 TEST_F(Story, a_replica_whose_primary_is_gone_keeps_its_place) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica(false);
