@@ -277,28 +277,29 @@ constexpr std::array dialects{
 }  // namespace
 
 const Traits& traits_of(Product product) {
-  static constexpr Traits of_mariadb{.has_gtid_sets = false,
-                                     .clones = false,
-                                     .has_extra_port = true,
-                                     .logs_by_default = false,
-                                     .counts_only_users_rows = true,
-                                     .has_set_persist = false,
-                                     .has_components = false,
-                                     .oldest_for_setup = {10, 11, 0},
-                                     .client_package = "mariadb-client",
-                                     .encrypts_log = "encrypt-binlog",
-                                     .sealing_option = "--innodb-read-only=ON",  // read_only does not apply to root
-                                     .trial_option = "--bootstrap",
-                                     .side_options =
-                                         "--skip-log-slave-updates --slave-parallel-threads=0 "
-                                         "--slave-max-allowed-packet=1G --sync-relay-log-info=0 --sync-frm=OFF",
-                                     .logging_lines =
-                                         "# Transactions that no replica received can be rolled back only from "
-                                         "complete rows.\nbinlog-format = ROW\nbinlog-row-image = FULL\n",
-                                     .standalone_lines = "skip-slave-start\n",
-                                     .locates_snapshots = true,
-                                     .oldest_source = {10, 2, 5},
-                                     .removed_modes = ""};
+  static constexpr Traits of_mariadb{
+      .has_gtid_sets = false,
+      .clones = false,
+      .has_extra_port = true,
+      .logs_by_default = false,
+      .counts_only_users_rows = true,
+      .has_set_persist = false,
+      .has_components = false,
+      .oldest_for_setup = {10, 11, 0},
+      .client_package = "mariadb-client",
+      .encrypts_log = "encrypt-binlog",
+      .sealing_option = "--innodb-read-only=ON",  // read_only does not apply to root
+      .trial_option = "--bootstrap",
+      .side_options =
+          "--skip-log-slave-updates --slave-parallel-threads=0 --innodb-force-primary-key=OFF "
+          "--slave-max-allowed-packet=1G --sync-relay-log-info=0 --sync-frm=OFF",
+      .logging_lines =
+          "# Transactions that no replica received can be rolled back only from "
+          "complete rows.\nbinlog-format = ROW\nbinlog-row-image = FULL\n",
+      .standalone_lines = "skip-slave-start\n",
+      .locates_snapshots = true,
+      .oldest_source = {10, 2, 5},
+      .removed_modes = ""};
   static constexpr Traits of_mysql{.has_gtid_sets = true,
                                    .clones = true,
                                    .has_extra_port = false,

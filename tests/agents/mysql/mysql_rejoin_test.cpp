@@ -214,6 +214,7 @@ TEST(MysqlRejoin, archives_received_transactions_that_the_new_primary_never_had)
 TEST(MysqlRejoin, of_a_replica_with_local_writes_needs_no_restart) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_EQ(rig.sql("n2", "SET GLOBAL innodb_force_primary_key = ON"), "");  // the rejoin creates a table
   const pid_t before = rig.server("n2")->pid();
   ASSERT_EQ(rig.sql("n2", "INSERT INTO d.t VALUES (900)"), "") << "root may, read-only or not";
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");

@@ -299,7 +299,8 @@ Result<RejoinOutcome> Rejoin::apply_undo(LocalServer& server, const std::string&
   if (auto ready = run_all(
           server,
           {"SET SESSION sql_log_bin=0", "CREATE DATABASE IF NOT EXISTS systole", "DROP TABLE IF EXISTS systole.rejoin",
-           "CREATE TABLE systole.rejoin (state MEDIUMTEXT NOT NULL) ENGINE=InnoDB", "START TRANSACTION"},
+           "CREATE TABLE systole.rejoin (id INT PRIMARY KEY, state MEDIUMTEXT NOT NULL) ENGINE=InnoDB",
+           "START TRANSACTION"},
           deadline);
       !ready)
     return ready.error();
@@ -320,7 +321,7 @@ Result<RejoinOutcome> Rejoin::apply_undo(LocalServer& server, const std::string&
   }
   if (!file.empty() && statements < 2) return RejoinOutcome{fmt::format("'{}' rolls nothing back", file)};
   return ready_if(run_all(server,
-                          {fmt::format("INSERT INTO systole.rejoin VALUES ({})",
+                          {fmt::format("INSERT INTO systole.rejoin VALUES (1, {})",
                                        server.quoted(to_string(undone.state) + " " + to_string(undone.seen))),
                            "COMMIT"},
                           deadline));
