@@ -426,9 +426,10 @@ std::vector<std::string> own_users(const Settings& settings) {
 }
 
 std::string host_names_question() {
-  // A client that connects to 127.0.0.1 is "localhost" only by name.
+  // A client that connects to 127.0.0.1 is "localhost" only by name. Without a password, root has none, or "invalid".
   return "SELECT COUNT(*) FROM mysql.user WHERE Host REGEXP '[a-z]' AND Host NOT LIKE '%:%' AND (Host <> 'localhost' "
-         "OR User NOT REGEXP '^(|root|mysql|debian-sys-maint|(mysql|mariadb)[.].*)$')";
+         "OR User NOT REGEXP '^(|root|mysql|debian-sys-maint|(mysql|mariadb)[.].*)$' OR User = 'root' AND "
+         "LENGTH(authentication_string) > 7)";
 }
 
 std::string named(std::vector<std::string> answers) {

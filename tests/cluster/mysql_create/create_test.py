@@ -175,13 +175,19 @@ class CreateAndJoin(PairTest, Scenarios):
     @given("no obstacles")
     def test_an_application_at_localhost_keeps_its_host_name(self):
         """Only by its name does a client at 127.0.0.1 get this account."""
-        self.pair.sql("n1", "CREATE USER blog@localhost IDENTIFIED BY 'secret'")
-        self.addCleanup(self.pair.sql, "n1", "DROP USER blog@localhost", PATIENCE)
-        self.begin("names", "n1", *CREATE)
-        wait_until(lambda: "the cluster has 'db-clone'" in self.output("names"), PATIENCE, "the configuration", 0.01)
-        drop_in = self.pair.file("n1", DROP_IN)
-        self.assertEqual(self.end("names", signal.SIGINT), 130, self.output("names"))
-        self.assertNotIn("skip-name-resolve", drop_in)
+        root = "ALTER USER root@localhost IDENTIFIED VIA unix_socket"
+        for name, make, undo in (
+                ("blog", "CREATE USER blog@localhost IDENTIFIED BY 'secret'", "DROP USER blog@localhost"),
+                ("root", root + " OR mysql_native_password USING PASSWORD('secret')", root)):
+            self.pair.sql("n1", make, PATIENCE)
+            try:
+                self.begin(name, "n1", *CREATE)
+                wait_until(lambda: "the cluster has 'db-clone'" in self.output(name), PATIENCE, "the configuration", 0.01)
+                drop_in = self.pair.file("n1", DROP_IN)
+                self.assertEqual(self.end(name, signal.SIGINT), 130, self.output(name))
+            finally:
+                self.pair.sql("n1", undo, PATIENCE)
+            self.assertNotIn("skip-name-resolve", drop_in)
 
     @given("no obstacles")
     def test_a_busy_port_for_replicas_is_refused(self):
