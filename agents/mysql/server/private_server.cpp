@@ -204,7 +204,7 @@ std::string reason_in_log(std::string_view text) {
     const std::size_t at = line.find("[ERROR]");
     if (at == std::string::npos) continue;
     error = trim(line.substr(at + 7));
-    if (innodb.empty() && error.starts_with("InnoDB:")) innodb = error;
+    if (innodb.empty() && error.find("InnoDB: ") != error.npos) innodb = error;  // some begin with the program's name
   }
   if (error.ends_with("storage engine: InnoDB") && !innodb.empty()) return innodb;
   return error.empty() ? last : error;
@@ -218,7 +218,8 @@ StartFailure classify_start_failure(std::string_view logged) {
   std::string_view prefix = ended_while_starting;
   if (mentions({"error 28 ", "errno: 28", "No space left", "is full"}) || logged.ends_with("error 28"))
     prefix = server_disk_full;
-  else if (!mentions({"[System]"}) &&
+  else if (!mentions({"[System]", "innodb_", "innodb-", "provider", "allocate memory", "Unable to lock",
+                      "error number 13"}) &&
            mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged", "Data Dictionary", "tc log"}))
     prefix = ended_by_damage;
   return {.exit_reason = fmt::format("{}: {}", prefix, logged), .concerns_tls = mentions({"SSL"})};
