@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "agents/mysql/policy/requests.hpp"
+#include "agents/mysql/protocol/failover_readiness.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/request.hpp"
 #include "tools/mysql/setup.hpp"
@@ -24,6 +26,15 @@ std::string next_primary(const MysqlView& view) {
   return {};
 }
 
+/// Says what keeps a running replica from following, if that needs a person.
+bool explain_wait(const MysqlView& view, const std::string& node) {
+  if (node == view.record.primary || !view.says(node, mysql::has_server)) return false;
+  const auto obstacle = obstacle_to_takeover(facts_of(view), view.resource, node);
+  if (!obstacle || obstacle->advice.empty()) return false;
+  say(fmt::format("    waiting, because {}\n    What to do: {}\n", obstacle->why, obstacle->advice));
+  return true;
+}
+
 }  // namespace
 
 Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view) {
@@ -36,9 +47,14 @@ Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, 
   auto request = file_request(view, std::move(wanted));
   if (!request) return request.error();
   mysql::AdminRequest last;
-  const auto has_ended = [&](const MysqlView&) {
+  Time explain_at = never;
+  const auto has_ended = [&](const MysqlView& now) {
     const mysql::AdminRequest before = std::exchange(last, request->poll());
-    if (last.stage == before.stage && last.node == before.node) return false;
+    if (last.stage == before.stage && last.node == before.node) {
+      if (boot_time() >= explain_at && explain_wait(now, last.node)) explain_at = never;
+      return false;
+    }
+    explain_at = boot_time() + 15s;
     if (last.stage == Stage::restarting) say(fmt::format("  - restarting the replica on {}\n", last.node));
     if (last.stage == Stage::upgrading) say(fmt::format("  - running mariadb-upgrade on {}\n", last.node));
     if (last.stage == Stage::switching) say(fmt::format("  - making {} the primary\n", last.node));
