@@ -224,13 +224,13 @@ std::vector<Param> durability_params() {
        .choices = {"fail", "none"}},
       {.name = "sync_relay_log",
        .fallback = "auto",
-       .brief = "Replicas flush writes to disk before they acknowledge them: on, off or auto",
+       .brief = "Replicas flush writes to disk before they acknowledge them: on or auto",
        .about =
            "on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes "
            "survive even if all nodes lose power at once; each group of commits then also waits for a flush of "
-           "the replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with "
-           "durability lossless. A replica flushes only while it acknowledges, not while it is catching up.",
-       .choices = {"auto", "on", "off"}},
+           "the replica's disk. auto: only with durability lossless; otherwise they survive that only if the primary's "
+           "own disk is still usable. A replica flushes only while it acknowledges, not while it is catching up.",
+       .choices = {"auto", "on"}},
   };
 }
 
@@ -543,8 +543,7 @@ Settings settings_from(const agents::Values& values) {
   settings.extra_port = static_cast<unsigned>(values.number("extra_port"));
   settings.max_slave_lag_s = static_cast<long>(values.number("max_slave_lag"));
   settings.durability = parse_durability(values.text("durability"));
-  if (const std::string& flush = values.text("sync_relay_log"); flush != "auto")
-    settings.sync_relay_log = flush == "on";
+  if (values.text("sync_relay_log") == "on") settings.sync_relay_log = true;
   settings.ack_timeout = std::max<Duration>(values.time("ack_timeout"), 100ms);
   settings.rejoin = values.text("rejoin") != "never";
   const std::string& reseed = values.text("reseed");

@@ -270,7 +270,7 @@ TEST(MysqlServer, flushes_its_relay_log_where_that_is_asked_for) {
   ASSERT_EQ(rig.call("n1", "start", {{"sync_relay_log", "on"}}).code, 0);
   EXPECT_EQ(rig.sql("n1", "SELECT @@global.sync_relay_log"), "1");
   ASSERT_EQ(rig.call("n1", "stop").code, 0);
-  ASSERT_EQ(rig.call("n1", "start", {{"sync_relay_log", "off"}}).code, 0);
+  ASSERT_EQ(rig.call("n1", "start", {{"sync_relay_log", "auto"}}).code, 0);
   EXPECT_NE(rig.sql("n1", "SELECT @@global.sync_relay_log"), "1");
 }
 

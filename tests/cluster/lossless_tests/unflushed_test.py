@@ -265,7 +265,7 @@ class OnMariadb(unittest.TestCase):
         self.assertNotEqual(self.identity(), identity)
 
     def test_writes_are_lost_without_the_flush(self):
-        self.begin(sync_relay_log="off")
+        self.begin(durability="crash-safe")
         self.assertGreater(self.lost_by_power_failure(), 0)
 
 

@@ -198,12 +198,11 @@
 </content>
 </parameter>
 <parameter name="sync_relay_log" unique="0" required="0" reloadable="1">
-<longdesc lang="en">on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes survive even if all nodes lose power at once; each group of commits then also waits for a flush of the replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with durability lossless. A replica flushes only while it acknowledges, not while it is catching up.</longdesc>
-<shortdesc lang="en">Replicas flush writes to disk before they acknowledge them: on, off or auto</shortdesc>
+<longdesc lang="en">on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes survive even if all nodes lose power at once; each group of commits then also waits for a flush of the replica's disk. auto: only with durability lossless; otherwise they survive that only if the primary's own disk is still usable. A replica flushes only while it acknowledges, not while it is catching up.</longdesc>
+<shortdesc lang="en">Replicas flush writes to disk before they acknowledge them: on or auto</shortdesc>
 <content type="select" default="auto">
 <option value="auto"/>
 <option value="on"/>
-<option value="off"/>
 </content>
 </parameter>
 <parameter name="rejoin" unique="0" required="0" reloadable="1">

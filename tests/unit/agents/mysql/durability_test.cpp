@@ -178,10 +178,10 @@ TEST_F(Action, start_flushes_the_relay_log_only_in_sync_and_lossless) {
   EXPECT_FALSE(plan().value().flushes) << "crash-safe";
   env_["OCF_RESKEY_durability"] = "lossless";
   EXPECT_TRUE(plan().value().flushes);
-  env_["OCF_RESKEY_sync_relay_log"] = "off";
-  EXPECT_FALSE(plan().value().flushes);
-  cluster_says("e=3 q=8 p=n2 s=-");
+  env_["OCF_RESKEY_durability"] = "crash-safe";
   env_["OCF_RESKEY_sync_relay_log"] = "on";
+  EXPECT_TRUE(plan().value().flushes);
+  cluster_says("e=3 q=8 p=n2 s=-");
   EXPECT_FALSE(plan().value().acknowledges);
   EXPECT_FALSE(plan().value().flushes) << "it no longer acknowledges what it receives";
 }
