@@ -231,6 +231,9 @@ class Privileges(Scenarios):
         if os.environ.get("SYSTOLE_RENEW_GOLDEN"):
             PAGE.write_text(before + table + after)
         else:
+            own = int(re.search(r"CapBnd:\s*(\w+)", pathlib.Path("/proc/self/status").read_text())[1], 16)
+            for bit, name in enumerate(CAPABILITIES):  # a container may lack some
+                old = old if own >> bit & 1 else old.replace(f" {name} ", " ")
             self.assertEqual(old, table)
 
     @given("backups")
