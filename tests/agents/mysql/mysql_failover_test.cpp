@@ -17,7 +17,7 @@
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
-#include "tests/agents/mysql/rig.hpp"
+#include "tests/agents/mysql/rejoin_rig.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/places/places.hpp"
 
@@ -31,10 +31,6 @@ std::vector<int> lost(Rig& rig, const std::string& node, const std::set<int>& ac
   std::vector<int> missing;
   std::ranges::set_difference(acknowledged, there, std::back_inserter(missing));
   return missing;
-}
-
-Extra joining(const std::string& primary) {
-  return {{"CRM_meta_notify_promoted_uname", primary}, {"CRM_meta_notify_active_uname", primary}};
 }
 
 void receive_without_applying(Rig& rig, const std::string& primary, const std::string& replica) {
@@ -157,7 +153,10 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   const Answer resumed = rig.call("n1", "promote", Rig::promotion("n1", "n1 n2"));
   ASSERT_EQ(resumed.code, 0) << resumed.err;
-  EXPECT_EQ(rig.sql("n1", "SELECT COUNT(*) FROM d.t"), "30");
+  ASSERT_TRUE(is_ended_for_copy(rig, "n2", "n1"));
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  ASSERT_TRUE(rig.has_in_sync("n2"));
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
 }
 
 TEST(MysqlFailover, a_datadir_older_than_its_log_is_not_promoted) {

@@ -83,6 +83,8 @@ class OnMariadb(unittest.TestCase):
                 text = self.said(node, command)
                 return f"the database on {node} lacks writes that it had before" in text and text
             self.assertRegex(self.wait(verdict, f"'{command}' to name the snapshot"), f"{advice}.*systole mysql force")
+        score = self.pair.at(node, "crm_attribute", "-N", node, "-l", "reboot", "-n", "master-db", "-G", "-q").stdout
+        self.assertEqual(score.strip(), "-INFINITY")
         self.pair.at(node, "systole", "wait", "--timeout", "5", check=False)
         self.assertIsNone(self.pair.primary())
 

@@ -374,7 +374,8 @@ void World::play_damaged_replica(int n, int replica) {
     return joiner.server.alive && why_unsettled().empty();
   };
   if (!run_until(90s, has_returned)) fail("a damaged replica has not returned", false);
-  if (!was_withdrawn) fail("a server that starts is still to be replaced", false);
+  const auto is_withdrawn = [&] { return !joiner.repairs.request.wants_copy; };
+  if (!was_withdrawn || !run_until(90s, is_withdrawn)) fail("a server that starts is still to be replaced", false);
 }
 
 /// The third database is preferred, nearer, or the target of a switchover. A fault may interrupt the change.
