@@ -456,7 +456,8 @@ Result<void> write_configuration(const Creation& it, Undo& undo) {
   const auto ip = it.address ? std::optional(it.address->ip) : std::nullopt;
   const bool crmd = it.cluster.crmd;
   undo.add("remove its records", [&it] {
-    const auto gone = mysql::remove_log_stamp(it.server.settings, it.server.options);
+    const auto gone =
+        mysql::remove_log_stamp(it.server.settings, mysql::binary_log_of(it.server.settings, it.server.options));
     return gone ? forget_records(it.names, it.server.settings, it.cluster.self, true) : gone;
   });
   // The cluster and the service must not both start the server. The service stays off while the cluster could.

@@ -311,7 +311,10 @@ Result<void> act(const Leaving& it, Log& log) {
   }
   if (is_stopped)
     if (const auto done = forget_replication(it); !done) return done;
-  if (const auto done = mysql::remove_log_stamp(it.server.settings, it.server.options); !done) return done;
+  if (const auto done =
+          mysql::remove_log_stamp(it.server.settings, mysql::binary_log_of(it.server.settings, it.server.options));
+      !done)
+    return done;
   if (const auto done = forget_records(it.names, it.server.settings, it.cluster.self, ended); !done) return done;
   if (const auto done = give_back(it.names, it.drop_in, it.cluster.self); !done) return done;
   const std::string services = names_of(it.drop_in.services);

@@ -64,7 +64,7 @@ int check(const std::vector<std::string>& folders, const std::string& log, bool 
       return problem | (i == 0 ? 0 : second_folder);
   }
   if (writes && !log.empty())
-    if (const auto stamped = advance_stamps(folders.front(), log, static_cast<std::uint64_t>(std::time(nullptr)));
+    if (const auto stamped = advance_stamp(folders.front(), log, static_cast<std::uint64_t>(std::time(nullptr)));
         !stamped && stamped.error().code == Errc::permission)
       return EACCES;  // the next check finds the faults of a disk
   return std::ranges::all_of(folders, has_enough) ? 0 : scarce;
@@ -94,7 +94,7 @@ void DiskCheck::step(Time now) {
       has_answer_ = hangs_ = true;
       if (!failing_since_) failing_since_ = now;
       fault_ = Fault{.kind = Fault::Kind::disk,
-                     .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
+                     .text = fmt::format("{}: no answer within {} s", join(folders_, " or "), answer_within / 1s)};
       return;
     }
     next_ = now + check_every;
@@ -112,8 +112,10 @@ void DiskCheck::step(Time now) {
               });
 }
 
-Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {
+Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline,
+                                const std::string& log) {
   DiskCheck disk(folder, std::move(as));
+  disk.add_log(log);
   do {
     disk.step(boot_time());
   } while (!disk.has_answer() && pause_for(1ms, deadline));

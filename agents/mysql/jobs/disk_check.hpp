@@ -28,7 +28,7 @@ class DiskCheck {
   DiskCheck(const std::string& folder, std::optional<ProcessUser> as)
       : folders_{folder}, worker_(std::nullopt, std::move(as)) {}
 
-  /// Also checks the folder of the binary log with this base name, and advances the stamps (log_stamp.hpp). An empty
+  /// Also checks the folder of the binary log with this base name, and advances its stamp (log_stamp.hpp). An empty
   /// name is ignored.
   void add_log(const std::string& log);
   /// Starts or ends a check if it is time. Call this often; it never waits.
@@ -58,8 +58,9 @@ class DiskCheck {
   std::optional<Time> failing_since_;
 };
 
-/// Makes one check, and fails only if the disk does not answer.
-Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline);
+/// Makes one check, and fails only if a disk does not answer. `log`: see DiskCheck::add_log().
+Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline,
+                                const std::string& log = {});
 
 // Finds out whether the server can continue after its disk was full. A commit that finds no space for the binary log
 // waits, and all others wait behind it. The server retries only once per minute, but immediately if the connection is

@@ -236,9 +236,10 @@ bool SqlServer::is_working(Time deadline) {
 Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node. So would further attempts, which
   // the manager does not make after this code. The start watch has it try again when the disk answers.
+  const std::string log = binary_log_of(settings_, program_.options);
   const bool is_primary = record.primary == cluster_.self(), is_only_copy = is_primary && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
-    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers) {
+    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline, log); !answers) {
       disk_hung_ = true;
       return {.code = OcfCode::not_installed, .reason = answers.error().what};
     }
@@ -256,13 +257,15 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
   }
   if (const auto checked = LazyFlushing(settings_).note_exit(); !checked) return failure(checked.error().what);
   if (record.exists()) {
-    const auto restored = mark_restored_datadir(settings_, program_.options);
+    const auto restored = mark_partial_restore(settings_, log);
     if (!restored) return failure(restored.error().what);
-    if (!restored->empty()) call_.log().warning("this database is not promoted: {}", *restored);
+    if (!restored->empty()) call_.log().warning("this database needs a new copy: {}", *restored);
     const auto lost = mark_lost_definitions(settings_, !is_primary);
     if (!lost) return failure(lost.error().what);
     if (!lost->empty()) call_.log().warning("{}", *lost);
     if (!lost->empty() && is_primary) agents::report_event(call_, *lost, true);
+  } else if (settings_.promotable && !identity_mark(settings_).may_be_set()) {  // the stamp is of an earlier cluster
+    if (const auto gone = remove_log_stamp(settings_, log); !gone) return failure(gone.error().what);
   }
   // Keep what the stop after a failed start must withdraw.
   cluster_.remember([&](LastKnown& last_known) {

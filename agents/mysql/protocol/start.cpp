@@ -67,10 +67,16 @@ void set_score(const Instance& instance, int score, Time deadline) {
                        "the promotion score could not be set");
 }
 
+/// Returns whether the record names another node, or another database on this one.
+bool is_other_primary(const Instance& instance, const Record& record) {
+  const auto identity = instance.manifest.identity();
+  return record.primary != instance.self() || (identity && is_replaced(record, instance.self(), *identity));
+}
+
 /// A primary whose data a crash may have changed resumes only if the in-sync replica cannot take over; see
 /// promotion_score().
 void score_damaged_primary(const Instance& instance, const Record& record, Time deadline) {
-  if (record.primary != instance.self()) return;
+  if (is_other_primary(instance, record)) return;
   if (const auto why = instance.manifest.why_incomplete(); why && !why->empty())
     set_score(instance, score_lagging, deadline);
 }
@@ -82,7 +88,7 @@ Reply prepare(const Instance& instance, const Lock& lock, const StartPlan& plan,
   if (Reply prepared = instance.server.prepare(lock, plan.record, deadline); !prepared.is_ok()) return prepared;
   if (plan.record.exists()) {
     // Valid until the helper publishes a score. Without one, an order to promote this node would demote the primary.
-    if (plan.record.primary != instance.self()) set_score(instance, score_never, deadline);
+    if (is_other_primary(instance, plan.record)) set_score(instance, score_never, deadline);
     const auto damage = instance.server.check_last_exit();
     if (!damage) return failure(damage.error().what);
     if (!damage->empty()) {

@@ -2,10 +2,8 @@
 #include "agents/mysql/server/log_stamp.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
 
 #include "agents/mysql/server/manifest.hpp"
@@ -14,13 +12,14 @@
 #include "agents/mysql/server/paths.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
-#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
 
+constexpr std::uint64_t garbled = UINT64_MAX;
+
 /// A name with a leading dot would escape `rm *`, and so outlast a restore.
-std::string stamp_in(const std::string& datadir) {
+std::string range_in(const std::string& datadir) {
   return datadir + "/systole_stamp";
 }
 
@@ -29,54 +28,69 @@ std::string stamp_beside(const std::string& log) {
   return fmt::format("{}.{}", log.substr(0, log.find('.', name)), stamp_extension);
 }
 
-Result<std::uint64_t> read_stamp(const std::string& path, std::uint64_t if_garbled) {
-  const auto text = read_file(path);
-  if (!text) return text.error().code == Errc::not_found ? Result<std::uint64_t>(0) : text.error();
-  return parse_int<std::uint64_t>(trim(*text)).value_or(if_garbled);
+struct Stamps {
+  std::uint64_t of_log = 0;               // 0: it has none
+  std::uint64_t lowest = 0, highest = 0;  // that the datadir accepts
+
+  bool is_log_newer() const { return of_log > highest; }
+  bool is_log_older() const { return of_log != 0 && of_log < lowest; }
+};
+
+/// A garbled file makes the log seem newer.
+Result<Stamps> read_stamps(const std::string& datadir, const std::string& log) {
+  Stamps all;
+  const auto stamp = read_file(stamp_beside(log));
+  if (!stamp && stamp.error().code != Errc::not_found) return stamp.error();
+  if (stamp) all.of_log = parse_int<std::uint64_t>(trim(*stamp)).value_or(garbled);
+  const auto range = read_file(range_in(datadir));
+  if (!range) return range.error().code == Errc::not_found ? Result<Stamps>(all) : range.error();
+  if (const std::vector<std::string> ends = words(*range); ends.size() == 2) {
+    all.lowest = parse_int<std::uint64_t>(ends[0]).value_or(0);
+    all.highest = parse_int<std::uint64_t>(ends[1]).value_or(0);
+  }
+  return all;
 }
 
-Result<bool> is_older_than_log(const std::string& datadir, const std::string& log) {
-  const auto of_log = read_stamp(stamp_beside(log), UINT64_MAX);  // first, because a writer comes here last
-  const auto of_data = of_log ? read_stamp(stamp_in(datadir), 0) : of_log;
-  return of_data ? Result<bool>(*of_data < *of_log) : of_data.error();
-}
-
-std::string log_of(const Settings& settings, const std::vector<std::string>& options) {
-  return std::filesystem::path(settings.datadir) / option_value(options, "log-bin").value_or("");
+Result<void> accept(const std::string& datadir, std::uint64_t lowest, std::uint64_t highest) {
+  return write_file(range_in(datadir), fmt::format("{} {}\n", lowest, highest), true, 0640);
 }
 
 }  // namespace
 
-Result<void> advance_stamps(const std::string& datadir, const std::string& log, std::uint64_t now_s) {
-  if (real_path(folder_of(stamp_beside(log))) == real_path(datadir)) return {};
-  const auto is_older = is_older_than_log(datadir, log);
-  if (!is_older || *is_older) return is_older ? Result<void>() : is_older.error();
-  const auto last = read_stamp(stamp_in(datadir), 0);
-  if (!last) return last.error();
-  const std::string text = fmt::format("{}\n", std::max(*last + 1, now_s));
-  if (const auto written = write_file(stamp_in(datadir), text, true, 0640); !written) return written;
-  return write_file(stamp_beside(log), text, true, 0640);
+std::string binary_log_of(const Settings& settings, const std::vector<std::string>& options) {
+  return std::filesystem::path(settings.datadir) / option_value(options, "log-bin").value_or("");
 }
 
-Result<std::string> mark_restored_datadir(const Settings& settings, const std::vector<std::string>& options) {
-  const auto is_older = [&] {
+Result<void> advance_stamp(const std::string& datadir, const std::string& log, std::uint64_t now_s) {
+  if (real_path(folder_of(stamp_beside(log))) == real_path(datadir)) return {};
+  const auto last = read_stamps(datadir, log);
+  if (!last || last->is_log_newer() || last->is_log_older()) return last ? Result<void>() : last.error();
+  const std::uint64_t next = std::max(last->highest + 1, now_s);
+  if (const auto written = accept(datadir, last->of_log, next); !written) return written;
+  return write_file(stamp_beside(log), fmt::format("{}\n", next), true, 0640);
+}
+
+Result<std::string> mark_partial_restore(const Settings& settings, const std::string& log) {
+  const auto as_owner = [&](const auto& work) {
     const auto rights = Owner(settings).rights();
-    return rights ? is_older_than_log(settings.datadir, log_of(settings, options)) : rights.error();
-  }();
-  if (!is_older || !*is_older) return is_older ? Result<std::string>("") : is_older.error();
-  const std::string why = "its datadir is older than its binary log, as after a restore";
+    return rights ? work() : rights.error();
+  };
+  const auto found = as_owner([&] { return read_stamps(settings.datadir, log); });
+  if (!found) return found.error();
+  if (!found->is_log_newer() && !found->is_log_older()) return std::string();
+  const std::string why = fmt::format("its datadir is {} than its binary log, as after a restore of only one of them",
+                                      found->is_log_newer() ? "older" : "newer");
   auto done = IncompleteMark(settings).set_once(why);
-  if (done) done = identity_mark(settings).remove();
-  if (done) done = remove_log_stamp(settings, options);
+  if (done && found->is_log_newer()) done = identity_mark(settings).remove();
+  // The log keeps its stamp, because the same datadir may be restored again.
+  if (done)
+    done = found->of_log == garbled ? remove_log_stamp(settings, log)
+                                    : as_owner([&] { return accept(settings.datadir, found->of_log, found->of_log); });
   return done ? Result<std::string>(why) : done.error();
 }
 
-Result<void> remove_log_stamp(const Settings& settings, const std::vector<std::string>& options) {
-  const auto rights = Owner(settings).rights();
-  if (!rights) return rights.error();
-  const std::string path = stamp_beside(log_of(settings, options));
-  if (::unlink(path.c_str()) == 0) return flush_folder(folder_of(path));
-  return errno == ENOENT ? Result<void>() : errno_error(fmt::format("removing '{}'", path));
+Result<void> remove_log_stamp(const Settings& settings, const std::string& log) {
+  return Owner(settings).remove_file(stamp_beside(log));
 }
 
 }  // namespace systole::mysql

@@ -10,6 +10,7 @@
 #include "agents/mysql/helper/restore_job.hpp"
 #include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/jobs/runner.hpp"
+#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/os/files.hpp"
@@ -37,8 +38,8 @@ struct Preconditions {
 };
 
 /// A check that hangs is continued at the next call, so that only one process waits for the disk.
-bool can_write(std::optional<DiskCheck>& disk, const Settings& settings) {
-  if (!disk) disk.emplace(settings.datadir, unprivileged_user(settings));
+bool can_write(std::optional<DiskCheck>& disk, const Settings& settings, const std::vector<std::string>& options) {
+  if (!disk) disk.emplace(settings.datadir, unprivileged_user(settings)).add_log(binary_log_of(settings, options));
   const Time deadline = boot_time() + quick_disk;
   const auto has_ended = [&] { return disk->has_answer() && !disk->hangs(); };
   do {
@@ -64,8 +65,9 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
     const Settings settings = settings_of(check);
     if (LocalInstance local(call, settings); settings.promotable) admit_restore(local);
     const auto missing = find_missing_disk(settings.datadir, agent.program_.options);
-    Preconditions now{.are_met = missing && missing->path.empty() && can_write(disk, settings) && is_valid,
-                      .options = agent.program_.options};
+    Preconditions now{
+        .are_met = missing && missing->path.empty() && can_write(disk, settings, agent.program_.options) && is_valid,
+        .options = agent.program_.options};
     if (missing) now.missing_disk = missing->path;
     if (struct stat folder{}; now.are_met && ::stat(settings.datadir.c_str(), &folder) == 0)
       now.datadir = {folder.st_dev, folder.st_ino, folder.st_uid, folder.st_mode};

@@ -163,6 +163,9 @@ TEST(MysqlFailover, a_datadir_older_than_its_log_is_not_promoted) {
   Rig rig({"n1", "n2"});
   std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app)
       << "[mysqld]\nlog-bin=" << rig.folder("n1") << "/run/bin\n";
+  std::filesystem::create_directories(rig.folder("n1") + "/run");
+  give_to_server(rig.folder("n1") + "/run");
+  std::ofstream(rig.folder("n1") + "/run/bin.stamp") << "1000\n";  // of an earlier cluster
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   rig.check_datadir_older_than_log("n1", "n2");
 }

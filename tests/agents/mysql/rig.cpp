@@ -412,8 +412,10 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
     for (const char* const action : {"demote", "stop"}) EXPECT_EQ(call(primary, action).code, 0) << action;
     EXPECT_EQ(run_program(Command{.argv = {"sh", "-ec", script, datadir, saved}}, boot_time() + wait_timeout)->code, 0);
     EXPECT_EQ(call(primary, "start").code, 0);
+    const std::string score = attribute(primary, "master-db");
     const Answer promoted = call(primary, "promote", promotion(primary, both));
     if (promoted.code == 0) call(replica, "notify", after_promotion(primary, both));
+    EXPECT_EQ(score == "-INFINITY", promoted.code != 0) << "the manager would try in vain";
     return promoted.code;
   };
   const std::string stamp = folder(primary) + "/run/bin.stamp";
@@ -421,8 +423,9 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   ASSERT_TRUE(eventually([&] { return std::filesystem::exists(stamp); }));
   ASSERT_EQ(restart_around("cp -a $0 $1; rm -r $0; cp -a $1 $0"), 0) << log(primary);
   run_in_session(primary, {"CREATE DATABASE newer"});
-  ASSERT_TRUE(eventually([&] { return read_file(stamp).value() > read_file(saved + "/systole_stamp").value(); }));
-  EXPECT_NE(restart_around("rm -r $0; cp -a $1 $0"), 0);
+  ASSERT_TRUE(eventually(
+      [&] { return read_file(stamp).value() > words(read_file(saved + "/systole_stamp").value()).back() + "\n"; }));
+  for (int i = 0; i < 2; ++i) EXPECT_NE(restart_around("rm -r $0; cp -a $1 $0"), 0);
   EXPECT_NE(restart_around("true"), 0) << "the next start has forgotten it";
   force(primary);
   EXPECT_EQ(call(primary, "promote", promotion(primary, primary)).code, 0) << log(primary);

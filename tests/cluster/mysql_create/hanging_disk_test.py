@@ -19,6 +19,7 @@ PAST_FAILOVER = 17  # seconds
 
 class HangingDisk(PairTest):
     build, primary = build_folder(), "n1"
+    faults = ((DEVICE, "crash"), (DATADIR, "crash"), (DATADIR, "switchover"))  # the replica's folder, and what follows
 
     @classmethod
     def setUpClass(cls):
@@ -105,7 +106,7 @@ class HangingDisk(PairTest):
         # An expired failure would bring the primary back, too, but a minute later.
         self.set_failure_timeout("1h")
         self.addCleanup(self.set_failure_timeout, "60s")
-        for folder, how in ((DEVICE, "crash"), (DATADIR, "crash"), (DATADIR, "switchover")):
+        for folder, how in self.faults:
             primary = wait_until(self.pair.redundant, 60, "two copies")
             replica = "n2" if primary == "n1" else "n1"
             self.wait_for_writes()
@@ -122,6 +123,23 @@ class HangingDisk(PairTest):
         self.pair.end_children("writers")
         found = self.pair.verify(nodes=[primary])[primary]
         self.assertEqual((found["lost"], found["duplicated"]), (0, 0), found)
+
+
+class HangingLogDisk(HangingDisk):
+    """Only the disk with the replica's logs hangs."""
+    test_the_primary_survives_maintenance_and_two_hanging_disks = test_the_replica_takes_over_from_either_node = None
+    faults = ((DEVICE, "crash"),)
+
+    def give_own_disk(self, node):
+        self.pair.at(node, "systole", "standby", node, "--wait")
+        self.pair.at(node, "sh", "-c", f"""set -e
+            mkdir {DEVICE}; mkfs.ext4 -q /var/lib/disk.img 2G; mount -o loop /var/lib/disk.img {DEVICE}
+            chown mysql: {DEVICE}; cd {DATADIR}; name=$(basename -s .index $(ls *.index | grep -v relay))
+            mv $name.* {DEVICE}; sed -i "s|^[.]/|{DEVICE}/|" {DEVICE}/$name.index
+            printf '[mysqld]\\nlog-bin=%s\\n' {DEVICE}/$name > /etc/mysql/mariadb.conf.d/zzz-logs.cnf""")
+        self.pair.at(node, "systole", "standby", node, "--off", "--wait")
+        self.wait_for_cluster(0, "All is well.", 60)
+        wait_until(lambda: ".stamp" in self.pair.at(node, "ls", DEVICE).stdout, 60, "a stamp beside the log")
 
 
 if __name__ == "__main__":

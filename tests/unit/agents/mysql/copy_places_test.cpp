@@ -111,25 +111,32 @@ TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
 }
 
 TEST_F(Replacement, by_hand_is_noticed_by_the_stamp_of_the_log) {
-  const std::string log = top_ + "/logs.d/bin", stamp = settings_.datadir + "/systole_stamp";
-  const std::vector<std::string> options{"--log-bin=" + log + ".log"};
-  const auto is_noticed = [&] { return !mark_restored_datadir(settings_, options).value().empty(); };
+  const std::vector<std::string> options{"--log-bin=" + top_ + "/logs.d/bin.log"};
+  const std::string log = top_ + "/logs.d/bin", of_data = settings_.datadir + "/systole_stamp", of_log = log + ".stamp";
+  const auto is_noticed = [&] {
+    return !mark_partial_restore(settings_, binary_log_of(settings_, options)).value().empty();
+  };
   std::filesystem::create_directory(folder_of(log));
   for (int step = 0, died = 1; died != 0; ++step) {
-    died = dies_at(step, [&] { return advance_stamps(settings_.datadir, log, 100).has_value(); }) ? 1 : 0;
+    died = dies_at(step, [&] { return advance_stamp(settings_.datadir, log, 100).has_value(); }) ? 1 : 0;
     ASSERT_FALSE(is_noticed()) << step;
   }
-  for (const std::string& restored : {read_file(stamp).value(), std::string("garbled")}) {
-    ASSERT_TRUE(give_identity(settings_));
-    ASSERT_TRUE(advance_stamps(settings_.datadir, log, 5));  // the clock was set back
-    ASSERT_TRUE(write_file(stamp, restored));
-    ASSERT_TRUE(advance_stamps(settings_.datadir, log, 900));  // the server was started by hand
-    EXPECT_TRUE(is_noticed());
-    EXPECT_EQ(database_identity(settings_).value(), no_database);
-    EXPECT_TRUE(IncompleteMark(settings_).is_set());
-    EXPECT_FALSE(is_noticed());
-  }
-  ASSERT_TRUE(advance_stamps(settings_.datadir, log, 1000));
+  for (const std::string& file : {of_data, of_log})
+    for (const bool is_garbled : {false, true}) {
+      SCOPED_TRACE(file + (is_garbled ? ", garbled" : ""));
+      ASSERT_TRUE(give_identity(settings_) && IncompleteMark(settings_).remove());
+      const std::string restored = is_garbled ? "?" : read_file(file).value();
+      for (int i = 0; i < 2; ++i) ASSERT_TRUE(advance_stamp(settings_.datadir, log, 5));  // the clock was set back
+      for (int i = 0; i < (file == of_data ? 2 : 1); ++i) {
+        ASSERT_TRUE(write_file(file, restored));
+        ASSERT_TRUE(advance_stamp(settings_.datadir, log, 900));  // the server was started by hand
+        EXPECT_TRUE(is_noticed());
+        EXPECT_FALSE(is_noticed());
+      }
+      EXPECT_EQ(database_identity(settings_).value() == no_database, file == of_data || is_garbled);
+      EXPECT_TRUE(IncompleteMark(settings_).is_set());
+    }
+  ASSERT_TRUE(advance_stamp(settings_.datadir, log, 1000));
   ASSERT_TRUE(CopyPlaces(settings_).replace(lock_, new_, options));
   EXPECT_FALSE(is_noticed()) << "a copy begins a new log";
 }
