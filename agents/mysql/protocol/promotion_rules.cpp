@@ -198,7 +198,7 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
             .next = {}};
   const std::string other = other_node(promotion_facts);
   Record next = after_promotion_of(promotion_facts.self, record, promotion_facts.identity);
-  if (is_damaged_primary(promotion_facts)) next.rewinds += 1;
+  if (!promotion_facts.why_incomplete.empty()) next.rewinds += 1;  // its GTIDs do not show how others differ from it
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
   if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);

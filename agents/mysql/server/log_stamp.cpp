@@ -51,8 +51,9 @@ Result<Stamps> read_stamps(const std::string& datadir, const std::string& log) {
   return all;
 }
 
-Result<void> accept(const std::string& datadir, std::uint64_t lowest, std::uint64_t highest) {
-  return write_file(range_in(datadir), fmt::format("{} {}\n", lowest, highest), true, 0640);
+Result<void> write_stamp(const std::string& datadir, const std::string& log, std::uint64_t last, std::uint64_t next) {
+  const auto accepted = write_file(range_in(datadir), fmt::format("{} {}\n", last, next), true, 0640);
+  return accepted ? write_file(stamp_beside(log), fmt::format("{}\n", next), true, 0640) : accepted;
 }
 
 }  // namespace
@@ -65,9 +66,7 @@ Result<void> advance_stamp(const std::string& datadir, const std::string& log, s
   if (real_path(folder_of(stamp_beside(log))) == real_path(datadir)) return {};
   const auto last = read_stamps(datadir, log);
   if (!last || last->is_log_newer() || last->is_log_older()) return last ? Result<void>() : last.error();
-  const std::uint64_t next = std::max(last->highest + 1, now_s);
-  if (const auto written = accept(datadir, last->of_log, next); !written) return written;
-  return write_file(stamp_beside(log), fmt::format("{}\n", next), true, 0640);
+  return write_stamp(datadir, log, last->of_log, std::max(last->highest + 1, now_s));
 }
 
 Result<std::string> mark_partial_restore(const Settings& settings, const std::string& log) {
@@ -82,10 +81,9 @@ Result<std::string> mark_partial_restore(const Settings& settings, const std::st
                                       found->is_log_newer() ? "older" : "newer");
   auto done = IncompleteMark(settings).set_once(why);
   if (done && found->is_log_newer()) done = identity_mark(settings).remove();
-  // The log keeps its stamp, because the same datadir may be restored again.
-  if (done)
-    done = found->of_log == garbled ? remove_log_stamp(settings, log)
-                                    : as_owner([&] { return accept(settings.datadir, found->of_log, found->of_log); });
+  // The log gets a stamp that no other datadir accepts: this server will use it up for a crash recovery.
+  const std::uint64_t last = found->of_log == garbled ? 0 : found->of_log, next = std::max(last, found->highest) + 1;
+  if (done) done = as_owner([&] { return write_stamp(settings.datadir, log, last, next); });
   return done ? Result<std::string>(why) : done.error();
 }
 

@@ -192,6 +192,7 @@ TEST(Promotion, an_incomplete_copy_needs_an_operators_override) {
   now.operator_confirmed = true;
   EXPECT_TRUE(may_promote(now).granted());
   EXPECT_NE(promotion_score(now), std::nullopt);
+  EXPECT_TRUE(missed_rewind(now.own, may_promote(now).next, "n2")) << "the former primary has other data";
 }
 
 TEST(Promotion, the_first_record_needs_all_instances) {
