@@ -182,7 +182,7 @@ class CreateAndJoin(PairTest, Scenarios):
             self.pair.sql("n1", make, PATIENCE)
             try:
                 self.begin(name, "n1", *CREATE)
-                wait_until(lambda: "the cluster has 'db-clone'" in self.output(name), PATIENCE, "the configuration", 0.01)
+                wait_until(lambda: "the cluster has 'db-clone'" in self.output(name), PATIENCE, "the CIB", 0.01)
                 drop_in = self.pair.file("n1", DROP_IN)
                 self.assertEqual(self.end(name, signal.SIGINT), 130, self.output(name))
             finally:
