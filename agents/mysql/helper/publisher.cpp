@@ -53,7 +53,7 @@ FaultReporter::FaultReporter(const ClusterManager& shared, const Settings& setti
 
 void FaultReporter::step(const Seen& seen) {
   const Time now = boot_time();
-  disk_.add_log(seen.log);
+  disk_.stamp_log(seen.log);
   disk_.step(now);
   notify(disk_.fault() ? disk_.fault() : seen.replication, now);
   if (!disk_.has_answer()) return;

@@ -81,9 +81,12 @@ bool is_full(const std::string& folder) {
 }
 
 void DiskCheck::add_log(const std::string& log) {
-  if (log.empty() || folders_.size() > 1 || folder_of(log) == folders_.front()) return;
-  folders_.push_back(folder_of(log));
-  log_ = log;
+  if (!log.empty() && folders_.size() == 1 && folder_of(log) != folders_.front()) folders_.push_back(folder_of(log));
+}
+
+void DiskCheck::stamp_log(const std::string& log) {
+  add_log(log);
+  if (folders_.size() > 1 && !log.empty()) stamped_log_ = log;
 }
 
 void DiskCheck::step(Time now) {
@@ -105,7 +108,7 @@ void DiskCheck::step(Time now) {
   begun_ = now;
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
-  worker_.ask(fmt::format("{}\n{}\n{}", writes ? "w" : "r", log_, join(folders_, "\n")),
+  worker_.ask(fmt::format("{}\n{}\n{}", writes ? "w" : "r", stamped_log_, join(folders_, "\n")),
               [](const std::string& question) {
                 const std::vector<std::string> lines = split(question, '\n');
                 return std::to_string(check({lines.begin() + 2, lines.end()}, lines[1], lines[0] == "w"));

@@ -28,9 +28,10 @@ class DiskCheck {
   DiskCheck(const std::string& folder, std::optional<ProcessUser> as)
       : folders_{folder}, worker_(std::nullopt, std::move(as)) {}
 
-  /// Also checks the folder of the binary log with this base name, and advances its stamp (log_stamp.hpp). An empty
-  /// name is ignored.
+  /// Also checks the folder of the binary log with this base name. An empty name is ignored.
   void add_log(const std::string& log);
+  /// The same, and each check that writes advances the log's stamp (log_stamp.hpp).
+  void stamp_log(const std::string& log);
   /// Starts or ends a check if it is time. Call this often; it never waits.
   void step(Time now);
   /// Whether a check has ended or timed out.
@@ -50,7 +51,7 @@ class DiskCheck {
   void ended(Time now, int code);
 
   std::vector<std::string> folders_;
-  std::string log_;
+  std::string stamped_log_;
   Worker worker_;
   Time begun_{}, next_{}, next_write_{};
   bool has_answer_ = false, scarce_ = false, hangs_ = false;

@@ -21,7 +21,8 @@ inline constexpr std::string_view stamp_extension = "stamp";
 std::string binary_log_of(const Settings& settings, const std::vector<std::string>& options);
 
 /// Raises the stamp to `now_s` or more, with the caller's rights. `log` is the binary log's base name. Does nothing if
-/// that is in the datadir, or if the two do not belong together, which only a start may resolve.
+/// that is in the datadir, or if the two do not belong together, which only a start may resolve. Only the helper may
+/// call this, because two writers could leave a pair that does not fit.
 Result<void> advance_stamp(const std::string& datadir, const std::string& log, std::uint64_t now_s);
 
 /// If datadir and log do not belong together, marks the database as incomplete. A datadir that is the older one is not

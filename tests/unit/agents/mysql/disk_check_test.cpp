@@ -138,6 +138,17 @@ TEST_F(SmallDisk, is_not_judged_by_a_killed_or_frozen_test) {
   }
 }
 
+TEST_F(SmallDisk, of_the_binary_logs_is_stamped_only_on_request) {
+  const std::string log = folder + "/logs/bin";
+  std::filesystem::create_directory(folder + "/logs");
+  ASSERT_TRUE(check_disk_answers(folder, std::nullopt, boot_time() + 1min, log));
+  EXPECT_FALSE(std::filesystem::exists(log + ".stamp"));
+  DiskCheck disk(folder, std::nullopt);
+  disk.stamp_log(log);
+  check(disk);
+  EXPECT_TRUE(std::filesystem::exists(log + ".stamp"));
+}
+
 TEST_F(SmallDisk, of_the_binary_logs_counts_as_well) {
   fill();
   DiskCheck disk("/tmp", std::nullopt);
