@@ -273,7 +273,8 @@ class Rig:
 
     @staticmethod
     def environment():
-        return {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8", "TERM": os.environ.get("TERM", "dumb")}
+        sanitizer = {name: os.environ[name] for name in ("ASAN_OPTIONS",) if name in os.environ}
+        return sanitizer | {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8", "TERM": os.environ.get("TERM", "dumb")}
 
     # -- using -----------------------------------------------------------------------------------------------------
     def enter(self, name, *command):
