@@ -158,16 +158,13 @@ std::vector<std::string> cures_of(const Situation& now, const Failure& failure) 
                 : fmt::format("wait until {0} has its new copy: 'systole mysql status' on {0} shows the progress",
                               failure.node)};
   }
-  if (database == now.databases.end() || failure.cause < Cause::refused_to_start ||
+  if (database == now.databases.end() || failure.cause != Cause::refused_to_start ||
       !mysql::has_whole_copy_elsewhere(database->second, failure.node))
     return {
         fmt::format("fix what made {0} fail on {1}, then run 'systole cleanup {0}'", failure.resource, failure.node)};
-  if (failure.cause != Cause::damaged)
-    return {fmt::format("on {}, fix the cause, then run 'systole cleanup {}'", failure.node, failure.resource)};
-  return {
-      fmt::format("run {}, which replaces a damaged database by a new copy",
-                  mysql::reseed_command(failure.resource, failure.node)),
-      fmt::format("if the database is not damaged: fix the cause, then run 'systole cleanup {}'", failure.resource)};
+  return {fmt::format("on {}, fix the cause, then run 'systole cleanup {}'", failure.node, failure.resource),
+          fmt::format("if the cause is in the database's files: run {}, which replaces them by a new copy",
+                      mysql::reseed_command(failure.resource, failure.node))};
 }
 
 class Judge {

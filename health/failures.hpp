@@ -19,8 +19,7 @@ enum class Cause {
   not_joined,       // `systole mysql join` has not been run on the node
   disk_full,
   disk_missing,
-  refused_to_start,  // a database server gave up, for example because of an invalid option
-  damaged,           // the same, because of its files
+  refused_to_start,  // a database server gave up, for example because of an invalid option or a damaged file
 };
 Cause cause_of(std::string_view exit_reason);
 

@@ -7,7 +7,6 @@
 #include "agents/kit/logging.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/checks.hpp"
-#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/process_list.hpp"
@@ -455,11 +454,7 @@ Result<void> write_configuration(const Creation& it, Undo& undo) {
   const mysql::ServerPlace place = it.server.settings.place();
   const auto ip = it.address ? std::optional(it.address->ip) : std::nullopt;
   const bool crmd = it.cluster.crmd;
-  undo.add("remove its records", [&it] {
-    const auto gone =
-        mysql::remove_log_stamp(it.server.settings, mysql::binary_log_of(it.server.settings, it.server.options));
-    return gone ? forget_records(it.names, it.server.settings, it.cluster.self, true) : gone;
-  });
+  undo.add("remove its records", [&it] { return forget_records(it.names, it.server, it.cluster.self, true); });
   // The cluster and the service must not both start the server. The service stays off while the cluster could.
   undo.add(
       "remove it from the cluster's configuration, and stop its server",

@@ -12,7 +12,6 @@
 #include "agents/kit/values.hpp"
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/protocol/record_access.hpp"
-#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/archives.hpp"
@@ -311,11 +310,7 @@ Result<void> act(const Leaving& it, Log& log) {
   }
   if (is_stopped)
     if (const auto done = forget_replication(it); !done) return done;
-  if (const auto done =
-          mysql::remove_log_stamp(it.server.settings, mysql::binary_log_of(it.server.settings, it.server.options));
-      !done)
-    return done;
-  if (const auto done = forget_records(it.names, it.server.settings, it.cluster.self, ended); !done) return done;
+  if (const auto done = forget_records(it.names, it.server, it.cluster.self, ended); !done) return done;
   if (const auto done = give_back(it.names, it.drop_in, it.cluster.self); !done) return done;
   const std::string services = names_of(it.drop_in.services);
   say(services.empty() ? "\nThe server is stopped and no longer belongs to the cluster.\n"

@@ -14,6 +14,7 @@
 #include "agents/mysql/jobs/port_filter.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/credentials.hpp"
+#include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
@@ -501,14 +502,15 @@ Result<void> dissolve(const SetupNames& names, bool crmd, const mysql::ServerPla
   return wait_for_end(crmd, place, ip.value_or(""));
 }
 
-Result<void> forget_records(const SetupNames& names, const mysql::Settings& settings, const std::string& node,
-                            bool ended) {
+Result<void> forget_records(const SetupNames& names, const OwnServer& server, const std::string& node, bool ended) {
   const agents::Paths paths = agents::paths_from(process_environment());
+  const std::string log = mysql::binary_log_of(server.settings, server.options);
+  if (const auto gone = mysql::remove_log_stamp(server.settings, log); !gone) return gone;
   // While the database runs elsewhere, its primary needs what this node has published.
   if (ended)
     if (const auto gone = forget_in_cluster(names.resource, node); !gone) return gone;
   if (const auto gone = mysql::OwnCopy(paths, names.resource).remove(); !gone) return gone;
-  return mysql::remove_marks(settings);
+  return mysql::remove_marks(server.settings);
 }
 
 Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const std::string& node) {

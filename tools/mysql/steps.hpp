@@ -117,8 +117,7 @@ Result<void> dissolve(const SetupNames& names, bool crmd, const mysql::ServerPla
 /// Removes this node's records of the database, so that `status` and a later `create` or `join` do not use them. If the
 /// database has `ended`, also removes what the cluster knows about it; but the record only if it names this node,
 /// because otherwise another node may still have the authoritative data.
-Result<void> forget_records(const SetupNames& names, const mysql::Settings& settings, const std::string& node,
-                            bool ended);
+Result<void> forget_records(const SetupNames& names, const OwnServer& server, const std::string& node, bool ended);
 /// Removes what SetupSteps wrote, and starts the original services.
 Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const std::string& node);
 

@@ -23,8 +23,8 @@ namespace {
 
 constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 7s;
 constexpr std::size_t test_bytes = 64 << 10, full_below = 16 << 20;
-// The child's answer: errno with a flag, or `scarce`, which is not an errno of a disk.
-constexpr int second_folder = 0x80, scarce = 0x7f;
+// The child's answer: errno with a flag, or one of two numbers that are not an errno of a disk.
+constexpr int second_folder = 0x80, scarce = 0x7f, no_stamp = 0x7e;
 constexpr std::uint64_t enough_bytes = std::uint64_t{10} << 30;
 constexpr std::uint64_t enough_percent = 5;
 
@@ -55,18 +55,16 @@ bool may_be_full(const std::string& folder) {
   return ::statvfs(folder.c_str(), &about) == 0 && std::uint64_t{about.f_bavail} * about.f_frsize < full_below;
 }
 
-/// Returns errno if it shows a problem of the disk, or `scarce`. Other errors are ignored. Without `writes`, this
-/// writes only to a folder whose disk may be full.
+/// Returns errno if it shows a problem of the disk, `no_stamp` or `scarce`. Other errors are ignored. Without `writes`,
+/// this writes only to a folder whose disk may be full.
 int check(const std::vector<std::string>& folders, const std::string& log, bool writes) {
   for (std::size_t i = 0; i < folders.size(); ++i) {
     const int problem = writes || may_be_full(folders[i]) ? write_to(folders[i]) : 0;
     if (problem == ENOSPC || problem == EDQUOT || problem == EROFS || problem == EIO || problem == EACCES)
       return problem | (i == 0 ? 0 : second_folder);
   }
-  if (writes && !log.empty())
-    if (const auto stamped = advance_stamp(folders.front(), log, static_cast<std::uint64_t>(std::time(nullptr)));
-        !stamped && stamped.error().code == Errc::permission)
-      return EACCES;  // the next check finds the faults of a disk
+  if (writes && !log.empty() && !advance_stamp(folders.front(), log, static_cast<std::uint64_t>(std::time(nullptr))))
+    return no_stamp;
   return std::ranges::all_of(folders, has_enough) ? 0 : scarce;
 }
 
@@ -139,9 +137,12 @@ void DiskCheck::ended(Time now, int code) {
   }
   const std::string& folder = (code & second_folder) != 0 ? folders_.back() : folders_.front();
   const int problem = code & (second_folder - 1);
-  fault_ = Fault{.kind = problem == EACCES ? Fault::Kind::folder : Fault::Kind::disk,
-                 .text = fmt::format("{}: {}", folder, std::strerror(problem))};
-  if (problem == EACCES)
+  const bool works = problem == EACCES || problem == no_stamp;
+  fault_ = Fault{.kind = works ? Fault::Kind::folder : Fault::Kind::disk,
+                 .text = problem == no_stamp
+                             ? fmt::format("{}: the stamp of the binary log cannot be renewed", join(folders_, " or "))
+                             : fmt::format("{}: {}", folder, std::strerror(problem))};
+  if (works)
     failing_since_.reset();
   else if (!failing_since_)
     failing_since_ = now;

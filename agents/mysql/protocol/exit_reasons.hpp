@@ -22,9 +22,8 @@ inline constexpr std::string_view server_disk_full = "the disk of the server is 
 inline constexpr std::string_view no_space_condition = "no space";
 /// A file system with the server's data or logs is not mounted.
 inline constexpr std::string_view server_disk_missing = "a disk of the server is missing";
-/// The server exited by itself, for example because of an invalid option.
+/// The server exited by itself, for example because of an invalid option or a damaged file. Its log has no error
+/// numbers that would tell these apart.
 inline constexpr std::string_view ended_while_starting = "the server ended while starting";
-/// The server exited because a storage engine could not use its files. This extends the previous prefix.
-inline constexpr std::string_view ended_by_damage = "the server ended while starting (its files may be damaged)";
 
 }  // namespace systole::mysql

@@ -122,8 +122,8 @@ Durability durability_in_force(std::optional<Durability> configured, bool unguar
   return configured.value_or(unguarded ? Durability::crash_safe : Durability::lossless);
 }
 
-bool flushes_relay_log(std::optional<bool> configured, Durability durability) {
-  return configured.value_or(durability == Durability::lossless);
+bool flushes_relay_log(bool configured, Durability durability) {
+  return configured || durability == Durability::lossless;
 }
 
 std::string_view to_string(Evidence evidence) {

@@ -26,7 +26,7 @@ std::string_view to_string(Durability durability);
 /// the cluster has neither a majority nor fencing. While that is unknown, the level is lossless.
 Durability durability_in_force(std::optional<Durability> configured, bool unguarded);
 /// Returns whether the in-sync replica acknowledges only what is on its disk. `configured` is sync_relay_log.
-bool flushes_relay_log(std::optional<bool> configured, Durability durability);
+bool flushes_relay_log(bool configured, Durability durability);
 
 /// Why a node counts as out, in the order of the checks.
 enum class Evidence {

@@ -67,10 +67,10 @@ void set_score(const Instance& instance, int score, Time deadline) {
                        "the promotion score could not be set");
 }
 
-/// Returns whether the record names another node, or another database on this one.
+/// Returns whether the record names another node, or may name another database on this one.
 bool is_other_primary(const Instance& instance, const Record& record) {
   const auto identity = instance.manifest.identity();
-  return record.primary != instance.self() || (identity && is_replaced(record, instance.self(), *identity));
+  return record.primary != instance.self() || !identity || is_replaced(record, instance.self(), *identity);
 }
 
 /// A primary whose data a crash may have changed resumes only if the in-sync replica cannot take over; see

@@ -202,7 +202,7 @@ struct SyncRules {
   Duration back_off_first = 1s, back_off_last = 5min;  // between attempts to bring a replica in sync
   Duration back_off_unasked = 8s;  // longest pause after attempts that failed because the replica could not be asked
   unsigned instances = 0;          // how many the cluster wants (clone-max)
-  std::optional<bool> flushes = false;              // see flushes_relay_log()
+  bool flushes = false;            // see flushes_relay_log()
   std::optional<std::uint64_t> lazy_from = 10'000;  // unapplied transactions that justify FlushLazily; nullopt: never
 };
 

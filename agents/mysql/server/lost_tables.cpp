@@ -228,11 +228,12 @@ Result<CrashDoubts> doubts_in_encrypted(const Settings& settings, std::span<cons
   return doubts;
 }
 
-/// Returns whether a log has transactions. Each start that fails can add one that has none, and ends like a shutdown.
+/// Returns whether a log may have transactions. Each failed start can add one that has none, and ends like a shutdown.
 bool is_used(const LogFile& log) {
   constexpr std::size_t encrypted_and_empty_max = 4096;
   const auto head = read_transactions(log, [](const LoggedTransaction&) { return false; });
-  return head ? !head->first.empty() : log.bytes.size() > encrypted_and_empty_max;
+  if (head) return !head->first.empty();
+  return head.error().code != Errc::invalid || log.bytes.size() > encrypted_and_empty_max;
 }
 
 /// Returns the logs that can show the last crash, and that of this start.

@@ -215,13 +215,8 @@ StartFailure classify_start_failure(std::string_view logged) {
     return std::ranges::any_of(phrases,
                                [&](std::string_view each) { return logged.find(each) != std::string_view::npos; });
   };
-  std::string_view prefix = ended_while_starting;
-  if (mentions({"error 28 ", "errno: 28", "No space left", "is full"}) || logged.ends_with("error 28"))
-    prefix = server_disk_full;
-  else if (!mentions({"[System]", "innodb_", "innodb-", "provider", "allocate memory", "Unable to lock",
-                      "error number 13"}) &&
-           mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged", "Data Dictionary", "tc log"}))
-    prefix = ended_by_damage;
+  const bool is_full = mentions({"error 28 ", "errno: 28", "No space left", "is full"}) || logged.ends_with("error 28");
+  const std::string_view prefix = is_full ? server_disk_full : ended_while_starting;
   return {.exit_reason = fmt::format("{}: {}", prefix, logged), .concerns_tls = mentions({"SSL"})};
 }
 

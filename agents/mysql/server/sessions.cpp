@@ -55,9 +55,11 @@ std::map<SessionId, Session*> by_id(SeenSessions& seen) {
 /// Any account can take millions of locks by GET_LOCK(), of which only that of a rejoin can hold us up.
 Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadline) {
   const auto locks = server.ask(
-      "SELECT PROCESSLIST_ID AS id, CONCAT_WS(' ', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object, LOCK_TYPE, "
-      "LOCK_STATUS FROM performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = "
-      "OWNER_THREAD_ID WHERE OBJECT_TYPE <> 'USER LEVEL LOCK' OR 'systole.rejoin' IN (OBJECT_SCHEMA, OBJECT_NAME)",
+      fmt::format(
+          "SELECT PROCESSLIST_ID AS id, CONCAT_WS(' ', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object, LOCK_TYPE, "
+          "LOCK_STATUS FROM performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = "
+          "OWNER_THREAD_ID WHERE OBJECT_TYPE <> 'USER LEVEL LOCK' OR '{}' IN (OBJECT_SCHEMA, OBJECT_NAME)",
+          rejoin_lock),
       deadline);
   if (!locks && locks.error().code != Errc::invalid && locks.error().code != Errc::permission) return locks.error();
   seen.shows_locks = locks && !locks->rows.empty();

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "agents/mysql/policy/blockers.hpp"
@@ -73,5 +74,7 @@ class Precedence {
 
 /// How long a session may hold up a replica that must follow a primary.
 inline constexpr Duration rejoin_grace = 1s;
+/// A rejoin holds this lock, by GET_LOCK().
+inline constexpr std::string_view rejoin_lock = "systole.rejoin";
 
 }  // namespace systole::mysql

@@ -543,7 +543,7 @@ Settings settings_from(const agents::Values& values) {
   settings.extra_port = static_cast<unsigned>(values.number("extra_port"));
   settings.max_slave_lag_s = static_cast<long>(values.number("max_slave_lag"));
   settings.durability = parse_durability(values.text("durability"));
-  if (values.text("sync_relay_log") == "on") settings.sync_relay_log = true;
+  settings.sync_relay_log = values.text("sync_relay_log") == "on";
   settings.ack_timeout = std::max<Duration>(values.time("ack_timeout"), 100ms);
   settings.rejoin = values.text("rejoin") != "never";
   const std::string& reseed = values.text("reseed");

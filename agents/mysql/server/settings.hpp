@@ -46,7 +46,7 @@ struct Settings {
   long max_slave_lag_s = 3600;
   std::string reader_attribute;
   std::optional<Durability> durability = {};  // nullopt: the best that this cluster supports
-  std::optional<bool> sync_relay_log = {};    // nullopt: on if durability is lossless
+  bool sync_relay_log = false;                // even if durability is not lossless
   Duration ack_timeout = 1s;
   bool report_faults = true;                     // to Pacemaker (parameter watch_report)
   bool canary = true;                            // see canary.hpp

@@ -41,7 +41,7 @@ Reply start_single(LocalInstance& local) {
   Result<void> started;
   if (!*runs) {
     if (Reply prepared = local.server.prepare(*lock, {}, deadline); !prepared.is_ok()) return prepared;
-    const Launch launch{.acknowledges = true, .flushes = local.settings.sync_relay_log.value_or(false)};
+    const Launch launch{.acknowledges = true, .flushes = local.settings.sync_relay_log};
     started = local.server.launch(*lock, launch, deadline);
   }
   const auto server = started ? local.server.connection(deadline) : started.error();

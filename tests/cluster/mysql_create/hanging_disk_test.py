@@ -114,7 +114,8 @@ class HangingDisk(PairTest):
                 if how == "crash":
                     self.pair.at(primary, "sh", "-c", "kill -KILL $(cat /var/lib/mysql/server.pid)")
                 else:
-                    self.pair.at(primary, "sh", "-c", "systole mysql switch --yes || true")
+                    said = self.pair.at(primary, "sh", "-c", "systole mysql switch --yes 2>&1 || true").stdout
+                    self.assertIn("the disk hangs", said, "it must fail at the promotion, and not be refused")
                 wait_until(lambda: self.pair.role(primary) == "primary", 120, "the primary to resume", 0.2,
                            lambda: self.cluster_status()[1])
                 self.wait_for_writes()

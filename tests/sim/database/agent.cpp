@@ -48,7 +48,6 @@ mysql::SyncRules rules_for(const Plan& plan, const std::string& self) {
           .ack_timeout = plan.ack_timeout,
           .back_off_last = 8s,
           .instances = static_cast<unsigned>(plan.nodes),
-          .flushes = std::nullopt,
           .lazy_from = 20};
 }
 

@@ -176,7 +176,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
          shop.record("-");
          shop.forgets_failures();
          shop.cannot_start("n2", "db",
-                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_by_damage));
+                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_while_starting));
          shop.count("n2", "db", "start", "3");
          shop.notify("n2", "down 3.7");
        }},
@@ -184,7 +184,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
        [](Shop& shop) {
          shop.record("-");
          shop.cannot_start("n2", "db",
-                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_by_damage));
+                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_while_starting));
          shop.notify("n2", "down 3.7");
        }},
       {"the other node is off, and only it has every acknowledged write", 2,

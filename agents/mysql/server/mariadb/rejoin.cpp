@@ -173,7 +173,7 @@ Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadli
   const Precedence precedence(*server, settings_, guard, rejoin_grace);
   // A killed rejoin process may have left a session in the server, which must end first. Any account can take this
   // lock, and is then ended, too.
-  const auto alone = server->ask("SELECT GET_LOCK('systole.rejoin', 60)", deadline);
+  const auto alone = server->ask(fmt::format("SELECT GET_LOCK('{}', 60)", rejoin_lock), deadline);
   if (!alone) return alone.error();
   if (alone->value() != "1") return Error{Errc::timeout, "another session is already rolling back transactions"};
   const auto undone = has_undone(*server, deadline);

@@ -149,6 +149,16 @@ TEST_F(SmallDisk, of_the_binary_logs_is_stamped_only_on_request) {
   EXPECT_TRUE(std::filesystem::exists(log + ".stamp"));
 }
 
+TEST_F(SmallDisk, reports_a_stamp_that_cannot_be_renewed) {
+  std::filesystem::create_directories(folder + "/logs/bin.stamp");
+  DiskCheck disk(folder, std::nullopt);
+  disk.stamp_log(folder + "/logs/bin");
+  check(disk);
+  ASSERT_TRUE(disk.fault());
+  EXPECT_EQ(disk.fault()->kind, Fault::Kind::folder);
+  EXPECT_FALSE(disk.failing_since()) << "that is no reason for a failover";
+}
+
 TEST_F(SmallDisk, of_the_binary_logs_counts_as_well) {
   fill();
   DiskCheck disk("/tmp", std::nullopt);
