@@ -90,8 +90,12 @@ Result<std::uint64_t> fill_copy(LocalServer& old, const ComparedTable& table, Lo
     plain.push_back(fmt::format("{} {} {} NULL", name, is_list || type == "json" ? "LONGTEXT" : all->text(i, "t"),
                                 order.empty() ? "" : "COLLATE " + sql_identifier(order)));
   }
-  if (done && is_plain)
+  if (done && is_plain) {
+    const auto needs_key = primary.ask("SELECT 0 /*M! + @@global.innodb_force_primary_key */", deadline);
+    if (!needs_key) return Error(needs_key.error());
+    if (needs_key->value() != "0") plain.emplace_back("systole_copied_row BIGINT AUTO_INCREMENT INVISIBLE PRIMARY KEY");
     done = old.run(fmt::format("CREATE TABLE systole.restoring ({}) CHARSET utf8mb4", join(plain, ", ")), deadline);
+  }
   const auto shown = done ? old.ask("SHOW CREATE TABLE systole.restoring", deadline) : sql::Failure(done.error());
   if (!shown) return Error(shown.error());
   for (const std::string& statement : {std::string("USE systole"), {drop_unfinished}, shown->text(0, "Create Table")})

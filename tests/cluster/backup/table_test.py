@@ -96,6 +96,13 @@ class Tables(Case):
         self.assert_same("SELECT t, d, HEX(CONCAT(e)), j FROM ", "shop.zoned", "shop.zoned2")
         self.assertIn("root fetched shop.zoned from a backup", self.pair.at("n1", "systole", "events").stdout)
 
+    def test_keyless_table_is_fetched_where_a_key_is_required(self):
+        for node in self.pair.names:
+            self.sql(node, "/*M! SET GLOBAL innodb_force_primary_key = 1 */ /*!80000 DO 0 */")
+            self.addCleanup(self.sql, node, "/*M! SET GLOBAL innodb_force_primary_key = 0 */ /*!80000 DO 0 */")
+        self.systole("n1", "restore", "--table", "shop.many", "--as", "shop.keyed")
+        self.assert_same("SELECT COUNT(*), SUM(seq) FROM ", "shop.many", "shop.keyed")
+
     def test_refusals_change_nothing(self):
         before = self.sql("n1", "SHOW TABLES FROM shop")
         for table, copy, why in (("shop.many", "shop.parent", "exists already"),

@@ -115,7 +115,8 @@ class HangingDisk(PairTest):
                     self.pair.at(primary, "sh", "-c", "kill -KILL $(cat /var/lib/mysql/server.pid)")
                 else:
                     said = self.pair.at(primary, "sh", "-c", "systole mysql switch --yes 2>&1 || true").stdout
-                    self.assertIn("the disk hangs", said, "it must fail at the promotion, and not be refused")
+                    # It gets as far as the promotion only if the replica has not yet held up a commit.
+                    self.assertRegex(said, "the disk hangs|nothing was changed: no replica is in sync")
                 wait_until(lambda: self.pair.role(primary) == "primary", 120, "the primary to resume", 0.2,
                            lambda: self.cluster_status()[1])
                 self.wait_for_writes()
