@@ -167,6 +167,12 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   return it;
 }
 
+/// Returns the bind-address if it admits only clients on this machine, or else "".
+std::string loopback_address_in(const std::vector<std::string>& options) {
+  const std::string address = mysql::option_value(options, "bind-address").value_or("");
+  return address == "localhost" || address.starts_with("127.") ? address : "";
+}
+
 std::vector<std::string> plan_of(const Leaving& it) {
   std::vector<std::string> plan;
   if (it.last)
@@ -190,6 +196,11 @@ std::vector<std::string> plan_of(const Leaving& it) {
       services.empty()
           ? "the server stays stopped, because no service started it before"
           : fmt::format("{} manages the server again, as before the cluster; the data stays as it is now", services));
+  std::vector<std::string> own_options = it.server.options;
+  std::erase(own_options, "--bind-address=*");  // from the drop-in file
+  if (const std::string address = loopback_address_in(own_options); !address.empty())
+    plan.push_back(
+        fmt::format("only clients on this machine can connect then, because of 'bind-address = {}'", address));
   return plan;
 }
 
@@ -316,13 +327,12 @@ Result<void> act(const Leaving& it, Log& log) {
   say(services.empty() ? "\nThe server is stopped and no longer belongs to the cluster.\n"
                        : fmt::format("\nThe server is managed by {} again.\n", services));
   const OwnServer after = check_server(it.names.credentials_file());  // without the drop-in file
-  const auto listens = mysql::option_value(after.options, "bind-address");
-  if (listens && (*listens == "localhost" || listens->starts_with("127.")))
+  if (const std::string listens = loopback_address_in(after.options); !listens.empty())
     say(
         fmt::format("It now accepts only clients on this machine. For others, change the line 'bind-address = {}' to "
                     "'bind-address = *' in the server's configuration (find it with: grep -r bind-address /etc/mysql "
                     "/etc/my.cnf*) and restart it.\n",
-                    *listens));
+                    listens));
   if (it.events && !mysql::is_switched_on(after.options, "event-scheduler"))
     say("Scheduled events no longer run: set event_scheduler = ON in the server's configuration and restart it.\n");
   if (it.last && !it.cluster.cib.address.empty())

@@ -3,6 +3,7 @@
 // MySQL's ways are in ADR 60.
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <span>
@@ -24,6 +25,13 @@ struct Preparation {
   std::function<Result<PrimaryAddress>()> primary;
   ArchivePlace archives;
   std::string& script;  // gets the statements that the server must run before it admits clients
+
+  /// Returns the path of the file that lists the relay log's files.
+  std::string relay_log_index() const {
+    const std::string name = option_value(configured, "relay-log").value_or(options.relay_log);
+    return (std::filesystem::path(settings.datadir) / option_value(configured, "relay-log-index").value_or(name))
+        .replace_extension("index");
+  }
 };
 
 class Flavor {

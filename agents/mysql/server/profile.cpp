@@ -106,10 +106,17 @@ std::vector<Finding> compare_profiles(const Profile& here, const Profile& there,
     add(behaviour, "the time zone",
         fmt::format("is {} from UTC here and {} on {}, in January/July (see timedatectl)", here.utc_offsets,
                     there.utc_offsets, node));
+  const auto package_of = [](const std::string& plugin) {
+    constexpr std::string_view provider = "provider_";
+    return plugin.starts_with(provider)
+               ? fmt::format(" (on Debian, in the package mariadb-plugin-provider-{})", plugin.substr(provider.size()))
+               : "";
+  };
   for (const auto& [name, library] : there.plugins)
-    if (!here.plugins.contains(name)) add(behaviour, "plugin " + name, fmt::format("is active only on {}", node));
+    if (!here.plugins.contains(name))
+      add(behaviour, "plugin " + name, fmt::format("is active only on {}{}", node, package_of(name)));
   for (const auto& [name, library] : here.plugins)
-    if (!there.plugins.contains(name)) add(behaviour, "plugin " + name, "is active only here");
+    if (!there.plugins.contains(name)) add(behaviour, "plugin " + name, "is active only here" + package_of(name));
   for (const auto& [name, value] : here.variables) {
     const auto other = there.variables.find(name);
     if (other == there.variables.end() || other->second == value) continue;

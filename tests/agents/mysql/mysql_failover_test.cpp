@@ -159,6 +159,22 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
 }
 
+/// Many guides repair replication by deleting these files.
+TEST(MysqlFailover, loses_nothing_whichever_replication_files_are_deleted) {
+  for (const char* const files : {"*relay* master.info", "relay-log.info *relay*.index", "relay-log.info *relay*.0*"}) {
+    Rig rig({"n1", "n2"});
+    ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+    rig.end_background("n2");
+    ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
+    for (const char* const node : {"n1", "n2"}) rig.kill_server(node);
+    ASSERT_EQ(std::system(("cd " + rig.folder("n2") + "/data && rm " + files).c_str()), 0);
+    ASSERT_EQ(rig.call("n2", "stop").code, 0);
+    ASSERT_EQ(rig.call("n2", "start").code, 0);
+    EXPECT_NE(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0)
+        << files << ": rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");
+  }
+}
+
 TEST(MysqlFailover, a_datadir_older_than_its_log_is_not_promoted) {
   Rig rig({"n1", "n2"});
   std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app)

@@ -178,11 +178,19 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
   return Error{Errc::protocol, "replication begins when 'systole mysql upgrade' has rebuilt " + *table};
 }
 
-/// The server always keeps the file that it is writing. If none is left, as on a disk that was replaced or is not
-/// mounted, it would begin an empty relay log, and what it has acknowledged would count as nothing.
-Result<void> note_lost_relay_log(const Settings& settings) {
+/// A replica gets into sync only by receiving, and the server always keeps the file that it is writing. If none is
+/// left, as on a replaced disk or after a clean-up by hand, it would begin an empty relay log, and what it has
+/// acknowledged would count as nothing.
+Result<void> note_lost_relay_log(const Preparation& what) {
+  const Settings& settings = what.settings;
   const auto last = last_relay_log(settings);
-  if (!last || last->empty()) return last ? Result<void>() : last.error();
+  if (!last) return last.error();
+  if (last->empty()) {
+    const auto listed = indexed_logs(what.relay_log_index(), settings);
+    if (!listed && listed.error().code != Errc::not_found) return listed.error();
+    if (listed && std::ranges::any_of(*listed, may_exist)) return {};
+    return IncompleteMark(settings).set_once("its relay log is gone");
+  }
   const auto names = list_folder(folder_of(*last));
   if (!names) return names.error();
   const auto is_sibling = [stem = std::filesystem::path(*last).stem().string() + "."](std::string_view name) {
@@ -274,7 +282,7 @@ class MariadbFlavor final : public Flavor {
   Result<void> prepare(const Preparation& what, Deadline, Log&) const override {
     if (const auto written = write_positions_of_copy(what); !written) return written;
     if (what.options.replicates && what.options.acknowledges)
-      if (const auto noted = note_lost_relay_log(what.settings); !noted) return noted;
+      if (const auto noted = note_lost_relay_log(what); !noted) return noted;
     return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 

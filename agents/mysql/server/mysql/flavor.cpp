@@ -87,9 +87,7 @@ Result<std::uint32_t> id_of_applier(const Settings& settings, std::uint32_t othe
 /// the file. A file that is missing or damaged does not keep the server from starting: the drain reports that.
 Result<void> protect_relay_log(const Preparation& what) {
   const std::filesystem::path datadir = what.settings.datadir;
-  const std::string name = option_value(what.configured, "relay-log").value_or(what.options.relay_log);
-  const auto index =
-      (datadir / option_value(what.configured, "relay-log-index").value_or(name)).replace_extension("index");
+  const std::string index = what.relay_log_index();
   const auto listed = Owner(what.settings).read_file(index);
   if (!listed) return listed.error().code == Errc::not_found ? Result<void>() : listed.error();
   if (const auto logs = map_logs(index, what.settings)) {
