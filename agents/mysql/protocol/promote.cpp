@@ -70,7 +70,7 @@ class Promotion {
     const auto position = drain(*lock, grant->facts.operator_confirmed);
     if (!position && position.error().code == Errc::timeout) return postpone(position.error().what);
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
-    if (const auto reached = check_mark(grant->facts, *position); !reached) return refusal(reached.error());
+    if (const auto reached = check_mark(grant->facts, *position, next); !reached) return refusal(reached.error());
     if (request_.needs_restart) return end_for_restart();
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
     instance_.state.clear_override();
@@ -195,11 +195,16 @@ class Promotion {
     return {};
   }
 
-  Result<void> check_mark(const PromotionFacts& facts, const History& position) {
-    if (facts.operator_confirmed) return {};
+  /// The operator can overrule the mark. The database may then have lost only its log, and still have the rows that a
+  /// rejoin would roll back elsewhere, so no replica may continue from it.
+  Result<void> check_mark(const PromotionFacts& facts, const History& position, Record& next) {
     const auto mark = retried([&] { return instance_.manager.mark(within(tool_timeout)); });
+    if (mark && !is_below_mark(*mark, record_of(facts), instance_.self(), position)) return {};
+    if (facts.operator_confirmed) {
+      next.rewinds = record_of(facts).rewinds + 1;
+      return {};
+    }
     if (!mark) return mark.error();
-    if (!is_below_mark(*mark, record_of(facts), instance_.self(), position)) return {};
     // A primary keeps its score over a restart. Further attempts would stop the helper that says what is wrong.
     instance_.warn_unless(instance_.manager.set_score(score_never, within(tool_timeout)), "the promotion score");
     return Error{Errc::refused,

@@ -72,7 +72,8 @@ std::string helper_columns(const Dialect& dialect, const std::string& watched, u
       "MAX(IF(COMMAND NOT IN ('Sleep', 'Daemon', 'Binlog Dump'), CAST(TIME_MS AS UNSIGNED), 0)) AS busy, "
       "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
-      "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
+      "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room, "
+      "MAX(STATE = 'Waiting for someone to free space' AND USER = 'system user') AS asleep "
       "FROM {}) AS threads",
       dialect[Phrase::own_origin], watched, holder, dialect[Phrase::sessions]);
 }
@@ -346,6 +347,9 @@ Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, S
   if (proxy_) seen.flushes = proxy_->flushes;
   seen.delays = status.delay_s > 0;
   fault_ = fault_of_replication(status);
+  // It keeps waiting after the disk has room again, and a takeover would wait with it.
+  if (sample.number("asleep") > 0U)
+    fault_ = Fault{Fault::Kind::disk, "its replication waits for space, and retries once a minute"};
   seen.applier_failed = status.sql_errno != 0 && !status.was_interrupted();
   seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
   measure_backlog(now, status, seen);

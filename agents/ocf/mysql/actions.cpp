@@ -89,12 +89,11 @@ void flush_unrecovered_tables(Call& call, const Settings& settings) {
     call.log().warning("{}", flushed.error().what);
 }
 
-Result<void> check_disks_answer(LocalInstance& local, Time deadline) {
+Result<std::string> ask_log_name(LocalInstance& local, Time deadline) {
   const Time soon = local.ports().within(local.settings.sql_timeout, deadline);
   const auto server = local.server.connection(soon);
   const auto log = server ? (*server)->ask("SELECT @@global.log_bin_basename", Deadline(soon)) : server.error();
-  return check_disk_answers(local.settings.datadir, unprivileged_user(local.settings), deadline,
-                            log ? log->value() : "");
+  return log ? Result<std::string>(log->value()) : Error(log.error());
 }
 
 }  // namespace
@@ -152,7 +151,10 @@ OcfCode MysqlAgent::promote(Call& call) {
     if (!pause_for(20ms, end))
       return answer(call, operations::postpone_promotion(instance, "the server is still starting", request.deadline));
   if (start.is_unfinished()) return call.explain(OcfCode::error, "the start has failed");
-  if (const auto answers = check_disks_answer(local, request.deadline); !answers)
+  const auto log = ask_log_name(local, request.deadline);
+  if (!log) return call.explain(OcfCode::error, log.error().what);
+  if (const auto answers = check_disk_answers(settings.datadir, unprivileged_user(settings), request.deadline, *log);
+      !answers)
     return answer(call, operations::postpone_promotion(instance, answers.error().what, request.deadline));
   const Time soon = instance.within(settings.sql_timeout, request.deadline);
   if (const auto taken = local.server.take_precedence("the promotion", promotion_grace, soon); !taken)

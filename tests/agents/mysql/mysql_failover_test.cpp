@@ -159,6 +159,29 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
 }
 
+TEST(MysqlFailover, a_shutdown_does_not_wait_for_a_dead_reader) {
+  Rig rig({"n1"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  rig.run_in_session("n1", {"SET GLOBAL net_write_timeout = 3600", "CREATE TABLE d.big (x LONGTEXT)"});
+  rig.run_in_session("n1", std::vector<std::string>(10, "INSERT d.big VALUES (REPEAT('x', 1e6))"));
+  const std::string read_log = fmt::format("exec mariadb-binlog --no-defaults -R -S {}/run/socket {}", rig.folder("n1"),
+                                           words(rig.sql("n1", "SHOW MASTER STATUS")).front());
+  const std::unique_ptr<FILE, int (*)(FILE*)> unread(::popen(read_log.c_str(), "r"), ::pclose);
+  ASSERT_TRUE(eventually([&] {
+    return rig.sql("n1",
+                   "SELECT STATE FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump' AND TIME > 0") ==
+           "Writing to net";
+  }));
+  EXPECT_EQ(rig.call("n1", "stop").code, 0);
+  EXPECT_EQ(rig.log("n1").find("did not exit when asked"), std::string::npos);
+}
+
+TEST(MysqlFailover, an_applier_that_waits_for_space_is_a_fault) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.check_applier_waits_for_space("n1", "n2");
+}
+
 /// Many guides repair replication by deleting these files.
 TEST(MysqlFailover, loses_nothing_whichever_replication_files_are_deleted) {
   for (const char* const files : {"*relay* master.info", "relay-log.info *relay*.index", "relay-log.info *relay*.0*"}) {

@@ -356,6 +356,10 @@ TEST_F(OnMysqlWithOutsideLogs, a_datadir_older_than_its_log_is_not_promoted) {
   rig().check_datadir_older_than_log("n1", "n2");
 }
 
+TEST_F(OnMysql, an_applier_that_waits_for_space_is_a_fault) {
+  rig().check_applier_waits_for_space("n1", "n2");
+}
+
 TEST_F(OnMysql, the_old_semi_sync_plugins_are_named) {
   if (!fs::exists(mysql_prefix() + "/lib/plugin/semisync_master.so")) GTEST_SKIP() << "this release has none";
   ASSERT_EQ(rig().call("n2", "stop").code, 0);

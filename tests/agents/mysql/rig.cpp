@@ -6,7 +6,9 @@
 #include <grp.h>
 #include <gtest/gtest.h>
 #include <pwd.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +17,7 @@
 #include <sstream>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/text.hpp"
@@ -415,7 +418,8 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
     const std::string score = attribute(primary, "master-db");
     const Answer promoted = call(primary, "promote", promotion(primary, both));
     if (promoted.code == 0) call(replica, "notify", after_promotion(primary, both));
-    EXPECT_EQ(score == "-INFINITY", promoted.code != 0) << "the manager would try in vain";
+    // The reverse does not hold: a start that continues in the background has no score yet.
+    EXPECT_TRUE(promoted.code == 0 || score == "-INFINITY") << "the manager would try in vain";
     return promoted.code;
   };
   const std::string stamp = folder(primary) + "/run/bin.stamp";
@@ -429,6 +433,29 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   EXPECT_NE(restart_around("true"), 0) << "the next start has forgotten it";
   force(primary);
   EXPECT_EQ(call(primary, "promote", promotion(primary, primary)).code, 0) << log(primary);
+}
+
+void Rig::check_applier_waits_for_space(const std::string& primary, const std::string& replica) {
+  ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
+  ASSERT_EQ(::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
+  const std::string small = folder(replica) + "/small";
+  std::filesystem::create_directory(small);
+  ASSERT_EQ(::mount("none", small.c_str(), "tmpfs", 0, "size=4m"), 0);
+  ASSERT_EQ(call(replica, "stop").code, 0);
+  ASSERT_EQ(call(replica, "start", {{"additional_parameters", "--log-bin=" + small + "/bin"}}).code, 0);
+  ASSERT_TRUE(has_in_sync(replica));
+  end_background(replica);
+  run_in_session(primary, {"CREATE TABLE d.big (k INT PRIMARY KEY, b BLOB)"});
+  ASSERT_TRUE(eventually([&] { return sql(replica, "SELECT COUNT(*) FROM d.big") == "0"; }));
+  std::ofstream(small + "/fill") << std::string(std::filesystem::space(small).available, 'x');
+  run_in_session(primary, {"INSERT INTO d.big VALUES (1, REPEAT('x', 10000))"});
+  const Settings settings = settings_on(*this, replica);
+  Sampler sampler(settings);
+  EXPECT_TRUE(eventually([&] {
+    return sampler.at(true, 1s).answers && sampler.fault() && sampler.fault()->kind == Fault::Kind::disk;
+  })) << sampler.why_not();
+  kill_server(replica);
+  EXPECT_EQ(::umount2(small.c_str(), MNT_DETACH), 0);
 }
 
 Writer::Writer(Rig& rig, const std::string& node, int first)

@@ -96,6 +96,8 @@ class Rig {
   /// Restarts a primary whose binary log is outside its datadir: with a current copy of the datadir, and with an older
   /// one, which is promoted only by force.
   void check_datadir_older_than_log(const std::string& primary, const std::string& replica);
+  /// Fills the disk of the replica's binary log. Its applier must count as a fault for as long as it waits.
+  void check_applier_waits_for_space(const std::string& primary, const std::string& replica);
   /// Returns what the cluster tells an agent when `node` is promoted while the instances on the nodes `live` run.
   static Extra promotion(const std::string& node, const std::string& live);
   static Extra after_promotion(const std::string& node, const std::string& live);

@@ -112,6 +112,7 @@ class OnMariadb(unittest.TestCase):
         self.assertIn("they are lost", self.said(self.primary, "systole mysql force --yes"))
         self.rows -= 1
         self.wait(self.pair.primary, "the promotion")
+        self.assertIn(" r=1", self.said(self.primary, "cat /var/lib/systole/records/db"), "nothing may be rolled back")
         self.rig.poweron(self.replica)
         self.assert_both_have_all_rows()
 

@@ -211,6 +211,7 @@ TEST_F(Story, a_replaced_replica_loses_its_unused_permission) {
   for (const bool is_replaced : {false, true}) {
     begin(is_replaced ? "e=1 q=3 p=n2 s=n3" : "e=1 q=1 p=n2 s=n1", Durability::lossless, true, 3);
     server_ = {.alive = true, .answers = true, .will_acknowledge = true};
+    server_.flushes = true;
     look();
     EXPECT_EQ(find<RevokeAckOnReconnect>(look()) != nullptr, is_replaced);
   }
@@ -352,9 +353,9 @@ TEST_F(Story, of_two_databases_no_later_connection_is_ended) {
 
 TEST_F(Story, a_replica_flushes_before_and_while_it_acknowledges) {
   begin("e=1 q=0 p=n2 s=-");
-  coordinator_.emplace(SyncRules{.self = "n1", .instances = 2, .flushes = true}, own_, now_);
+  coordinator_.emplace(SyncRules{.self = "n1", .instances = 2}, own_, now_);
   make_replica();
-  server_.acknowledges = false;
+  server_.acknowledges = server_.flushes = false;
   cluster_.reports["n2"] = {.kind = Report::Kind::primary, .epoch = 1, .sequence = 0};
   for (int i = 0; i < 20; ++i) EXPECT_EQ(find<Flush>(look()), nullptr) << "it still catches up";
   cluster_.reports["n2"].invites = "n1";

@@ -55,6 +55,7 @@ class Story : public ::testing::Test {
   }
   void make_replica(bool streams = true) {
     server_ = {.alive = true, .answers = true, .streams = streams, .acknowledges = true};
+    server_.flushes = true;
   }
   void replica_streams(std::uint64_t epoch) {
     cluster_.reports["n2"] = {.kind = Report::Kind::replica,
