@@ -159,14 +159,14 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
 }
 
-TEST(MysqlFailover, a_shutdown_does_not_wait_for_a_dead_reader) {
-  Rig rig({"n1"});
-  ASSERT_EQ(rig.call("n1", "start").code, 0);
-  rig.run_in_session("n1", {"SET GLOBAL net_write_timeout = 3600", "CREATE TABLE d.big (x LONGTEXT)"});
-  rig.run_in_session("n1", std::vector<std::string>(10, "INSERT d.big VALUES (REPEAT('x', 1e6))"));
-  const std::string read_log = fmt::format("exec mariadb-binlog --no-defaults -R -S {}/run/socket {}", rig.folder("n1"),
-                                           words(rig.sql("n1", "SHOW MASTER STATUS")).front());
-  const std::unique_ptr<FILE, int (*)(FILE*)> unread(::popen(read_log.c_str(), "r"), ::pclose);
+TEST(MysqlFailover, a_shutdown_does_not_wait_for_a_dead_replica) {
+  Rig rig({"n1", "n2"});
+  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app) << "[mysqld]\nnet_write_timeout=3600\n";
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  for (const char* const node : {"n1", "n2"}) rig.end_background(node);
+  ASSERT_TRUE(rig.server("n2")->signal(SIGSTOP));
+  rig.run_in_session("n1", {"SET GLOBAL rpl_semi_sync_master_enabled = 0", "CREATE TABLE d.big (x LONGTEXT)"});
+  rig.run_in_session("n1", std::vector<std::string>(20, "INSERT d.big VALUES (REPEAT('x', 1e6))"));
   ASSERT_TRUE(eventually([&] {
     return rig.sql("n1",
                    "SELECT STATE FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump' AND TIME > 0") ==
