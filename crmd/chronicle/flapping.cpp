@@ -33,8 +33,8 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
   std::vector<std::string> sentences;
   for (const auto& [nodes, resources] : by_nodes)
     sentences.push_back(fmt::format(
-        "{} {} moving back and forth between {}; 'systole events' says why. With a higher resource-stickiness or a "
-        "longer failure-timeout, a resource stays where it works",
+        "{} {} moving back and forth between {}; 'systole events' says why. Unless nodes have failed, a higher "
+        "resource-stickiness or a longer failure-timeout keeps a resource where it works",
         join(resources, ", "), resources.size() == 1 ? "keeps" : "keep",
         join(std::vector(nodes.begin(), nodes.end()), " and ")));
   return sentences;

@@ -72,11 +72,15 @@ void end_replaced_server(const Instance& instance, Time deadline) {
 
 /// See Manager::set_banned(). A primary's ban lasts until its replica has taken over, if one can.
 void end_ban(const Instance& instance, Time deadline) {
-  if (const auto own = instance.state.read();
-      own && own->exists() &&
-      (own->primary != instance.self() || own->in_sync.empty() || has_left_cluster(instance, own->in_sync, deadline)))
-    instance.warn_unless(instance.manager.set_banned(instance.self(), false, instance.within(tool_timeout, deadline)),
-                         "the database may be started here only later");
+  const auto own = instance.state.read();
+  if (!own || !own->exists() ||
+      (own->primary == instance.self() && !own->in_sync.empty() && !has_left_cluster(instance, own->in_sync, deadline)))
+    return;
+  // The primary lifts a forgotten ban only if this node has published a report, which may have failed, too.
+  const Time end = instance.within(tool_timeout, deadline);
+  auto lifted = instance.manager.set_banned(instance.self(), false, end);
+  if (!lifted && instance.host.pause(100ms, end)) lifted = instance.manager.set_banned(instance.self(), false, end);
+  instance.warn_unless(lifted, "the database may be started here only later");
 }
 
 bool can_take_over(const DatabaseFacts& facts) {

@@ -54,11 +54,7 @@ Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   give_up_takeover(seen);
   if (outcomes_.cluster && seen.answers && seen.writable && instance_.host.time() >= next_return_) {
     next_return_ = instance_.within(return_again);
-    auto reports = outcomes_.cluster->reports;
-    if (reports.size() < instance_.rules.instances)  // a stop that cannot read its record withdraws its report
-      for (const std::string& node : outcomes_.cluster->members)
-        reports.try_emplace(node, Report{.kind = Report::Kind::down});
-    let_stopped_nodes_return(instance_, reports, quickly());
+    let_stopped_nodes_return(instance_, outcomes_.cluster->reports, quickly());
   }
   return std::exchange(outcomes_, {});
 }

@@ -156,7 +156,7 @@ TEST_F(SmallDisk, reports_a_stamp_that_cannot_be_renewed) {
   check(disk);
   ASSERT_TRUE(disk.fault());
   EXPECT_EQ(disk.fault()->kind, Fault::Kind::folder);
-  EXPECT_FALSE(disk.failing_since()) << "that is no reason for a failover";
+  EXPECT_FALSE(disk.failing_since()) << "that must not cause a failover";
 }
 
 TEST_F(SmallDisk, of_the_binary_logs_counts_as_well) {

@@ -350,7 +350,7 @@ TEST_F(ProofStory, an_invited_replica_does_not_interrupt_its_reconnect) {
   cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n1", .epoch = 1};
   server_ = {.answers = true};
   EXPECT_EQ(find<Acknowledge>(run(5s)), nullptr);
-  server_.streams = true;
+  server_.streams = server_.flushes = true;
   EXPECT_NE(find<Acknowledge>(run(2s)), nullptr);
 }
 
