@@ -94,7 +94,8 @@ class FailingProxy {
     if (packet.size() < 5 || packet.substr(3, 2) != std::string_view("\0\x03", 2)) return false;  // COM_QUERY
     std::string kind(packet.substr(5, 50));
     kind.erase(std::min(kind.find_first_of("0123456789'"), kind.size()));
-    if (kind.starts_with("KILL")) return false;  // the agent expects that to fail
+    if (kind.starts_with("KILL") || kind.starts_with("SET sql_log_off"))
+      return false;  // the agent expects that to fail
     const std::lock_guard lock(mutex_);
     if (budget_ == 0 || !seen_.insert(kind).second) return false;
     --budget_;
