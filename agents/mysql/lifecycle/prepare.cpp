@@ -38,11 +38,6 @@ bool may_write_to(const std::string& folder) {
   return ::eaccess(folder.c_str(), W_OK | X_OK) == 0;
 }
 
-/// Any refusal, even for lack of a free connection, comes from a living server.
-bool is_silence(Errc code) {
-  return code == Errc::not_connected || code == Errc::timeout || code == Errc::io;
-}
-
 // --- creating a database ---
 
 bool is_creation_due(const Settings& settings) {
@@ -163,7 +158,7 @@ Reply prepare_machine(const Lock& lock, const Settings& settings, Call& call, Cl
     return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
   // It must answer: a killed server keeps listening while one of its threads waits for a disk.
   if (const auto other = LocalServer::connect(settings, deadline.within(1s), false);
-      other || !is_silence(other.error().code))
+      other || other.error().code == Errc::permission || other.error().code == sql::no_free_connection)
     return Reply{OcfCode::error,
                  fmt::format("a server with another datadir listens on '{}': stop it, or set the parameter socket",
                              settings.socket)};
