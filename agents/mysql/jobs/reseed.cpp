@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/protocol/promotion_rules.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -100,6 +101,10 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
 Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline deadline) {
   // If two databases differ without a trace in the logs, only a person can say which one is right.
   const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
+  // What a forced promotion has given up must be reported, although the archive may not be the whole difference.
+  if (differs && trim(*differs) == rewound_by_promotion)
+    if (const auto archived = archive_errant(lock, deadline); !archived)
+      log_.warning("the writes that the primary lacks cannot be archived: {}", archived.error().what);
   const Result<std::string> kept = !differs            ? differs.error()
                                    : !differs->empty() ? Result<std::string>(Error{Errc::refused, *differs})
                                                        : archive_errant(lock, deadline);

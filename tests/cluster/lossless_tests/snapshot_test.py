@@ -116,6 +116,17 @@ class OnMariadb(unittest.TestCase):
         self.rig.poweron(self.replica)
         self.assert_both_have_all_rows()
 
+    def test_what_force_gives_up_is_archived_and_reported(self):
+        self.restore(self.primary, ("mysql",))
+        self.assert_refused(self.primary, f"switch {self.replica} on")
+        self.said(self.primary, "systole mysql force --yes")
+        self.rows -= 1
+        self.wait(self.pair.primary, "the promotion")
+        self.rig.poweron(self.replica)
+        self.assert_both_have_all_rows()
+        self.wait(lambda: "systole mysql archives" in self.said(self.primary, "systole status"), "a report of the loss")
+        self.assertIn("1 transaction", self.said(self.replica, "systole mysql archives"))
+
 
 class OnMysql(OnMariadb):
     product = "mysql"
