@@ -297,23 +297,6 @@ std::string zone_of_machine(const std::string& root) {
   return zone == "Etc/UTC" || !may_exist(path) ? "UTC" : zone;
 }
 
-/// Returns a folder below `parent` that others cannot reach. systemd-tmpfiles spares this name until the next boot.
-Result<std::string> private_folder_in(const std::string& parent, const std::string& unit) {
-  const auto boot = read_file("/proc/sys/kernel/random/boot_id");
-  const auto names = boot ? list_folder(parent) : boot.error();
-  if (!names) return names.error();
-  const std::string prefix = fmt::format("systemd-private-{}-systole-{}-", join(split(trim(*boot), '-'), ""), unit);
-  const auto former = std::ranges::find_if(*names, [&](const std::string& name) {
-    return name.starts_with(prefix) && belongs_to_root(parent + "/" + name);
-  });
-  std::string path = parent + "/" + (former != names->end() ? *former : prefix + "XXXXXX");
-  if (former == names->end() && ::mkdtemp(path.data()) == nullptr) return errno_error("making a folder in " + parent);
-  path += "/tmp";
-  if ((::mkdir(path.c_str(), 0) != 0 && errno != EEXIST) || ::chmod(path.c_str(), 01777) != 0)
-    return errno_error(fmt::format("making '{}'", path));
-  return path;
-}
-
 /// The agent chooses some of the server's places, which the unit's author could not know.
 void keep_writable(ExecContext& context, const std::string& folder) {
   const std::string real = real_path(folder);
@@ -339,6 +322,25 @@ void conclude_faults(ServerUnit& unit) {
 }
 
 }  // namespace
+
+Result<std::string> private_folder_in(const std::string& parent, const std::string& unit) {
+  const auto boot = read_file("/proc/sys/kernel/random/boot_id");
+  const auto names = boot ? list_folder(parent) : boot.error();
+  if (!names) return names.error();
+  const std::string prefix = fmt::format("systemd-private-{}-systole-{}-", join(split(trim(*boot), '-'), ""), unit);
+  const auto former = std::ranges::find_if(*names, [&](const std::string& name) {
+    // Others can move a link of root to this name, or a folder that they may write, but not one with this mode.
+    struct stat found {};
+    return name.starts_with(prefix) && ::lstat((parent + "/" + name).c_str(), &found) == 0 && found.st_uid == 0 &&
+           (found.st_mode & (S_IFMT | 0777)) == (S_IFDIR | 0700);
+  });
+  std::string path = parent + "/" + (former != names->end() ? *former : prefix + "XXXXXX");
+  if (former == names->end() && ::mkdtemp(path.data()) == nullptr) return errno_error("making a folder in " + parent);
+  path += "/tmp";
+  if ((::mkdir(path.c_str(), 0) != 0 && errno != EEXIST) || ::chmod(path.c_str(), 01777) != 0)
+    return errno_error(fmt::format("making '{}'", path));
+  return path;
+}
 
 Result<ServerUnit> read_unit(const Settings& settings, const std::string& root) {
   ServerUnit unit;

@@ -44,6 +44,8 @@ inline constexpr std::string_view summary_variable = "SYSTOLE_UNIT";
 /// Takes ServerProcess::unit_summary(). If that has failed, as it does in a container without CAP_SYS_PTRACE, the
 /// unit's present files stand in for it, and the summary says so.
 std::string running_summary(const Settings& settings, const Result<std::string>& of_process);
+/// Returns a folder below `parent` that others cannot reach. systemd-tmpfiles spares this name until the next boot.
+Result<std::string> private_folder_in(const std::string& parent, const std::string& unit);
 /// Also creates the folders that the sandbox needs.
 Result<ServerContext> prepare_context(const Settings& settings);
 

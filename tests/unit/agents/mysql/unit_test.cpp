@@ -192,5 +192,17 @@ TEST(ExecContext, gives_the_child_of_a_realtime_process_timer_slack) {
   EXPECT_EQ(status, 0);
 }
 
+TEST_F(UnitFiles, a_private_folder_is_reused_unless_others_could_plant_it) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+  const std::string first = private_folder_in(root_, "a.service").value(), outer = folder_of(first);
+  EXPECT_EQ(private_folder_in(root_, "a.service").value(), first);
+  std::filesystem::rename(outer, root_ + "/elsewhere");
+  std::filesystem::create_directory_symlink(root_ + "/elsewhere", outer);
+  const std::string second = private_folder_in(root_, "a.service").value();
+  EXPECT_NE(second, first);
+  ::chmod(folder_of(second).c_str(), 01770);
+  EXPECT_NE(private_folder_in(root_, "a.service").value(), second);
+}
+
 }  // namespace
 }  // namespace systole::mysql
