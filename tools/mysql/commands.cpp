@@ -53,11 +53,9 @@ Result<std::vector<std::string>> configured_databases() {
 // follow their primary again.
 
 /// Returns the text for the archives below `folder`, oldest first; "" is all resources.
-Result<std::string> archives_text(const std::string& folder, const std::string& resource) {
-  const auto names = mysql::archives_in(folder, resource);
-  if (!names) return names.error();
+std::string archives_text(const std::string& folder, const std::string& resource, const std::set<std::string>& names) {
   std::string text;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     const auto summary = read_file(fmt::format("{}/{}/summary", folder, name));
     const std::string headline = summary ? mysql::summary_headline(*summary) : std::string{};
     text += fmt::format("{}\n  {}\n", name, headline.empty() ? "its summary cannot be read" : headline);
@@ -455,11 +453,11 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   const Environment env = process_environment();
   if (name == "archives") {
     const std::string folder = mysql::archives_folder(agents::paths_from(env));
-    const auto text = archives_text(folder, options.resource);
-    if (!text) return fail(here, mysql_tool, text.error());
-    here.out += *text;
+    const auto names = mysql::archives_in(folder, options.resource);
+    if (!names) return fail(here, mysql_tool, names.error());
+    here.out += archives_text(folder, options.resource, *names);
     if (options.resource.empty())
-      if (const auto marked = mysql::mark_archives_as_read(folder); !marked)
+      if (const auto marked = mysql::mark_archives_as_read(folder, *names); !marked)
         return fail(here, mysql_tool, marked.error());
     return 0;
   }

@@ -47,6 +47,10 @@ std::string_view words_of(Fate fate) {
   return "";
 }
 
+/// Clients choose names with any text, also line breaks. So this removes only whole lines that have no quotation mark.
+constexpr std::string_view without_gtids =
+    R"(grep -avxE '/\*M?!100001 SET @@session\.(gtid_seq_no|server_id)=[0-9*/!;]+')";
+
 constexpr std::string_view opening = "BINLOG '", closing = "'/*!*/;";
 
 bool is_base64(std::string_view line) {
@@ -101,11 +105,9 @@ std::string to_text(const ArchiveSummary& summary) {
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",
       summary.node);
-  text +=
-      has_sets
-          ? fmt::format("  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode\n",
-                        to_string(summary.mysql_gtids))
-          : "  mariadb-binlog tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb --binary-mode\n";
+  text += has_sets ? fmt::format("  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode\n",
+                                 to_string(summary.mysql_gtids))
+                   : fmt::format("  mariadb-binlog tail.binlog | {} | mariadb --binary-mode\n", without_gtids);
   text +=
       "If that ends with error 1062 (duplicate entry), the primary has given the same number to another row since, as "
       "AUTO_INCREMENT does: insert those rows by hand, from tail.sql and without their numbers.\n";

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Names of archives begin with the time.
+// Names of archives begin with a time from the binary log, which clients can set. So it says nothing about their order.
 #include "agents/mysql/store/archives.hpp"
+
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -42,15 +44,14 @@ Result<Archives> unread_archives(const std::string& folder, const std::string& r
   std::set<std::string>& names = *found;
   if (names.empty()) return Archives::none;
   if (const auto read = read_file(read_mark(folder)))
-    names.erase(names.begin(), names.upper_bound(std::string(trim(*read))));
+    for (const std::string& name : split(*read, '\n')) names.erase(name);
   const auto is_lost = [&](const std::string& name) { return name.ends_with(archive_name("", resource, true)); };
   return names.empty() ? Archives::none : std::ranges::any_of(names, is_lost) ? Archives::lost : Archives::errant;
 }
 
-Result<void> mark_archives_as_read(const std::string& folder) {
-  const auto names = archives_in(folder, "");
-  if (!names) return names.error();
-  return names->empty() ? Result<void>() : write_file(read_mark(folder), *names->rbegin() + "\n", true);
+Result<void> mark_archives_as_read(const std::string& folder, const std::set<std::string>& names) {
+  if (names.empty()) return {};
+  return write_file(read_mark(folder), fmt::format("{}\n", fmt::join(names, "\n")), true);
 }
 
 }  // namespace systole::mysql

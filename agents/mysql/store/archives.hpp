@@ -15,12 +15,13 @@ namespace systole::mysql {
 
 /// Returns the folder of all archives on this node.
 std::string archives_folder(const agents::Paths& paths);
-/// Returns the names of the archives below `folder`, oldest first; "" is all resources.
+/// Returns the names of the archives below `folder`; "" is all resources.
 Result<std::set<std::string>> archives_in(const std::string& folder, const std::string& resource);
 /// Returns the name of an archive. `start` begins with the time. `lost`: clients got an acknowledgement for its writes.
 std::string archive_name(std::string_view start, std::string_view resource, bool lost);
 /// Returns the worst kind of archive that was saved since the administrator listed them.
 Result<Archives> unread_archives(const std::string& folder, const std::string& resource);
-Result<void> mark_archives_as_read(const std::string& folder);
+/// `names` are all that were listed.
+Result<void> mark_archives_as_read(const std::string& folder, const std::set<std::string>& names);
 
 }  // namespace systole::mysql

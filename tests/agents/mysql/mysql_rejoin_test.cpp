@@ -6,7 +6,9 @@
 #include <thread>
 
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/state_file.hpp"
+#include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -25,6 +27,20 @@ void part(Rig& rig, const std::vector<std::string>& alone) {
   ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   ASSERT_NO_FATAL_FAILURE(
       run_each(rig, "n2", {"INSERT INTO d.t VALUES (500)", "UPDATE d.wide SET v = 5 WHERE id = 1"}));
+}
+
+/// Runs the command that the archive's summary advises, against n2.
+void apply_again(const Rig& rig, const std::filesystem::path& archive) {
+  const auto filter =
+      between(text_of(archive / "summary"), "  mariadb-binlog tail.binlog | ", " | mariadb --binary-mode");
+  ASSERT_TRUE(filter);
+  const auto again =
+      run_program({"sh", "-c",
+                   fmt::format("mariadb-binlog --no-defaults {}/tail.binlog | {} | mariadb --no-defaults "
+                               "--binary-mode --socket={}/run/socket",
+                               archive.string(), *filter, rig.folder("n2"))},
+                  {{"PATH", "/usr/bin:/bin"}, {"LC_ALL", "C.UTF-8"}}, boot_time() + 20s);
+  ASSERT_TRUE(again && again->code == 0) << again->err;
 }
 
 TEST(MysqlRejoin, rolls_back_and_archives_errant_transactions) {
@@ -49,16 +65,39 @@ TEST(MysqlRejoin, rolls_back_and_archives_errant_transactions) {
   // An administrator can apply the archived changes to the primary.
   ASSERT_EQ(rig.sql("n2", "DELETE FROM d.t WHERE k = 500"), "");
   ASSERT_EQ(rig.sql("n2", "UPDATE d.wide SET v = 1 WHERE id = 1"), "");
-  const auto again = run_program(
-      {"sh", "-c",
-       fmt::format(
-           "mariadb-binlog --no-defaults {}/tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb "
-           "--no-defaults --binary-mode --socket={}/run/socket",
-           folder.string(), rig.folder("n2"))},
-      {{"PATH", "/usr/bin:/bin"}}, boot_time() + 20s);
-  ASSERT_TRUE(again && again->code == 0) << again->err;
+  ASSERT_NO_FATAL_FAILURE(apply_again(rig, folder));
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t WHERE k > 1000"), "3");
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
+}
+
+TEST(MysqlRejoin, an_archive_is_applied_whatever_clients_have_written) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  rig.kill_server("n2");
+  rig.run_in_session(
+      "n1", {"BEGIN", "INSERT INTO d.t VALUES (1001)",
+             "SAVEPOINT `@@session.server_id=\nCREATE DATABASE injected/*!*/;\n# `", "INSERT INTO d.t VALUES (1002)",
+             "COMMIT", "INSERT INTO d.t VALUES (1000 + LENGTH(_binary'\xff\xd8" + std::string(1, 0) + "'))",
+             "INSERT INTO d.t VALUES (1004)"});
+  ASSERT_NO_FATAL_FAILURE(part(rig, {}));
+  ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
+  const auto is_saved = [&] {
+    return archives_in(archives_folder(agents::paths_from(rig.environment("n1", "start"))), "db").value().size() == 1;
+  };
+  ASSERT_TRUE(eventually(is_saved));
+  ASSERT_NO_FATAL_FAILURE(apply_again(rig, archives(rig, "n1").front()));
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t WHERE k > 1000"), "4");
+  EXPECT_EQ(rig.sql("n2", "SHOW DATABASES LIKE 'injected'"), "");
+}
+
+TEST(MysqlRejoin, an_archive_is_unread_whatever_its_time_is) {
+  Rig rig({"n1"});
+  const std::string folder = rig.folder("n1") + "/archives";
+  std::filesystem::create_directories(folder + "/" + archive_name("2037", "db", false));
+  ASSERT_TRUE(mark_archives_as_read(folder, archives_in(folder, "").value()));
+  EXPECT_EQ(unread_archives(folder, "db").value(), Archives::none);
+  std::filesystem::create_directories(folder + "/" + archive_name("2027", "db", true));
+  EXPECT_EQ(unread_archives(folder, "db").value(), Archives::lost);
 }
 
 Extra without_copy(Extra extra = {}) {
