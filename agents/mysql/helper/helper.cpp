@@ -213,7 +213,7 @@ class Helper {
     if (found.cluster) observer_.note(*found.cluster);
     if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
     closed_for_ = closing_restore(sync_.reports(), sync_.leads(), instance_.manager.wall_seconds());
-    if (const auto gives_way = closed_for_.empty() ? observer_.gives_way() : true)
+    if (const auto gives_way = closed_for_.empty() && !seen.waits_for_space ? observer_.gives_way() : true)
       supervisor_.publish_score(seen.why_incomplete, *gives_way);
     log_.store(sync_);
   }

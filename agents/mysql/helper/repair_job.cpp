@@ -83,8 +83,8 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
   return reseed_.emplace(settings_, source, instance_.cluster.archives(), call.log()).fetch(Deadline::in(step_timeout));
 }
 
-Result<void> LocalRepairPort::adopt_copy(const Lock& lock, bool disposable) {
-  return reseed_.value().make_ready(lock, disposable, Deadline::in(step_timeout));
+Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& record, bool disposable) {
+  return reseed_.value().make_ready(lock, record, disposable, Deadline::in(step_timeout));
 }
 
 }  // namespace systole::mysql

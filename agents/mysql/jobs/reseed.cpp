@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/protocol/promotion_rules.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -88,7 +87,11 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
     if (!folder) return folder.error();
     kept += *folder + "\n";
   }
-  const auto received = keep_received(*server, settings_, peer, from_.primary.host, archives_, deadline);
+  PeerHistory saved = peer;  // the relay log may still have what was applied
+  for (const ErrantTransaction& each : errant->transactions)
+    if (each.is_whole)
+      add_to_state(saved.state, each.mysql_gtid.empty() ? History(GtidList{each.gtid}) : each.mysql_gtid);
+  const auto received = keep_received(*server, settings_, saved, from_.primary.host, archives_, deadline);
   if (!received) return received.error();
   if (*received) kept += **received + "\n";
   if (!kept.empty())
@@ -98,21 +101,22 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
   return kept;
 }
 
-Result<void> Reseed::make_ready(const Lock& lock, bool disposable, Deadline deadline) {
+Result<void> Reseed::make_ready(const Lock& lock, const Record& record, bool disposable, Deadline deadline) {
   // If two databases differ without a trace in the logs, only a person can say which one is right.
   const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
-  // What a forced promotion has given up must be reported, although the archive may not be the whole difference.
-  if (differs && trim(*differs) == rewound_by_promotion)
-    if (const auto archived = archive_errant(lock, deadline); !archived)
-      log_.warning("the writes that the primary lacks cannot be archived: {}", archived.error().what);
-  const Result<std::string> kept = !differs            ? differs.error()
-                                   : !differs->empty() ? Result<std::string>(Error{Errc::refused, *differs})
-                                                       : archive_errant(lock, deadline);
-  if (!kept)
+  const bool is_complete = differs && differs->empty();
+  // The archive also reports a loss, so it is made even if it may not be the whole difference.
+  auto kept = is_complete || shows_lost_writes(record) ? archive_errant(lock, deadline) : std::string{};
+  if (!kept) {
     log_.warning(
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "
         "be archived: {}",
         kept.error().what);
+  } else if (!is_complete) {
+    kept = differs ? Error{Errc::refused, *differs} : differs.error();
+    log_.warning("keeping the old database beside the copy, because it may have more than its logs show: {}",
+                 kept.error().what);
+  }
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");
   const auto revoked = Revocations(settings_).whole_text();

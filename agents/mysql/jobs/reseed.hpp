@@ -12,6 +12,7 @@
 
 #include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/joiner.hpp"
+#include "agents/mysql/protocol/record.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "common/os/clock.hpp"
 
@@ -33,7 +34,7 @@ class Reseed {
   /// Gives the fetched copy the name under which the next start uses it. Before, it archives what only the running
   /// database has. No session can write there from then on, as long as this object exists, so the server must be
   /// killed first. `disposable`: see is_disposable().
-  Result<void> make_ready(const Lock& lock, bool disposable, Deadline deadline);
+  Result<void> make_ready(const Lock& lock, const Record& record, bool disposable, Deadline deadline);
 
  private:
   Result<void> check_program(Deadline deadline);

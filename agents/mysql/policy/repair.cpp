@@ -62,7 +62,9 @@ class CopyingJob {
     if (!lock) return lock;
     if (const auto allowed = may_adopt ? may_adopt() : Result<void>(); !allowed) return allowed.error();
     publish(Step::copying, "the copy is complete; archiving what only this database has");
-    if (const auto adopted = port_.adopt_copy(*lock, disposable); !adopted) return adopted.error();
+    const auto now = instance_.state.read();
+    if (const auto adopted = now ? port_.adopt_copy(*lock, *now, disposable) : now.error(); !adopted)
+      return adopted.error();
     if (before) change([&](Repairs& all) { all.rewinds_before_copy = before->rewinds; });
     return lock;
   }

@@ -502,6 +502,9 @@ std::optional<Obstacle> outage_of_primary(const DatabaseFacts& facts) {
   if (is_closed_to_clients(facts, primary))
     found = Obstacle{fmt::format("clients can probably not connect to the database on {}", primary),
                      how_to_open_port(primary)};
+  // The clients' address runs only on a promoted node, so neither a firewall nor a lock is to blame.
+  if (found && reported != facts.reports.end() && reported->second.kind == Report::Kind::replica)
+    found = Obstacle{fmt::format("clients cannot write, because the database on {} is not promoted", primary), ""};
   if (const std::string node = restoring_node(facts); found && !node.empty())
     found->advice = fmt::format("a restore on {} has not ended; {}", node, how_to_watch_progress(node));
   return found;

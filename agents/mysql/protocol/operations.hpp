@@ -62,6 +62,10 @@ void catch_up(const Instance& instance, const History& position, Time deadline);
 /// is not promoted before it has followed.
 Result<Remedy> find_remedy(const Instance& instance, const std::string& node, bool wants_copy, Time deadline);
 
+/// Returns whether the server answers, but does not show its replication within `timeout`. A thread of replication
+/// hangs so for a minute after its disk was full, and every operation would wait for it, so the caller kills the
+/// server.
+bool is_replication_stuck(const Instance& instance, Duration timeout, Time deadline);
 /// What a probe does where no server runs: it publishes this node's version of the record, and leaves
 /// sync if commits wait for it.
 void probe_stopped(const Instance& instance, Time deadline);

@@ -27,6 +27,8 @@ class Promotion {
 
   Reply run() {
     auto status = instance_.server.status(within(instance_.sql_timeout));
+    if (!status && status.error().code == Errc::timeout && is_replication_stuck(instance_, 1s, deadline_))
+      instance_.warn_unless(instance_.server.kill(), "the server could not be ended");
     if (!status) return failure(status.error().what);
     if (status->is_writable()) {
       const auto closed = instance_.server.close_if_replica(within(instance_.sql_timeout));
@@ -191,7 +193,7 @@ class Promotion {
       instance_.warn_unless(instance_.server.kill(), "the server could not be ended");
       return Error{Errc::refused, "a new copy of the database is ready, and the server is restarted with it first"};
     }
-    if (instance_.manifest.is_rejoining()) next.rewinds += 1;
+    if (instance_.manifest.is_rejoining()) next = with_forced_rewind(next, record_of(facts));
     return {};
   }
 
@@ -201,7 +203,7 @@ class Promotion {
     const auto mark = retried([&] { return instance_.manager.mark(within(tool_timeout)); });
     if (mark && !is_below_mark(*mark, record_of(facts), instance_.self(), position)) return {};
     if (facts.operator_confirmed) {
-      next.rewinds = record_of(facts).rewinds + 1;
+      next = with_forced_rewind(next, record_of(facts));
       return {};
     }
     if (!mark) return mark.error();

@@ -66,7 +66,7 @@ bool is_damaged_primary(const PromotionFacts& promotion_facts) {
 std::string why_incomplete(const PromotionFacts& promotion_facts) {
   if (promotion_facts.operator_confirmed || is_damaged_primary(promotion_facts)) return {};
   const Record& record = record_of(promotion_facts);
-  if (missed_rewind(promotion_facts.own, record, promotion_facts.self)) return std::string(history_rewound);
+  if (missed_rewind(promotion_facts.own, record, promotion_facts.self)) return why_rewound(record);
   if (promotion_facts.other.sync_unproven && record.in_sync == promotion_facts.self)
     return std::string(unproven_by_primary);
   return promotion_facts.why_incomplete;
@@ -198,7 +198,8 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
             .next = {}};
   const std::string other = other_node(promotion_facts);
   Record next = after_promotion_of(promotion_facts.self, record, promotion_facts.identity);
-  if (!promotion_facts.why_incomplete.empty()) next.rewinds += 1;  // its GTIDs do not show how others differ from it
+  // Its GTIDs do not show how others differ from it.
+  if (!promotion_facts.why_incomplete.empty()) next = with_forced_rewind(next, record);
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
   if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);

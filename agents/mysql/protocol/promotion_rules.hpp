@@ -57,12 +57,8 @@ struct OtherNode {
   bool operator==(const OtherNode&) const = default;
 };
 
-/// Reasons for which a replica is not a complete copy, although nothing on its own server shows that.
-inline constexpr std::string_view
-    history_rewound =
-        "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)",
-    rewound_by_promotion = "the primary was promoted although it had lost a part of its history",  // stored as a code
-    unproven_by_primary = "the primary may have committed writes without this replica";
+/// A reason for which a replica is not a complete copy, although nothing on its own server shows that.
+inline constexpr std::string_view unproven_by_primary = "the primary may have committed writes without this replica";
 /// Describes a database that is below its high-water mark.
 inline constexpr std::string_view below_mark_words =
     "lacks writes that it had before, as after the restore of a snapshot";

@@ -20,6 +20,7 @@ bool take_field(Record& record, std::string_view key, const std::string& value) 
     (key == "e" ? record.epoch : key == "q" ? record.sequence : record.rewinds) = number.value_or(0);
     return number.has_value();
   }
+  if (key == "f") return record.is_forced = value == "1";
   if (value.empty()) return false;
   if (key == "p") record.primary = value;
   if (key == "s") record.in_sync = value == "-" ? std::string{} : value;
@@ -52,6 +53,7 @@ std::string to_string(const Record& record) {
   if (!record.primary_id.empty()) text += " i=" + record.primary_id;
   if (!record.in_sync_id.empty()) text += " j=" + record.in_sync_id;
   if (record.rewinds > 0) text += fmt::format(" r={}", record.rewinds);
+  if (record.is_forced) text += " f=1";
   return text;
 }
 
@@ -70,7 +72,7 @@ bool is_newer(const Record& one, const Record& than) {
   const auto order = [](const Record& record) {
     return std::tuple(record.epoch, record.sequence, record.rewinds, record.in_sync.empty(),
                       std::string_view(record.primary), std::string_view(record.in_sync),
-                      std::string_view(record.primary_id), std::string_view(record.in_sync_id));
+                      std::string_view(record.primary_id), std::string_view(record.in_sync_id), record.is_forced);
   };
   return order(one) > order(than);
 }
@@ -101,7 +103,8 @@ Record after_promotion_of(const std::string& node, const Record& before, const s
           .in_sync = resumes ? before.in_sync : std::string{},
           .primary_id = identity,
           .in_sync_id = resumes ? before.in_sync_id : std::string{},
-          .rewinds = before.rewinds};
+          .rewinds = before.rewinds,
+          .is_forced = before.is_forced};
 }
 
 Record with_in_sync(const Record& before, const std::string& node, const std::string& identity) {
@@ -114,7 +117,24 @@ Record with_in_sync(const Record& before, const std::string& node, const std::st
 Record with_rewind(const Record& before) {
   Record after = written_again(before);
   after.rewinds += 1;
+  after.is_forced = false;
   return after;
+}
+
+Record with_forced_rewind(Record promoted, const Record& before) {
+  promoted.rewinds = before.rewinds + 1;
+  promoted.is_forced = true;
+  return promoted;
+}
+
+bool shows_lost_writes(const Record& record) {
+  return record.rewinds == 0 || record.is_forced;
+}
+
+std::string why_rewound(const Record& record) {
+  return record.is_forced
+             ? "the primary was promoted although it had lost a part of its history"
+             : "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)";
 }
 
 bool missed_rewind(const Record& own, const Record& record, const std::string& node) {

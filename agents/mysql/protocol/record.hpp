@@ -34,14 +34,15 @@ struct Record {
   /// How often the primary's binary log has ceased to describe its data, for example by RESET MASTER. A replica from
   /// before the last time cannot continue, whatever its position says.
   std::uint64_t rewinds = 0;
+  bool is_forced = false;  // the last rewind was a promotion that an operator had forced
 
   bool exists() const { return epoch != 0; }
   bool operator==(const Record&) const = default;
 };
 
 /// The text is "e=7 q=12 p=n1 s=n2", with s=- if no replica is in sync, and i=… and j=… for the identities of the
-/// databases, and r=… for the rewinds, if any. The fields may have any order, but each may occur only once. "" is the
-/// record that does not exist. Returns nullopt for any other text.
+/// databases, r=… for the rewinds, if any, and f=1 if the last one was forced. The fields may have any order, but each
+/// may occur only once. "" is the record that does not exist. Returns nullopt for any other text.
 std::optional<Record> parse_record(std::string_view text);
 std::string to_string(const Record& record);
 /// Returns the record for people: "primary n1, in-sync replica n2 (version 7.12)".
@@ -66,6 +67,14 @@ Record after_promotion_of(const std::string& node, const Record& before, const s
 Record with_in_sync(const Record& before, const std::string& node, const std::string& identity = {});
 /// Returns the next record of the same epoch with one more rewind.
 Record with_rewind(const Record& before);
+/// Returns `promoted`, the record of a promotion after `before`, with a rewind that counts only once however often this
+/// is applied.
+Record with_forced_rewind(Record promoted, const Record& before);
+/// Returns whether the transactions of a replica that the primary's GTIDs lack are writes that the cluster has given
+/// up. After RESET MASTER the primary still has them, and a restore drops them on purpose.
+bool shows_lost_writes(const Record& record);
+/// Says for people why a database from before the last rewind needs a new copy.
+std::string why_rewound(const Record& record);
 /// Returns whether the database of a node whose own copy is `own` belongs to a history that `record` has given up.
 bool missed_rewind(const Record& own, const Record& record, const std::string& node);
 /// Returns the last record of a primary that was replaced while no replica was in sync, until that node is in a record

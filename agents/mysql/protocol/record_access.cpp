@@ -195,14 +195,8 @@ Result<void> share_record(const Manager& manager, const Record& from, const Reco
 }
 
 Result<void> keep_own(const Instance& instance, const Record& record) {
-  if (may_have_missed_rewind(instance, record)) {
-    // RESET MASTER keeps the epoch, and a restore brings a new identity.
-    const auto own = instance.state.read();
-    const bool is_forced =
-        own && own->exists() && record.epoch > own->epoch && has({own->primary_id, own->in_sync_id}, record.primary_id);
-    const std::string why(is_forced ? rewound_by_promotion : history_rewound);
-    if (const auto marked = instance.manifest.mark_incomplete(why); !marked) return marked;
-  }
+  if (may_have_missed_rewind(instance, record))
+    if (const auto marked = instance.manifest.mark_incomplete(why_rewound(record)); !marked) return marked;
   return instance.state.keep(record);
 }
 

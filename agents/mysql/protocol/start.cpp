@@ -263,8 +263,8 @@ Result<void> check_log_is_whole(const Instance& instance, const Record& record, 
   const auto position = instance.server.applied(deadline);
   if (!position) return position.error();
   if (!position->empty()) return {};
-  const auto marked = instance.manifest.mark_incomplete(std::string(history_rewound));
-  return marked ? Error{errc::diverged, std::string(history_rewound)} : marked.error();
+  const auto marked = instance.manifest.mark_incomplete(why_rewound(record));
+  return marked ? Error{errc::diverged, why_rewound(record)} : marked.error();
 }
 
 /// The permission to acknowledge takes effect when the receiver connects, which must not be later than `end`: see

@@ -37,15 +37,6 @@ bool may_acknowledge_alone(const Instance& instance, Time deadline) {
   return !closed;
 }
 
-/// A shutdown would wait for a thread of replication that hangs, as it does for a minute after its disk was full.
-bool is_replication_stuck(const Instance& instance, Time deadline) {
-  const auto soon = [&] { return early(instance, instance.sql_timeout, deadline); };
-  if (!instance.server.applied(early(instance, instance.rules.ack_timeout, deadline))) return false;
-  if (const auto status = instance.server.status(soon()); status || status.error().code != Errc::timeout) return false;
-  instance.warn("killing the server, because its replication hangs");
-  return true;
-}
-
 /// The helper has ended, and a shutdown can take minutes. Meanwhile the report must not show a primary.
 void withdraw_role(const Instance& instance, Time deadline) {
   if (const auto own = instance.state.read(); own && own->primary != instance.self()) return;
@@ -91,6 +82,14 @@ bool can_take_over(const DatabaseFacts& facts) {
 
 }  // namespace
 
+bool is_replication_stuck(const Instance& instance, Duration timeout, Time deadline) {
+  if (!instance.server.applied(early(instance, instance.rules.ack_timeout, deadline))) return false;
+  const auto status = instance.server.status(early(instance, timeout, deadline));
+  if (status || status.error().code != Errc::timeout) return false;
+  instance.warn("killing the server, because its replication hangs");
+  return true;
+}
+
 Reply stop(const Instance& instance, const Request& request) {
   const Time deadline = request.deadline;
   end_replaced_server(instance, early(instance, 2s, deadline));
@@ -102,7 +101,7 @@ Reply stop(const Instance& instance, const Request& request) {
     leave_sync(instance, WhenToLeave::primary_serves, soon,
                [&](const std::string& primary) { return is_serving(instance, primary, soon); });
     kills = may_have_waiting_commits(instance, deadline) || may_acknowledge_alone(instance, deadline) ||
-            is_replication_stuck(instance, deadline);
+            is_replication_stuck(instance, instance.sql_timeout, deadline);
     if (!kills) withdraw_role(instance, early(instance, 1s, deadline));
   }
   if (const auto ended = instance.server.shut_down(kills, deadline); !ended) return failure(ended.error().what);

@@ -27,6 +27,7 @@ struct SeenServer {
   bool streams = false;              // replication runs, and something has arrived recently
   bool applier_failed = false;       // the applier stopped with an error
   bool applies = false;              // the applier runs, and has not applied everything that was received
+  bool waits_for_space = false;      // the applier sleeps after a full disk, and so would a promotion
   Duration behind = {};              // how far the applier is behind the primary
   Duration apply_time = {};          // how long it would need for what it has received, see ApplyEstimate
   std::uint64_t receiving = 0;       // as a replica: the bytes that have arrived of an incomplete transaction

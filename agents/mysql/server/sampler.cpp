@@ -73,7 +73,7 @@ std::string helper_columns(const Dialect& dialect, const std::string& watched, u
       "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
       "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room, "
-      "MAX(STATE = 'Waiting for someone to free space' AND USER = 'system user') AS asleep "
+      "MAX(STATE = 'Waiting for someone to free space' AND COMMAND IN ('Slave_SQL', 'Slave_worker')) AS asleep "
       "FROM {}) AS threads",
       dialect[Phrase::own_origin], watched, holder, dialect[Phrase::sessions]);
 }
@@ -347,8 +347,8 @@ Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, S
   if (proxy_) seen.flushes = proxy_->flushes;
   seen.delays = status.delay_s > 0;
   fault_ = fault_of_replication(status);
-  // It keeps waiting after the disk has room again, and a takeover would wait with it.
-  if (sample.number("asleep") > 0U)
+  seen.waits_for_space = sample.number("asleep") > 0U;
+  if (seen.waits_for_space)
     fault_ = Fault{Fault::Kind::disk, "its replication waits for space, and retries once a minute"};
   seen.applier_failed = status.sql_errno != 0 && !status.was_interrupted();
   seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
@@ -477,13 +477,8 @@ Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
 }
 
 Result<void> Sampler::end_streams(Duration timeout) {
-  return with_server(timeout, [&](LocalServer& own, Deadline deadline) -> Result<void> {
-    const auto threads = own.threads("COMMAND = 'Binlog Dump'", deadline);
-    if (!threads) return threads.error();
-    for (const std::string& id : *threads)
-      [[maybe_unused]]  // it may have ended already
-      const auto ended = own.run("KILL CONNECTION " + id, deadline);
-    return {};
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) {
+    return own.kill_threads("COMMAND = 'Binlog Dump'", deadline);
   });
 }
 

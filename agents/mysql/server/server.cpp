@@ -433,12 +433,15 @@ Result<void> LocalServer::make_read_only(const Settings& settings, Deadline dead
   return {};
 }
 
-Result<void> LocalServer::kill_appliers(Deadline deadline) {
-  const auto appliers = threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
-  if (!appliers) return appliers.error();
-  for (const std::string& id : *appliers)
-    [[maybe_unused]] const auto ended = run("KILL " + id, deadline);  // it may have ended already
+Result<void> LocalServer::kill_threads(std::string_view condition, Deadline deadline) {
+  const auto found = threads(condition, deadline);
+  if (!found) return found.error();
+  for (const std::string& id : *found) static_cast<void>(run("KILL " + id, deadline));  // it may have ended already
   return {};
+}
+
+Result<void> LocalServer::kill_appliers(Deadline deadline) {
+  return kill_threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
 }
 
 Result<void> LocalServer::stop_receiver(Deadline deadline) {

@@ -78,6 +78,8 @@ class LocalServer {
   /// Stops the thread that receives from the primary, at once even if the primary's host is gone: STOP SLAVE alone
   /// would wait 2 s for it.
   Result<void> stop_receiver(Deadline deadline);
+  /// Ends the threads that meet a condition on Phrase::sessions, without waiting for them.
+  Result<void> kill_threads(std::string_view condition, Deadline deadline);
   /// Interrupts the threads that apply, for which STOP SLAVE would wait.
   Result<void> kill_appliers(Deadline deadline);
   /// Sets whether this replica acknowledges on connections that it makes from now on.

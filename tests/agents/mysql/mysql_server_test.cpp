@@ -289,11 +289,8 @@ TEST(MysqlServer, that_is_briefly_frozen_is_healthy) {
 
 TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   Rig rig({"n1"});
-  ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
-  ASSERT_EQ(::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
   const std::string small = rig.folder("n1") + "/small";
-  fs::create_directory(small);
-  ASSERT_EQ(::mount("none", small.c_str(), "tmpfs", 0, "size=24m"), 0);
+  ASSERT_NO_FATAL_FAILURE(mount_small_disk(small, "size=24m"));
   const Extra logs_there{{"additional_parameters", "--log-bin=" + small + "/bin"}};
   ASSERT_EQ(rig.call("n1", "start", logs_there).code, 0);
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
@@ -325,10 +322,8 @@ TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
 
 TEST(MysqlServer, is_not_started_on_a_full_disk) {
   Rig rig({"n1"});
-  ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
-  ASSERT_EQ(::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
   const std::string datadir = settings_on(rig, "n1").datadir;
-  ASSERT_EQ(::mount("none", datadir.c_str(), "tmpfs", 0, "size=64k,mode=777"), 0);
+  ASSERT_NO_FATAL_FAILURE(mount_small_disk(datadir, "size=64k,mode=777"));
   fs::create_directory(datadir + "/mysql");
   std::ofstream(datadir + "/fill") << std::string(64 << 10, 'x');
   const Answer start = rig.call("n1", "start");

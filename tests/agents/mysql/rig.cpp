@@ -414,12 +414,15 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   const auto restart_around = [&](const std::string& script) {
     for (const char* const action : {"demote", "stop"}) EXPECT_EQ(call(primary, action).code, 0) << action;
     EXPECT_EQ(run_program(Command{.argv = {"sh", "-ec", script, datadir, saved}}, boot_time() + wait_timeout)->code, 0);
+    const std::size_t logged = log(primary).size();
     EXPECT_EQ(call(primary, "start").code, 0);
     const std::string score = attribute(primary, "master-db");
+    const bool continues = log(primary).find("in the background", logged) != std::string::npos;
     const Answer promoted = call(primary, "promote", promotion(primary, both));
     if (promoted.code == 0) call(replica, "notify", after_promotion(primary, both));
-    // The reverse does not hold: a start that continues in the background has no score yet.
     EXPECT_TRUE(promoted.code == 0 || score == "-INFINITY") << "the manager would try in vain";
+    // A start that continues in the background withdraws the score until the helper runs.
+    EXPECT_TRUE(promoted.code != 0 || score != "-INFINITY" || continues) << "the manager would not try";
     return promoted.code;
   };
   const std::string stamp = folder(primary) + "/run/bin.stamp";
@@ -435,16 +438,21 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   EXPECT_EQ(call(primary, "promote", promotion(primary, primary)).code, 0) << log(primary);
 }
 
-void Rig::check_applier_waits_for_space(const std::string& primary, const std::string& replica) {
+void mount_small_disk(const std::string& folder, const char* options) {
   ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
   ASSERT_EQ(::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
+  std::filesystem::create_directory(folder);
+  ASSERT_EQ(::mount("none", folder.c_str(), "tmpfs", 0, options), 0);
+}
+
+void Rig::check_applier_waits_for_space(const std::string& primary, const std::string& replica) {
   const std::string small = folder(replica) + "/small";
-  std::filesystem::create_directory(small);
-  ASSERT_EQ(::mount("none", small.c_str(), "tmpfs", 0, "size=4m"), 0);
+  ASSERT_NO_FATAL_FAILURE(mount_small_disk(small, "size=4m"));
   ASSERT_EQ(call(replica, "stop").code, 0);
   ASSERT_EQ(call(replica, "start", {{"additional_parameters", "--log-bin=" + small + "/bin"}}).code, 0);
   ASSERT_TRUE(has_in_sync(replica));
-  end_background(replica);
+  const auto is_promotable = [&] { return parse_int<int>(attribute(replica, "master-db")).value_or(0) > 0; };
+  ASSERT_TRUE(eventually(is_promotable));
   run_in_session(primary, {"CREATE TABLE d.big (k INT PRIMARY KEY, b BLOB)"});
   ASSERT_TRUE(eventually([&] { return sql(replica, "SELECT COUNT(*) FROM d.big") == "0"; }));
   std::ofstream(small + "/fill") << std::string(std::filesystem::space(small).available, 'x');
@@ -454,6 +462,10 @@ void Rig::check_applier_waits_for_space(const std::string& primary, const std::s
   EXPECT_TRUE(eventually([&] {
     return sampler.at(true, 1s).answers && sampler.fault() && sampler.fault()->kind == Fault::Kind::disk;
   })) << sampler.why_not();
+  std::filesystem::remove(small + "/fill");
+  EXPECT_TRUE(eventually([&] { return !is_promotable(); })) << "a promotion would wait up to a minute";
+  EXPECT_EQ(sql(replica, "SELECT COUNT(*) FROM d.big"), "0");
+  end_background(replica);
   kill_server(replica);
   EXPECT_EQ(::umount2(small.c_str(), MNT_DETACH), 0);
 }

@@ -139,6 +139,9 @@ class Writer {
   std::thread thread_;
 };
 
+/// Mounts a tmpfs that only this process and its children see.
+void mount_small_disk(const std::string& folder, const char* options);
+
 /// Gives the file, or the folder with all its contents, to the user who runs the servers.
 void give_to_server(const std::string& path);
 

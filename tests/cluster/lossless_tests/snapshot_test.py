@@ -3,6 +3,7 @@
 """A database returns from a snapshot while the other one is off. Each power loss also damages unflushed data.
 
 usage: snapshot_test.py BUILD_FOLDER [unittest's arguments]"""
+import json
 import os
 import shutil
 import signal
@@ -112,20 +113,25 @@ class OnMariadb(unittest.TestCase):
         self.assertIn("they are lost", self.said(self.primary, "systole mysql force --yes"))
         self.rows -= 1
         self.wait(self.pair.primary, "the promotion")
-        self.assertIn(" r=1", self.said(self.primary, "cat /var/lib/systole/records/db"), "nothing may be rolled back")
+        self.assertIn(" r=1 f=1", self.said(self.primary, "cat /var/lib/systole/records/db"), "no rollback may follow")
         self.rig.poweron(self.replica)
         self.assert_both_have_all_rows()
 
     def test_what_force_gives_up_is_archived_and_reported(self):
+        """The returning database needs a copy for an earlier reason, too."""
         self.restore(self.primary, ("mysql",))
         self.assert_refused(self.primary, f"switch {self.replica} on")
+        path = self.rig.disk(self.replica, "var/lib/mysql/systole_manifest")
+        manifest = json.loads(path.read_text())
+        manifest["marks"]["incomplete"] = "it has crashed with MyISAM tables"
+        path.write_text(json.dumps(manifest))
         self.said(self.primary, "systole mysql force --yes")
         self.rows -= 1
         self.wait(self.pair.primary, "the promotion")
         self.rig.poweron(self.replica)
         self.assert_both_have_all_rows()
         self.wait(lambda: "systole mysql archives" in self.said(self.primary, "systole status"), "a report of the loss")
-        self.assertIn("1 transaction", self.said(self.replica, "systole mysql archives"))
+        self.assertEqual(self.said(self.replica, "systole mysql archives").count("1 transaction"), 1)
 
 
 class OnMysql(OnMariadb):

@@ -171,7 +171,7 @@ class PortProcess final : public Process,
   Result<void> check_room() override { return {}; }
   Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                           const std::function<void()>& begins) override;
-  Result<void> adopt_copy(const Lock& lock, bool disposable) override;
+  Result<void> adopt_copy(const Lock& lock, const mysql::Record& record, bool disposable) override;
 
   // mysql::PasswordPort; repair_port.cpp
   mysql::PasswordRound own_round() override { return here().password; }

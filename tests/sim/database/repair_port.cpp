@@ -76,7 +76,7 @@ Result<void> PortProcess::fetch_copy(const std::string& donor, const Progress& p
   });
 }
 
-Result<void> PortProcess::adopt_copy(const Lock&, bool) {
+Result<void> PortProcess::adopt_copy(const Lock&, const mysql::Record&, bool) {
   return perform(Port::host, "adopt_copy", never, [&] {
     if (database().alive && !database().read_only && !database().is_opened)
       world_.fail(here().name + " replaces a primary's database", false);

@@ -322,12 +322,8 @@ class MariadbFlavor final : public Flavor {
   /// A shutdown waits for net_write_timeout if the machine of a reader of the binary log is gone.
   Result<void> prepare_shutdown(const Settings& settings, Deadline deadline, Log&) const override {
     auto server = LocalServer::connect(settings, deadline);
-    const auto blocked =
-        server ? server->threads("COMMAND = 'Binlog Dump' AND STATE = 'Writing to net'", deadline) : server.error();
-    if (!blocked) return blocked.error();
-    for (const std::string& id : *blocked)
-      static_cast<void>(server->run("KILL CONNECTION " + id, deadline));  // it may have ended already
-    return {};
+    if (!server) return server.error();
+    return server->kill_threads("COMMAND = 'Binlog Dump' AND STATE = 'Writing to net'", deadline);
   }
   bool acknowledges_at_shutdown() const override { return false; }
 

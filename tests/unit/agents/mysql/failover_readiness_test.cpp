@@ -141,6 +141,9 @@ TEST(Takeover, is_asked_for_if_clients_probably_cannot_connect) {
   known.reports["n2"] = *parse_report(to_string(known.reports["n2"]));
   ASSERT_TRUE(fault_of_primary(known));
   EXPECT_TRUE(has_facts(fault_of_primary(known)->why, {"clients", "database on n1"}));
+  known.reports["n1"].kind = Report::Kind::replica;
+  EXPECT_TRUE(has_facts(fault_of_primary(known)->why, {"n1", "not promoted"}));
+  EXPECT_EQ(fault_of_primary(known)->advice, "") << "no firewall is to blame";
 }
 
 TEST(Takeover, by_a_joiner_awaiting_its_first_copy_needs_no_advice) {

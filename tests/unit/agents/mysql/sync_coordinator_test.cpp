@@ -372,6 +372,21 @@ TEST_F(Story, a_replica_flushes_before_and_while_it_acknowledges) {
   EXPECT_FALSE(find<Flush>(out)->on);
 }
 
+TEST_F(Story, a_weaker_durability_flushes_only_if_it_is_configured) {
+  for (const bool is_configured : {false, true}) {
+    begin("e=1 q=0 p=n2 s=-", Durability::crash_safe);
+    coordinator_.emplace(
+        SyncRules{.self = "n1", .durability = Durability::crash_safe, .instances = 2, .flushes = is_configured}, own_,
+        now_);
+    make_replica();
+    server_.acknowledges = server_.flushes = false;
+    cluster_.reports["n2"] = {.kind = Report::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
+    bool flushes = false;
+    for (int i = 0; i < 20; ++i) flushes = find<Flush>(look()) != nullptr || flushes;
+    EXPECT_EQ(flushes, is_configured);
+  }
+}
+
 TEST_F(Story, a_replica_flushes_lazily_only_while_it_is_uninvited) {
   begin("e=1 q=0 p=n2 s=-");
   make_replica();
