@@ -343,7 +343,8 @@ std::string mysql_status_text(const MysqlView& view) {
     if (!view.helper->replaced.empty())
       text += fmt::format("  {:<12} the database that a new copy replaced is still in {}: look at it, then remove it\n",
                           "", view.helper->replaced);
-    if (!view.helper->complaint.empty()) text += fmt::format("  {:<12} {}\n", "", view.helper->complaint);
+    if (!view.helper->complaint.empty())
+      text += fmt::format("  {:<12} {}\n", "", without_controls(view.helper->complaint));
   }
   if (view.state_error) text += fmt::format("  {:<12} unknown: {}\n", "here", view.state_error->what);
   if (view.comparison && !view.comparison->is_plain())
@@ -353,7 +354,7 @@ std::string mysql_status_text(const MysqlView& view) {
                         view.repair.needs_copy()     ? "NEEDS A NEW COPY of the primary"
                         : view.repair.is_under_way() ? "rejoins"
                                                      : "CANNOT FOLLOW the primary",
-                        view.repair.text, view.repair.since);
+                        without_controls(view.repair.text), view.repair.since);
   if (!view.archives.empty())
     text += fmt::format("  {:<12} {} here, the newest of {}: 'systole mysql archives' lists what was rolled back\n",
                         "archives", view.archives.size(), view.archives.rbegin()->substr(0, 20));

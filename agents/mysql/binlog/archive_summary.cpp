@@ -47,7 +47,7 @@ std::string_view words_of(Fate fate) {
   return "";
 }
 
-/// Clients choose names with any text, also line breaks. So this removes only whole lines that have no quotation mark.
+/// A statement can have any text, also line breaks. So this removes only whole lines that have no quotation mark.
 constexpr std::string_view without_gtids =
     R"(grep -avxE '/\*M?!100001 SET @@session\.(gtid_seq_no|server_id)=[0-9*/!;]+')";
 
@@ -105,9 +105,12 @@ std::string to_text(const ArchiveSummary& summary) {
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",
       summary.node);
-  text += has_sets ? fmt::format("  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode\n",
-                                 to_string(summary.mysql_gtids))
-                   : fmt::format("  mariadb-binlog tail.binlog | {} | mariadb --binary-mode\n", without_gtids);
+  text +=
+      has_sets
+          ? fmt::format(
+                "  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode --local-infile=0\n",
+                to_string(summary.mysql_gtids))
+          : fmt::format("  mariadb-binlog tail.binlog | {} | mariadb --binary-mode --local-infile=0\n", without_gtids);
   text +=
       "If that ends with error 1062 (duplicate entry), the primary has given the same number to another row since, as "
       "AUTO_INCREMENT does: insert those rows by hand, from tail.sql and without their numbers.\n";

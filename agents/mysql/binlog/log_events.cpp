@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/crc.hpp>
+#include <cctype>
 #include <cstring>
 
 #include "common/base/text.hpp"
@@ -171,6 +172,21 @@ std::string checksum_of(std::string_view event) {
 bool has_valid_checksum(std::span<const std::byte> event) {
   const std::string_view text(reinterpret_cast<const char*>(event.data()), event.size());
   return text.ends_with(checksum_of(text.substr(0, text.size() - 4)));
+}
+
+std::string with_plain_savepoint(const LogFile& file, const LogEvent& event) {
+  const auto whole = whole_event(file, event);
+  std::string bytes(reinterpret_cast<const char*>(whole.data()), whole.size());
+  std::string_view name = event.type == event_query ? statement_of(event).text : "";
+  const std::string_view verb = name.starts_with("SAVEPOINT ") ? "SAVEPOINT " : "ROLLBACK TO ";
+  const std::size_t checksum = name.starts_with(verb) && has_valid_checksum(whole) ? 4 : 0;
+  if (!name.starts_with(verb) || name.size() < verb.size() + checksum + 2) return bytes;
+  name = name.substr(verb.size(), name.size() - verb.size() - checksum);
+  const auto is_plain = [](unsigned char c) { return c < 0x80 && (std::isalnum(c) != 0 || c == '_'); };
+  if (std::ranges::all_of(name.substr(1, name.size() - 2), is_plain)) return bytes;
+  bytes.resize(bytes.size() - checksum - name.size());
+  for (const char c : name) bytes += is_plain(c) ? c : static_cast<char>('a' + static_cast<unsigned char>(c) % 26);
+  return checksum == 0 ? bytes : bytes + checksum_of(bytes);
 }
 
 std::vector<std::string> log_files(std::string_view index, std::string_view datadir) {

@@ -109,6 +109,10 @@ bool may_mention(const LogEvent& event, std::string_view keywords);
 bool ties_files(const LogEvent& event);
 /// Returns the event with its header.
 std::span<const std::byte> whole_event(const LogFile& file, const LogEvent& event);
+/// Returns whole_event(), but with only letters and digits in the name of a savepoint that has others. Any client can
+/// choose one that ends its quotes when the log is read as SQL, because it is logged in UTF-8 whatever the character
+/// set.
+std::string with_plain_savepoint(const LogFile& file, const LogEvent& event);
 
 /// Whether the event ends a transaction that is not standalone.
 bool ends_transaction(const LogEvent& event);

@@ -196,7 +196,7 @@ class MysqlScan {
     if (is_end || (!has_begun_ && !text.ends_with("START TRANSACTION"))) ends();  // as CREATE TABLE … SELECT does
     if (is_end) return object("it has changed a table of an engine that cannot roll back");
     constexpr std::size_t shown_bytes = 200;
-    last.sql.emplace_back(text.substr(0, shown_bytes));
+    last.sql.push_back(without_controls(text.substr(0, shown_bytes)));
     last.maintenance = last.maintenance && is_maintenance(text);
     if (!has_begun_ && !is_atomic_ddl(event))
       object(fmt::format("the statement '{}' cannot be rolled back",

@@ -46,7 +46,7 @@ Result<void> write_tail(const std::string& path, const ErrantTransactions& erran
       const bool format = event.type == event_format;
       const bool wanted =
           first ? format || (event.offset >= errant.begin->offset && !ties_files(event)) : !ties_files(event);
-      if (wanted && written) written = write_all(out.get(), path, chars_of(whole_event(file, event)));
+      if (wanted && written) written = write_all(out.get(), path, with_plain_savepoint(file, event));
       return written.has_value();
     });
     if (!read) return read.error();

@@ -78,7 +78,7 @@ TEST(MysqlRejoin, an_archive_is_applied_whatever_clients_have_written) {
       "n1", {"BEGIN", "INSERT INTO d.t VALUES (1001)",
              "SAVEPOINT `@@session.server_id=\nCREATE DATABASE injected/*!*/;\n# `", "INSERT INTO d.t VALUES (1002)",
              "COMMIT", "INSERT INTO d.t VALUES (1000 + LENGTH(_binary'\xff\xd8" + std::string(1, 0) + "'))",
-             "INSERT INTO d.t VALUES (1004)"});
+             "SET NAMES gbk", "BEGIN", "INSERT INTO d.t VALUES (1004)", "SAVEPOINT `\xd6\xd0`", "COMMIT"});
   ASSERT_NO_FATAL_FAILURE(part(rig, {}));
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   const auto is_saved = [&] {
