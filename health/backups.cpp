@@ -55,7 +55,7 @@ std::optional<BackupView> judge_backups(const std::string& resource, const mysql
                       own.archive_fault));
     if (!own.backup_fault.empty())
       add(Kind::backup_failed, node,
-          fmt::format("the backup on {} has failed: {}. Fix that; it retries within an hour", node, own.backup_fault));
+          fmt::format("the backup on {} has failed: {}. It retries within an hour", node, own.backup_fault));
     if (!own.damage.empty())
       add(Kind::backup_damaged, node,
           fmt::format("the backups on {} have a defect: {}. 'systole mysql backup' there takes and tests a new one",

@@ -24,6 +24,7 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
     if (request && has({"switch", "restart", "upgrade", "restore"}, request->kind)) break;
     if (entry.what != Happened::in_service && (entry.what != Happened::done || entry.operation != "migrate_from"))
       continue;
+    if (!wire::measurement_of(entry).empty()) continue;  // its node has only watched
     std::vector<std::string>& nodes = stations[entry.resource];
     if (nodes.empty() || nodes.back() != entry.node) nodes.push_back(entry.node);
   }

@@ -217,6 +217,10 @@ void check_mysql(Creation& it, const MysqlClient& client) {
   if (const auto mode = required_answer(it, client, "SELECT @@global.enforce_gtid_consistency"); mode && *mode != "ON")
     it.warnings.emplace_back(
         "the cluster turns GTIDs on. The server then refuses a transaction that changes both InnoDB and other tables");
+  if (const auto mode = required_answer(it, client, "SELECT @@global.gtid_mode"); mode && *mode != "ON")
+    it.warnings.emplace_back(
+        "CHECK YOUR BACKUP JOBS: with GTIDs, mysqldump needs more privileges, and so does loading its dumps. Add "
+        "'set-gtid-purged=OFF' to the group [mysqldump] on each machine that makes dumps");
   it.warnings.push_back(
       fmt::format("clients that have a copy of this server's {} need a step of yours: see mysql-configuration.md, "
                   "'Encrypted connections'",

@@ -119,7 +119,7 @@ std::span<const std::byte> bytes_of(std::string_view text) {
 
 /// Returns the option file for mariadb-backup, which contains the password. Of the configuration it has only the
 /// server's options: those for the user's own backups could leave out tables.
-Result<std::string> backup_options(const Settings& settings, const std::string& socket) {
+Result<std::string> backup_options(const Settings& settings, const LoginRelay& relay) {
   const auto configured = configured_options(settings, process_environment(), Deadline::in(silence_max));
   if (!configured) return configured.error();
   std::string text = "[mysqld]\n";
@@ -128,10 +128,9 @@ Result<std::string> backup_options(const Settings& settings, const std::string& 
     const std::string value = equals == std::string::npos ? "" : "=" + quoted_option(option.substr(equals + 1));
     text += fmt::format("{}{}\n", option.substr(0, equals).substr(2), value);
   }
-  text += fmt::format("[mariadb-backup]\nsocket={}\ndatadir={}\nuser={}\n", quoted_option(socket),
-                      quoted_option(settings.datadir), quoted_option(settings.control.user));
-  if (!settings.control.password.empty())
-    text += fmt::format("password={}\n", quoted_option(settings.control.password));
+  text += fmt::format("[mariadb-backup]\nsocket={}\ndatadir={}\nuser={}\n", quoted_option(relay.socket()),
+                      quoted_option(settings.datadir), quoted_option(relay.account().user));
+  if (!relay.account().password.empty()) text += fmt::format("password={}\n", quoted_option(relay.account().password));
   return text;
 }
 
@@ -198,7 +197,7 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
   if (auto made = owner.provide_folder(scratch, 0700); !made) return made;
   const auto relay = LoginRelay::open(settings, scratch);
   if (!relay) return relay.error();
-  const auto text = backup_options(settings, relay->socket());
+  const auto text = backup_options(settings, *relay);
   if (!text) return text.error();
   const auto options = SecretText::of(*text, *user);
   if (!options) return options.error();

@@ -69,7 +69,7 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
       return;
     }
     for (Session& session : seen->all)
-      session.works = session.user == settings.control.user && session.id > first_session;
+      session.works = session.user == server->account().user && session.id > first_session;
     guard.enforce(*server, *seen, copy_grace, deadline);
   });
 }

@@ -19,6 +19,7 @@
 
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/process.hpp"
+#include "agents/mysql/server/server.hpp"
 
 namespace systole::mysql {
 
@@ -92,9 +93,19 @@ bool connect_both(const Fd& tool, const Fd& server, const std::stop_token& stop)
   return quit;
 }
 
-bool relay_to(const Fd& tool, const std::string& server, pid_t process, const std::stop_token& stop) {
-  const auto to = connect_to(server);
-  return to && to->peer.pid == process && connect_both(tool, to->socket, stop);
+struct Target {
+  std::string socket;
+  pid_t process;
+  std::optional<ProcessUser> user;  // see sql::Account::system_user
+};
+
+bool relay_to(const Fd& tool, const Target& server, const std::stop_token& stop) {
+  const auto to = [&]() -> Result<Connected> {
+    if (!server.user) return connect_to(server.socket);
+    const auto rights = agents::Rights::of(*server.user);
+    return rights ? connect_to(server.socket) : rights.error();
+  }();
+  return to && to->peer.pid == server.process && connect_both(tool, to->socket, stop);
 }
 
 /// Returns no descriptor if no tool has connected for a moment.
@@ -110,20 +121,18 @@ void accept_one(Fd listener, const Fd& server, const std::stop_token& stop) {
   if (tool) connect_both(tool, server, stop);
 }
 
-void accept_all(const Fd& listener, const std::string& server, pid_t process, LoginRelay::Sessions sessions,
-                const std::stop_token& stop) {
+void accept_all(const Fd& listener, const Target& server, LoginRelay::Sessions sessions, const std::stop_token& stop) {
   std::list<std::jthread> connections;
   bool broken = false;
   while (!stop.stop_requested()) {
     Fd tool = accept_tool(listener);
     if (!tool || broken) continue;
     if (sessions == LoginRelay::Sessions::until_one_breaks) {
-      broken = !relay_to(tool, server, process, stop);
+      broken = !relay_to(tool, server, stop);
       continue;
     }
-    connections.emplace_back([tool = std::move(tool), server, process](const std::stop_token& end) {
-      relay_to(tool, server, process, end);
-    });
+    connections.emplace_back(
+        [tool = std::move(tool), server](const std::stop_token& end) { relay_to(tool, server, end); });
   }
 }
 
@@ -153,11 +162,13 @@ Result<LoginRelay> LoginRelay::open(const Settings& settings, const std::string&
   std::string path = folder + "/login";
   auto listener = listen_as(Owner(settings), path);
   if (!listener) return listener.error();
-  return LoginRelay(std::move(path), {},
-                    std::jthread([listener = std::move(*listener), server = settings.socket,
-                                  pid = process ? process->pid() : no_process, sessions](const std::stop_token& stop) {
-                      accept_all(listener, server, pid, sessions, stop);
-                    }));
+  const auto session = LocalServer::connect(settings, Deadline::in(settings.sql_timeout));
+  sql::Account account = session ? session->account() : settings.control;  // the program will say what is wrong
+  const Target server{settings.socket, process ? process->pid() : no_process, account.system_user};
+  std::jthread accepting([listener = std::move(*listener), server, sessions](const std::stop_token& stop) {
+    accept_all(listener, server, sessions, stop);
+  });
+  return LoginRelay(std::move(path), {}, std::move(accepting), std::move(account));
 }
 
 Result<LoginRelay> LoginRelay::for_one_session(const std::string& server, const ProcessUser& user) {

@@ -31,11 +31,17 @@ class LoginRelay {
   /// file system, so nothing is left behind. Errc::not_connected: no server of that user listens at `server`.
   static Result<LoginRelay> for_one_session(const std::string& server, const ProcessUser& user);
   const std::string& socket() const { return path_; }
+  /// After open(): returns the account for the program, which is the one that LocalServer::connect() uses.
+  const sql::Account& account() const { return account_; }
 
  private:
-  LoginRelay(std::string path, Fd place, std::jthread accepting)
-      : path_(std::move(path)), place_(std::move(place)), accepting_(std::move(accepting)) {}
+  LoginRelay(std::string path, Fd place, std::jthread accepting, sql::Account account = {})
+      : path_(std::move(path)),
+        account_(std::move(account)),
+        place_(std::move(place)),
+        accepting_(std::move(accepting)) {}
   std::string path_;
+  sql::Account account_;
   Fd place_;
   std::jthread accepting_;  // ends all connections when it is destroyed
 };

@@ -38,7 +38,7 @@ Result<void> run_upgrade_in(const std::string& scratch, const Settings& settings
   if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
   const auto relay = LoginRelay::open(settings, scratch, LoginRelay::Sessions::until_one_breaks);
   if (!relay) return relay.error();
-  const auto options = SecretText::of(client_options(relay->socket(), settings.control) + "skip-ssl\n", *user);
+  const auto options = SecretText::of(client_options(relay->socket(), relay->account()) + "skip-ssl\n", *user);
   if (!options) return options.error();
   Command command{.argv = {upgrade_program(settings), "--defaults-file=" + options->path(), "--force",
                            "--skip-write-binlog", "--silent", "--tmpdir=" + scratch},

@@ -36,10 +36,11 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
       return {fmt::format("the database on {} cannot create files: {}", node, fault.text),
               fmt::format("on {}, correct the owner and the permissions of this folder", node)};
     case Fault::Kind::rejoin:
-      return {fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
-              fmt::format("'systole mysql status' on {} shows the details. The cluster tries again by itself, and at "
-                          "once after {}",
-                          node, reseed_command(resource, node))};
+      return {
+          fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
+          fmt::format("'systole mysql status' on {} shows the details, and 'systole mysql check' the tables that keep "
+                      "stopping a replica. Remove the cause; {} starts the next attempt at once",
+                      node, reseed_command(resource, node))};
     case Fault::Kind::stalled:
       return {fmt::format("{} receives nothing from {}, which answers", node, primary),
               fmt::format("on {}, the journal and the database's log say why. If that cannot be repaired, run {}", node,

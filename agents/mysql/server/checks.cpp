@@ -135,7 +135,7 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
           "SELECT TABLE_SCHEMA, TABLE_NAME, IFNULL(ENGINE, ''), TABLE_TYPE FROM information_schema.TABLES WHERE "
           "({} OR TABLE_NAME = 'gtid_slave_pos') AND TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND IFNULL(ENGINE, '') "
           "NOT IN ('InnoDB', 'BLACKHOLE') ORDER "
-          "BY 1, 2",
+          "BY ENGINE <> 'MEMORY', 1, 2",  // the status names only the first ones
           of_users),
       4);
   if (!rows) return rows.error();

@@ -175,6 +175,7 @@ Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline dead
       const auto dialect = dialect_of(*opened, deadline);
       if (!dialect) return dialect.error();
       LocalServer server(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder));
+      server.account_ = account;
       server.refusal_ = std::move(refusal);
       return server;
     }

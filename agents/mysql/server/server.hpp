@@ -40,6 +40,8 @@ class LocalServer {
   static Result<LocalServer> connect(const Settings& settings, Deadline deadline, bool retries = true);
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }
+  /// Returns the account that was accepted.
+  const sql::Account& account() const { return account_; }
 
   /// Runs one statement, and a second one for the replication status.
   Sample sample(Deadline deadline, const SampleScope& scope = {});
@@ -99,6 +101,7 @@ class LocalServer {
   sql::Connection connection_;
   Dialect dialect_;
   ProxyRoutes routes_;
+  sql::Account account_;
   std::string refusal_;
   std::function<void()> meanwhile_;
 };

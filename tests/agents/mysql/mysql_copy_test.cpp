@@ -86,6 +86,21 @@ TEST(LoginRelay, forwards_only_to_the_servers_own_socket) {
   fs::rename(settings.socket + ".away", settings.socket);
 }
 
+TEST(LoginRelay, uses_the_account_that_the_agent_falls_back_to) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root, to connect as the server's user";
+  Rig rig({"n1"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  Settings settings = settings_on(rig, "n1");
+  rig.run_in_session("n1", {fmt::format("CREATE USER {}@localhost IDENTIFIED VIA unix_socket", settings.user)});
+  settings.control = {.user = "refused", .password = "wrong"};
+  const auto relay = LoginRelay::open(settings, settings.datadir);
+  ASSERT_TRUE(relay) << relay.error().what;
+  EXPECT_EQ(relay->account().user, settings.user);
+  settings.socket = relay->socket();
+  const auto tool = sql::Connection::open(settings.local(), {.user = settings.user, .password = ""}, Deadline::in(30s));
+  EXPECT_TRUE(tool) << tool.error().what;
+}
+
 /// Sends a copy from a process of its own, as in production, so that a test can kill it.
 pid_t give(Rig& rig, unsigned port, const net::PresharedKey& key, const CopyHead& head, Writer* writer = nullptr) {
   const std::string scratch = rig.folder("n2") + "/scratch";

@@ -193,7 +193,7 @@ Result<mysql::LoginRelay> mysql::LoginRelay::for_one_session(const std::string& 
 }
 
 Result<mysql::LoginRelay> mysql::LoginRelay::open(const Settings& settings, const std::string&, Sessions) {
-  return LoginRelay(settings.socket, {}, {});
+  return LoginRelay(settings.socket, {}, {}, settings.control);
 }
 
 }  // namespace systole

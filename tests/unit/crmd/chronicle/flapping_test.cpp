@@ -35,6 +35,12 @@ TEST_F(Flapping, names_resources_that_move_together_in_one_sentence) {
   EXPECT_TRUE(tests::each_has_facts(found(), {{"fs, web keep moving", "n1 and n2"}}));
 }
 
+TEST_F(Flapping, does_not_count_what_other_nodes_have_measured) {
+  for (const char* const node : {"n1", "n2", "n1", "n2", "n1"})
+    add({.what = wire::Happened::in_service, .node = node, .resource = "db", .operation = "measured canary"});
+  EXPECT_TRUE(found().empty());
+}
+
 TEST_F(Flapping, counts_live_migrations) {
   for (const char* const node : {"n1", "n2", "n1", "n2", "n1"})
     add({.what = wire::Happened::done, .node = node, .resource = "vm", .operation = "migrate_from"});
