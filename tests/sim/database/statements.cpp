@@ -163,6 +163,9 @@ class PortProcess::Statements final : public mysql::FollowSteps, public mysql::D
 Result<History> PortProcess::follow(const Lock&, const std::string& node, const mysql::MayAcknowledge& acknowledges,
                                     Time deadline) {
   end_lock();
+  // Only this scenario rules out that the cluster's record is unknown here, or that this node's copy was just lost.
+  if (world_.plan_.scenario == Scenario::rewind_forgotten && !here().own.exists())
+    world_.fail(here().name + " follows before it has a record, which could hide a rewind", false);
   Statements statements(*this, node, deadline);
   return follow_primary(statements, node, acknowledges);
 }
