@@ -75,7 +75,7 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
   if (const GtidSet missing = own->set.without(peer.state.set).without(errant->gtids); !missing.empty())
     return Error{Errc::not_found, fmt::format("no binary log has the transactions {}", to_string(missing))};
   std::string kept;
-  if (errant->begin) {
+  if (errant->begin && !errant->is_only_maintenance()) {
     if (const auto noted = note_read_only_id(*server, settings_, deadline); !noted) return noted.error();
     const auto folder = archive_errant_once(archives_,
                                             {.settings = settings_,
