@@ -6,6 +6,7 @@
 
 #include "agents/mysql/backup/encoding.hpp"
 #include "common/base/text.hpp"
+#include "common/base/time.hpp"
 #include "common/os/launch.hpp"
 
 namespace systole::mysql {
