@@ -51,6 +51,12 @@ std::string who_has_all(const mysql::Overview& view) {
         "NO PRIMARY: {} {} every acknowledged write, but the cluster is in maintenance and promotes nothing until that "
         "ends ('systole maintenance --off').",
         join(online, " and "), online.size() == 1 ? "has" : "have");
+  if (const mysql::Report* const only = online.size() == 1 ? view.report_of(online[0]) : nullptr;
+      only != nullptr && only->fault && only->fault->kind == mysql::Fault::Kind::disk)
+    return fmt::format(
+        "NO PRIMARY: {0} has every acknowledged write, but cannot write: {1}.\n  What to do: on {0}, make room "
+        "(df -h), or repair the disk (dmesg).",
+        online[0], only->fault->text);
   if (!online.empty())
     return fmt::format(
         "NO PRIMARY yet: {} {} every acknowledged write, and the cluster promotes {} by itself as soon as {} server "
@@ -94,7 +100,7 @@ DatabaseVerdict verdict_on_copies(const mysql::Overview& view) {
                         record.primary, obstacles(view))};
   const Health health =
       mysql::obstacle_to_takeover(facts, view.resource, record.in_sync) ? Health::no_redundancy : Health::well;
-  const auto has_lost = [](const auto& reported) { return reported.second.archives == mysql::Archives::lost; };
+  const auto has_lost = [](const auto& reported) { return reported.second.archives > mysql::Archives::errant; };
   if (std::ranges::any_of(view.reports, has_lost))
     return {health,
             fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view))};

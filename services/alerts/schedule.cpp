@@ -150,7 +150,8 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::fenced:
       return entry.operation != "on" || entry.rc != 0;
     case Happened::failed:
-      return health::cause_of(entry.why) != health::Cause::planned_restart;
+      return health::cause_of(entry.why) != health::Cause::planned_restart &&
+             health::cause_of(entry.why) != health::Cause::not_joined;
     case Happened::started:
       return !entry.why.empty();
     case Happened::noted: {

@@ -178,6 +178,11 @@ std::vector<std::string> plan_of(const Leaving& it) {
   if (it.last)
     plan.push_back(fmt::format(
         "the cluster's '{}' is removed together with its address, because no other node has a copy", it.names.clone()));
+  if (it.last && !it.cluster.cib.address.empty())
+    plan.push_back(
+        fmt::format("CLIENTS OF {} LOSE THE DATABASE until you add that address to this machine's network "
+                    "configuration ('ip address' shows its prefix and interface now)",
+                    it.cluster.cib.address));
   if (it.last && !it.cluster.cib.foreign_constraints.empty())
     plan.push_back(
         fmt::format("constraints that name it are deleted: {}", join(it.cluster.cib.foreign_constraints, ", ")));

@@ -117,6 +117,14 @@ std::string to_text(const ArchiveSummary& summary) {
   return text;
 }
 
+std::string possible_loss_text(const std::string& node, const std::string& old_folder, const std::string& why) {
+  return fmt::format(
+      "{}ACKNOWLEDGED WRITES MAY BE LOST. A copy has replaced the database on {}, which the cluster had overruled. It "
+      "is "
+      "kept in {}: compare its newest rows with the primary's. Its logs may not show the difference: {}\n",
+      headline_mark, node, old_folder, without_controls(why));
+}
+
 std::string summary_headline(std::string_view text) {
   const std::string first = split(text, '\n').front();
   return first.starts_with(headline_mark) ? first.substr(headline_mark.size()) : std::string{};

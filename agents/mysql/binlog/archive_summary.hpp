@@ -48,6 +48,8 @@ struct ArchiveSummary {
   GtidSet mysql_gtids = {};  // of the transactions, which need no `base` then
 };
 std::string to_text(const ArchiveSummary& summary);
+/// Returns the summary for archive_possible_loss().
+std::string possible_loss_text(const std::string& node, const std::string& old_folder, const std::string& why);
 
 /// Returns the first line of a summary; "" if there is none.
 std::string summary_headline(std::string_view text);

@@ -84,7 +84,11 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
 }
 
 Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& record, bool disposable) {
-  return reseed_.value().make_ready(lock, record, disposable, Deadline::in(step_timeout));
+  // A database that cannot be asked may have missed every rewind. One without a record has had no writes of the
+  // cluster.
+  const auto stored = instance_.server.stored_record(boot_time() + settings_.sql_timeout);
+  const Record seen = !stored ? Record{} : stored->exists() ? *stored : record;
+  return reseed_.value().make_ready(lock, record, seen, disposable, Deadline::in(step_timeout));
 }
 
 }  // namespace systole::mysql

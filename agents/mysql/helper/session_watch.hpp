@@ -22,7 +22,7 @@ class SessionWatch {
   void step(const SeenServer& seen, bool urgent);
   /// Adds what the other nodes should know.
   void add_findings(SeenServer& seen) const;
-  /// Ends the connection whose commit blocks all others, when the disk has space again.
+  /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.
   void handle_full_disk(const ServerProcess& process);
 
  private:

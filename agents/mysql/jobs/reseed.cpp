@@ -101,12 +101,13 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
   return kept;
 }
 
-Result<void> Reseed::make_ready(const Lock& lock, const Record& record, bool disposable, Deadline deadline) {
+Result<void> Reseed::make_ready(const Lock& lock, const Record& record, const Record& seen, bool disposable,
+                                Deadline deadline) {
   // If two databases differ without a trace in the logs, only a person can say which one is right.
   const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
   const bool is_complete = differs && differs->empty();
   // The archive also reports a loss, so it is made even if it may not be the whole difference.
-  auto kept = is_complete || shows_lost_writes(record) ? archive_errant(lock, deadline) : std::string{};
+  auto kept = is_complete || shows_lost_writes(record, seen) ? archive_errant(lock, deadline) : std::string{};
   if (!kept) {
     log_.warning(
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "
@@ -116,6 +117,13 @@ Result<void> Reseed::make_ready(const Lock& lock, const Record& record, bool dis
     kept = differs ? Error{Errc::refused, *differs} : differs.error();
     log_.warning("keeping the old database beside the copy, because it may have more than its logs show: {}",
                  kept.error().what);
+  }
+  if (!kept && (seen.rewinds < record.forced || archives_.was_primary_alone())) {
+    const auto old = places_.free_name();
+    if (const auto saved = old ? archive_possible_loss(archives_, *old, kept.error().what) : old; !saved) {
+      locker_.reset();
+      return saved.error();
+    }
   }
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");

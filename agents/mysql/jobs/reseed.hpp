@@ -33,8 +33,9 @@ class Reseed {
   Result<void> fetch(Deadline deadline);
   /// Gives the fetched copy the name under which the next start uses it. Before, it archives what only the running
   /// database has. No session can write there from then on, as long as this object exists, so the server must be
-  /// killed first. `disposable`: see is_disposable().
-  Result<void> make_ready(const Lock& lock, const Record& record, bool disposable, Deadline deadline);
+  /// killed first. `seen` is the record in the running database. `disposable`: see is_disposable().
+  Result<void> make_ready(const Lock& lock, const Record& record, const Record& seen, bool disposable,
+                          Deadline deadline);
 
  private:
   Result<void> check_program(Deadline deadline);

@@ -62,6 +62,8 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
   if (server.archives == Archives::lost)
     all.emplace_back("ACKNOWLEDGED WRITES ARE LOST: the primary lacks them; see 'systole mysql archives'",
                      "the lost writes were reviewed");
+  if (server.archives == Archives::unknown)
+    all.emplace_back("ACKNOWLEDGED WRITES MAY BE LOST: see 'systole mysql archives'", "the possible loss was reviewed");
   if (server.archives == Archives::errant)
     all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql archives'",
                      "the removed writes were reviewed");

@@ -402,6 +402,10 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
         fmt::format("the server on {} still runs with its old parameters. The cluster restarts it as soon as that "
                     "harms no client. 'systole mysql restart' does it now, or says what is in the way",
                     node));
+  // While there is a primary, this shows as an obstacle to a takeover.
+  if (node == facts.record.in_sync && fault != nullptr && fault->kind == Fault::Kind::disk &&
+      !has_whole_copy_elsewhere(facts, node))
+    all.push_back(fmt::format("{} cannot take over before it has room on its disk (df -h): {}", node, fault->text));
   if (report.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
     all.push_back(fmt::format(
         "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
@@ -419,6 +423,11 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
     all.push_back(fmt::format(
         "ACKNOWLEDGED WRITES ARE LOST: {0} has confirmed writes to clients that the primary does not have. They "
         "are saved: run 'systole mysql archives' on {0} to see how to apply them again",
+        node));
+  if (report.archives == Archives::unknown)
+    all.push_back(fmt::format(
+        "ACKNOWLEDGED WRITES MAY BE LOST: they would be in the database that a copy has replaced on {0}. Run 'systole "
+        "mysql archives' on {0}",
         node));
   if (report.archives == Archives::errant)
     all.push_back(

@@ -199,7 +199,8 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
   const std::string other = other_node(promotion_facts);
   Record next = after_promotion_of(promotion_facts.self, record, promotion_facts.identity);
   // Its GTIDs do not show how others differ from it.
-  if (!promotion_facts.why_incomplete.empty()) next = with_forced_rewind(next, record);
+  if (!promotion_facts.why_incomplete.empty()) next.rewinds += 1;
+  if (next.rewinds > record.rewinds && promotion_facts.operator_confirmed) next = with_forced_rewind(next, record);
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
   if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);

@@ -15,12 +15,14 @@ namespace systole::mysql {
 namespace {
 
 bool take_field(Record& record, std::string_view key, const std::string& value) {
-  if (key == "e" || key == "q" || key == "r") {
+  if (key == "e" || key == "q" || key == "r" || key == "f") {
     const auto number = parse_int<std::uint64_t>(value);
-    (key == "e" ? record.epoch : key == "q" ? record.sequence : record.rewinds) = number.value_or(0);
+    (key == "e"   ? record.epoch
+     : key == "q" ? record.sequence
+     : key == "r" ? record.rewinds
+                  : record.forced) = number.value_or(0);
     return number.has_value();
   }
-  if (key == "f") return record.is_forced = value == "1";
   if (value.empty()) return false;
   if (key == "p") record.primary = value;
   if (key == "s") record.in_sync = value == "-" ? std::string{} : value;
@@ -53,7 +55,7 @@ std::string to_string(const Record& record) {
   if (!record.primary_id.empty()) text += " i=" + record.primary_id;
   if (!record.in_sync_id.empty()) text += " j=" + record.in_sync_id;
   if (record.rewinds > 0) text += fmt::format(" r={}", record.rewinds);
-  if (record.is_forced) text += " f=1";
+  if (record.forced > 0) text += fmt::format(" f={}", record.forced);
   return text;
 }
 
@@ -72,7 +74,7 @@ bool is_newer(const Record& one, const Record& than) {
   const auto order = [](const Record& record) {
     return std::tuple(record.epoch, record.sequence, record.rewinds, record.in_sync.empty(),
                       std::string_view(record.primary), std::string_view(record.in_sync),
-                      std::string_view(record.primary_id), std::string_view(record.in_sync_id), record.is_forced);
+                      std::string_view(record.primary_id), std::string_view(record.in_sync_id), record.forced);
   };
   return order(one) > order(than);
 }
@@ -104,7 +106,7 @@ Record after_promotion_of(const std::string& node, const Record& before, const s
           .primary_id = identity,
           .in_sync_id = resumes ? before.in_sync_id : std::string{},
           .rewinds = before.rewinds,
-          .is_forced = before.is_forced};
+          .forced = before.forced};
 }
 
 Record with_in_sync(const Record& before, const std::string& node, const std::string& identity) {
@@ -117,22 +119,20 @@ Record with_in_sync(const Record& before, const std::string& node, const std::st
 Record with_rewind(const Record& before) {
   Record after = written_again(before);
   after.rewinds += 1;
-  after.is_forced = false;
   return after;
 }
 
 Record with_forced_rewind(Record promoted, const Record& before) {
-  promoted.rewinds = before.rewinds + 1;
-  promoted.is_forced = true;
+  promoted.forced = promoted.rewinds = before.rewinds + 1;
   return promoted;
 }
 
-bool shows_lost_writes(const Record& record) {
-  return record.rewinds == 0 || record.is_forced;
+bool shows_lost_writes(const Record& record, const Record& seen) {
+  return seen.rewinds >= record.rewinds || (seen.rewinds + 1 == record.rewinds && record.forced == record.rewinds);
 }
 
 std::string why_rewound(const Record& record) {
-  return record.is_forced
+  return record.forced == record.rewinds
              ? "the primary was promoted although it had lost a part of its history"
              : "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)";
 }

@@ -34,14 +34,14 @@ struct Record {
   /// How often the primary's binary log has ceased to describe its data, for example by RESET MASTER. A replica from
   /// before the last time cannot continue, whatever its position says.
   std::uint64_t rewinds = 0;
-  bool is_forced = false;  // the last rewind was a promotion that an operator had forced
+  std::uint64_t forced = 0;  // the number of the last rewind that was a forced promotion
 
   bool exists() const { return epoch != 0; }
   bool operator==(const Record&) const = default;
 };
 
 /// The text is "e=7 q=12 p=n1 s=n2", with s=- if no replica is in sync, and i=… and j=… for the identities of the
-/// databases, r=… for the rewinds, if any, and f=1 if the last one was forced. The fields may have any order, but each
+/// databases, r=… for the rewinds, if any, and f=… if one of them was forced. The fields may have any order, but each
 /// may occur only once. "" is the record that does not exist. Returns nullopt for any other text.
 std::optional<Record> parse_record(std::string_view text);
 std::string to_string(const Record& record);
@@ -70,9 +70,9 @@ Record with_rewind(const Record& before);
 /// Returns `promoted`, the record of a promotion after `before`, with a rewind that counts only once however often this
 /// is applied.
 Record with_forced_rewind(Record promoted, const Record& before);
-/// Returns whether the transactions of a replica that the primary's GTIDs lack are writes that the cluster has given
-/// up. After RESET MASTER the primary still has them, and a restore drops them on purpose.
-bool shows_lost_writes(const Record& record);
+/// Returns whether the transactions that the primary's GTIDs lack, of a database that has last stored `seen`, are lost
+/// writes. After RESET MASTER the primary still has them, and a restore drops them on purpose.
+bool shows_lost_writes(const Record& record, const Record& seen);
 /// Says for people why a database from before the last rewind needs a new copy.
 std::string why_rewound(const Record& record);
 /// Returns whether the database of a node whose own copy is `own` belongs to a history that `record` has given up.

@@ -158,7 +158,8 @@ void take_word(Report& report, std::string_view key, const std::string& value) {
     const auto from = parse_int<std::uint32_t>(value.substr(0, dash));
     if (const auto to = parse_int<std::uint32_t>(value.substr(dash + 1)); from && to) spans.push_back({*from, *to});
   }
-  if (key == "archives") report.archives = value == "lost" ? Archives::lost : Archives::errant;
+  if (key == "archives")
+    report.archives = value == "lost" ? Archives::lost : value == "unknown" ? Archives::unknown : Archives::errant;
   if (const auto durability = parse_durability(key)) report.durability = durability;
   if (key == "request") report.tasks.request = parse_admin_request(value);
   if (key == "password") report.tasks.password = parse_password_round(value).value_or(PasswordRound{});
@@ -237,7 +238,9 @@ std::string to_string(const Report& report) {
   for_backup_texts(backups, [&](std::string_view key, const auto& each) { add(key, percent_encoded(abridged(each))); });
   for (const TimeSpan& each : std::span(backups.spans).last(std::min(backups.spans.size(), spans_max)))
     add("span", fmt::format("{}-{}", each.from_s, each.to_s));
-  if (report.archives != Archives::none) text += report.archives == Archives::lost ? " archives=lost" : " archives";
+  if (report.archives == Archives::errant) text += " archives";
+  if (report.archives > Archives::errant)
+    text += report.archives == Archives::lost ? " archives=lost" : " archives=unknown";
   if (report.durability) add(to_string(*report.durability), true);
   if (report.tasks.request) add("request", to_string(*report.tasks.request));
   add("password", to_string(report.tasks.password));

@@ -17,8 +17,8 @@
 namespace systole::mysql {
 
 /// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged to a
-/// client; `lost` ones were.
-enum class Archives { none, errant, lost };
+/// client; `lost` ones were. `unknown`: a replaced database may have such writes, but no log shows them.
+enum class Archives { none, errant, unknown, lost };
 
 /// What the canary of a node has found out (canary.hpp).
 struct CanaryReport {

@@ -124,6 +124,26 @@ Result<void> fill(const ArchivePlace& at, const std::string& folder, const Erran
   return flush_folder(folder);
 }
 
+Result<std::string> save(const ArchivePlace& at, const std::string& name,
+                         const std::function<Result<void>(const std::string& folder)>& write) {
+  const std::string folder = fmt::format("{}/{}", at.folder, name);
+  const std::string unfinished = fmt::format("{}/unfinished-{}", at.folder, at.resource);
+  std::error_code failed;
+  fs::remove_all(unfinished, failed);
+  if (const auto made = make_folder(at.folder); !made) return made.error();
+  fs::permissions(at.folder, fs::perms::owner_all, failed);  // the files contain users' data
+  if (const auto filled = write(unfinished); !filled) {
+    fs::remove_all(unfinished, failed);  // frees the space in case the disk is full
+    return filled.error();
+  }
+  at.between_steps();
+  fs::remove_all(folder, failed);  // left by an attempt that did not reach the undo
+  fs::rename(unfinished, folder, failed);
+  if (failed) return Error{Errc::io, fmt::format("naming '{}': {}", folder, failed.message())};
+  if (const auto flushed = flush_folder(at.folder); !flushed) return flushed.error();
+  return folder;
+}
+
 }  // namespace
 
 bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
@@ -140,7 +160,7 @@ std::string archive_name_of(const ArchivePlace& at, const ErrantToArchive& what)
   const ErrantTransaction& last = what.errant.transactions.back();
   return archive_name(
       fmt::format("{}-{}{}", utc(last.time_s), last.name(), what.fate == Fate::dropped ? "-received" : ""), at.resource,
-      was_acknowledged(at, what));
+      was_acknowledged(at, what) ? Archives::lost : Archives::errant);
 }
 
 ArchivePlace archive_place(const agents::Call& call) {
@@ -156,22 +176,17 @@ ArchivePlace archive_place(const agents::Call& call) {
 
 Result<std::string> archive_errant(const ArchivePlace& at, const std::string& name, const ErrantToArchive& what,
                                    Deadline deadline) {
-  const std::string folder = fmt::format("{}/{}", at.folder, name);
-  const std::string unfinished = fmt::format("{}/unfinished-{}", at.folder, at.resource);
-  std::error_code failed;
-  fs::remove_all(unfinished, failed);
-  if (const auto made = make_folder(at.folder); !made) return made.error();
-  fs::permissions(at.folder, fs::perms::owner_all, failed);  // the files contain users' data
-  if (const auto filled = fill(at, unfinished, what, deadline); !filled) {
-    fs::remove_all(unfinished, failed);  // frees the space in case the disk is full
-    return filled.error();
-  }
-  at.between_steps();
-  fs::remove_all(folder, failed);  // left by an attempt that did not reach the undo
-  fs::rename(unfinished, folder, failed);
-  if (failed) return Error{Errc::io, fmt::format("naming '{}': {}", folder, failed.message())};
-  if (const auto flushed = flush_folder(at.folder); !flushed) return flushed.error();
-  return folder;
+  return save(at, name, [&](const std::string& folder) { return fill(at, folder, what, deadline); });
+}
+
+Result<std::string> archive_possible_loss(const ArchivePlace& at, const std::string& old_folder,
+                                          const std::string& why) {
+  return save(
+      at, archive_name(utc(std::time(nullptr)), at.resource, Archives::unknown), [&](const std::string& folder) {
+        const auto made = make_folder(folder);
+        return made ? write_file(folder + "/summary", possible_loss_text(at.node(), old_folder, why), true, 0600)
+                    : made;
+      });
 }
 
 Result<std::string> archive_errant_once(const ArchivePlace& at, const ErrantToArchive& what, Deadline deadline) {

@@ -50,4 +50,9 @@ Result<std::string> archive_errant(const ArchivePlace& at, const std::string& na
 /// Calls archive_errant() with that name, unless the archive exists already.
 Result<std::string> archive_errant_once(const ArchivePlace& at, const ErrantToArchive& what, Deadline deadline);
 
+/// Saves an archive without transactions, which says that the replaced database in `old_folder` may have acknowledged
+/// writes that the primary lacks. `why` no log shows them.
+Result<std::string> archive_possible_loss(const ArchivePlace& at, const std::string& old_folder,
+                                          const std::string& why);
+
 }  // namespace systole::mysql

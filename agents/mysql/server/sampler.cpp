@@ -72,7 +72,7 @@ std::string helper_columns(const Dialect& dialect, const std::string& watched, u
       "MAX(IF(COMMAND NOT IN ('Sleep', 'Daemon', 'Binlog Dump'), CAST(TIME_MS AS UNSIGNED), 0)) AS busy, "
       "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
-      "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room, "
+      "MIN(IF(STATE = 'Waiting for someone to free space' AND COMMAND <> 'Slave_IO', ID, NULL)) AS room, "
       "MAX(STATE = 'Waiting for someone to free space' AND COMMAND IN ('Slave_SQL', 'Slave_worker')) AS asleep "
       "FROM {}) AS threads",
       dialect[Phrase::own_origin], watched, holder, dialect[Phrase::sessions]);

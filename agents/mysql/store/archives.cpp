@@ -4,8 +4,6 @@
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
@@ -34,8 +32,9 @@ Result<std::set<std::string>> archives_in(const std::string& folder, const std::
   return names;
 }
 
-std::string archive_name(std::string_view start, std::string_view resource, bool lost) {
-  return std::string(start) + (lost ? "-lost-" : "-") + std::string(resource);
+std::string archive_name(std::string_view start, std::string_view resource, Archives kind) {
+  const char* const word = kind == Archives::lost ? "-lost" : kind == Archives::unknown ? "-unknown" : "";
+  return fmt::format("{}{}-{}", start, word, resource);
 }
 
 Result<Archives> unread_archives(const std::string& folder, const std::string& resource) {
@@ -45,8 +44,10 @@ Result<Archives> unread_archives(const std::string& folder, const std::string& r
   if (names.empty()) return Archives::none;
   if (const auto read = read_file(read_mark(folder)))
     for (const std::string& name : split(*read, '\n')) names.erase(name);
-  const auto is_lost = [&](const std::string& name) { return name.ends_with(archive_name("", resource, true)); };
-  return names.empty() ? Archives::none : std::ranges::any_of(names, is_lost) ? Archives::lost : Archives::errant;
+  for (const Archives kind : {Archives::lost, Archives::unknown, Archives::errant})
+    for (const std::string& name : names)
+      if (name.ends_with(archive_name("", resource, kind))) return kind;
+  return Archives::none;
 }
 
 Result<void> mark_archives_as_read(const std::string& folder, const std::set<std::string>& names) {

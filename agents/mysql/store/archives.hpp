@@ -17,8 +17,8 @@ namespace systole::mysql {
 std::string archives_folder(const agents::Paths& paths);
 /// Returns the names of the archives below `folder`; "" is all resources.
 Result<std::set<std::string>> archives_in(const std::string& folder, const std::string& resource);
-/// Returns the name of an archive. `start` begins with the time. `lost`: clients got an acknowledgement for its writes.
-std::string archive_name(std::string_view start, std::string_view resource, bool lost);
+/// Returns the name of an archive. `start` begins with the time.
+std::string archive_name(std::string_view start, std::string_view resource, Archives kind);
 /// Returns the worst kind of archive that was saved since the administrator listed them.
 Result<Archives> unread_archives(const std::string& folder, const std::string& resource);
 /// `names` are all that were listed.

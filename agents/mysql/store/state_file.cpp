@@ -38,7 +38,7 @@ NLOHMANN_JSON_SERIALIZE_ENUM(SyncState, {{SyncState::replica, "replica"},
                                          {SyncState::outdated, "outdated"}})
 NLOHMANN_JSON_SERIALIZE_ENUM(Durability, {{Durability::lossless, "lossless"}, {Durability::crash_safe, "crash-safe"}})
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Record, epoch, sequence, primary, in_sync, primary_id, in_sync_id,
-                                                rewinds)
+                                                rewinds, forced)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(HelperState, state, record, durability, since, complaint, undone,
                                                 replaced, disk_hangs, version)
 NLOHMANN_JSON_SERIALIZE_ENUM(RepairProgress::Kind, {{RepairProgress::Kind::none, "none"},

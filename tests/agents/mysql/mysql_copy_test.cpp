@@ -287,7 +287,7 @@ Result<void> reseed(
                .answers = answers},
               archives, log);
   auto done = copy.fetch(Deadline::in(60s));
-  if (done) done = copy.make_ready(Lock(nullptr), {}, false, Deadline::in(60s));
+  if (done) done = copy.make_ready(Lock(nullptr), {}, {}, false, Deadline::in(60s));
   if (done) when_ready();
   if (donor > 0) ::waitpid(donor, nullptr, 0);
   int intruded = 0;

@@ -93,10 +93,10 @@ TEST(MysqlRejoin, an_archive_is_applied_whatever_clients_have_written) {
 TEST(MysqlRejoin, an_archive_is_unread_whatever_its_time_is) {
   Rig rig({"n1"});
   const std::string folder = rig.folder("n1") + "/archives";
-  std::filesystem::create_directories(folder + "/" + archive_name("2037", "db", false));
+  std::filesystem::create_directories(folder + "/" + archive_name("2037", "db", Archives::errant));
   ASSERT_TRUE(mark_archives_as_read(folder, archives_in(folder, "").value()));
   EXPECT_EQ(unread_archives(folder, "db").value(), Archives::none);
-  std::filesystem::create_directories(folder + "/" + archive_name("2027", "db", true));
+  std::filesystem::create_directories(folder + "/" + archive_name("2027", "db", Archives::lost));
   EXPECT_EQ(unread_archives(folder, "db").value(), Archives::lost);
 }
 

@@ -447,7 +447,7 @@ void mount_small_disk(const std::string& folder, const char* options) {
 
 void Rig::check_applier_waits_for_space(const std::string& primary, const std::string& replica) {
   const std::string small = folder(replica) + "/small";
-  ASSERT_NO_FATAL_FAILURE(mount_small_disk(small, "size=4m"));
+  ASSERT_NO_FATAL_FAILURE(mount_small_disk(small, "size=24m"));
   ASSERT_EQ(call(replica, "stop").code, 0);
   ASSERT_EQ(call(replica, "start", {{"additional_parameters", "--log-bin=" + small + "/bin"}}).code, 0);
   ASSERT_TRUE(has_in_sync(replica));
@@ -462,9 +462,14 @@ void Rig::check_applier_waits_for_space(const std::string& primary, const std::s
   EXPECT_TRUE(eventually([&] {
     return sampler.at(true, 1s).answers && sampler.fault() && sampler.fault()->kind == Fault::Kind::disk;
   })) << sampler.why_not();
+  EXPECT_TRUE(eventually([&] { return !is_promotable(); })) << "a promotion would wait with it";
   std::filesystem::remove(small + "/fill");
-  EXPECT_TRUE(eventually([&] { return !is_promotable(); })) << "a promotion would wait up to a minute";
-  EXPECT_EQ(sql(replica, "SELECT COUNT(*) FROM d.big"), "0");
+  EXPECT_TRUE(eventually([&] { return log(replica).find("has free space again") != std::string::npos; }));
+  if (product_ == Product::mariadb) {  // MySQL exits, and the manager would restart it
+    EXPECT_TRUE(eventually([&] {
+      return call(replica, "monitor").code == 0 && sql(replica, "SELECT COUNT(*) FROM d.big") == "1" && is_promotable();
+    }));
+  }
   end_background(replica);
   kill_server(replica);
   EXPECT_EQ(::umount2(small.c_str(), MNT_DETACH), 0);

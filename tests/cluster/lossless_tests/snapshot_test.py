@@ -133,6 +133,21 @@ class OnMariadb(unittest.TestCase):
         self.wait(lambda: "systole mysql archives" in self.said(self.primary, "systole status"), "a report of the loss")
         self.assertEqual(self.said(self.replica, "systole mysql archives").count("1 transaction"), 1)
 
+    def test_a_loss_is_reported_although_no_log_shows_it(self):
+        self.restore(self.primary, ("mysql",))
+        self.assert_refused(self.primary, f"switch {self.replica} on")
+        self.said(self.primary, "systole mysql force --yes")
+        self.rows -= 1
+        self.wait(self.pair.primary, "the promotion")
+        self.wait(lambda: "ONLY ONE COPY" in self.said(self.primary, "systole mysql status"), "the helper")
+        self.pair.sql(self.primary, "RESET MASTER" if self.product == "mariadb" else "RESET BINARY LOGS AND GTIDS")
+        self.wait(lambda: " r=2 " in self.said(self.primary, "cat /var/lib/systole/records/db"), "the rewind")
+        self.rig.poweron(self.replica)
+        self.assert_both_have_all_rows()
+        self.wait(lambda: "WRITES MAY BE LOST" in self.said(self.primary, "systole status"), "a report of the loss")
+        self.assertIn("mysql.systole-old", self.said(self.replica, "systole mysql archives"))
+        self.wait(lambda: "LOST" not in self.said(self.primary, "systole status"), "the end of the report")
+
 
 class OnMysql(OnMariadb):
     product = "mysql"

@@ -165,7 +165,7 @@ ENUMERATORS(mysql::AdminRequest::Kind, switchover, restart, reseed, password, up
             restore)
 ENUMERATORS(mysql::AdminRequest::Stage, filed, waiting, restarting, syncing, checking, switching, following, copying,
             renewing, upgrading, leaving, yielding, rebuilding, closing, replacing, withdrawing, done, failed)
-ENUMERATORS(mysql::Archives, none, errant, lost)
+ENUMERATORS(mysql::Archives, none, errant, unknown, lost)
 ENUMERATORS(mysql::CanaryReport::State, quiet, pending, no_connection, no_write, fails_alone, blind)
 ENUMERATORS(mysql::Client::Use, connects, writes, mixes, bypasses)
 ENUMERATORS(mysql::Durability, lossless, crash_safe)
@@ -178,7 +178,7 @@ ENUMERATORS(mysql::ReplayStep::Kind, change, definition, attempt, accounts, end,
 ENUMERATORS(mysql::Report::Kind, down, replica, primary)
 ENUMERATORS(mysql::StepList, queue, accounts, removal, opening, reopening, settings)
 ENUMERATORS(mysql::SyncState, replica, in_sync, solo, joining, sync, stalled, outdated)
-FIELDS(mysql::Record, epoch, sequence, primary, in_sync, primary_id, in_sync_id, rewinds)
+FIELDS(mysql::Record, epoch, sequence, primary, in_sync, primary_id, in_sync_id, rewinds, forced)
 FIELDS(mysql::AdminRequest, kind, stage, by, epoch, since_s, skips_checks, node, subject, restarted, why)
 FIELDS(mysql::RestoreOrder, from, until, skipped, table, copy, state, rewinds, identity, epoch, dropped, answer)
 FIELDS(mysql::CopyRequest, donor, host, port, half)

@@ -121,6 +121,15 @@ TEST(Takeover, of_a_primary_that_cannot_write_is_asked_for) {
   ASSERT_TRUE(fault_of_primary(known));
 }
 
+TEST(Takeover, that_a_full_disk_prevents_is_named) {
+  DatabaseFacts known = facts("n2");
+  known.reports["n2"].fault = Fault{.kind = Kind::disk, .text = "its replication waits for space"};
+  EXPECT_TRUE(warnings_of(known, "db").empty()) << "it is an obstacle";
+  known.reports.erase("n1");
+  ASSERT_EQ(warnings_of(known, "db").size(), 1U);
+  EXPECT_TRUE(has_facts(warnings_of(known, "db")[0], {"n2 cannot take over", "waits for space"}));
+}
+
 TEST(Takeover, does_not_help_clients_that_are_refused_or_locked_out) {
   for (const char* const report : {"primary 3.7 refuses", "primary 3.7 locked"}) {
     DatabaseFacts known = facts("n2");

@@ -28,7 +28,7 @@ TEST(Record, empty_text_means_no_record) {
 TEST(Record, invalid_text_is_refused) {
   for (const char* const text :
        {"e=1", "e=1 q=0 p=n1", "e=0 q=0 p=n1 s=-", "e=-1 q=0 p=n1 s=-", "e=1 q=0 p= s=-", "e=1 q=0 p=- s=n1",
-        "e=1 q=0 p=n1 s=n1", "e=1 e=2 q=0 p=n1 s=-", "e=1 q=0 p=n1 s=- x=1", "e=1 q=0 p=n1 s=- f=2",
+        "e=1 q=0 p=n1 s=n1", "e=1 e=2 q=0 p=n1 s=-", "e=1 q=0 p=n1 s=- x=1", "e=1 q=0 p=n1 s=- f=x",
         "e=1 q=0 p=n1 s=- rest", "e=99999999999999999999 q=0 p=n1 s=-", "e=1q=0p=n1s=-", "10.0.0.1|binlog.000001|4"})
     EXPECT_EQ(parse_record(text), std::nullopt) << text;
 }
@@ -63,16 +63,18 @@ TEST(Record, a_promotion_keeps_the_replica_of_the_same_primary_only) {
   EXPECT_EQ(to_string(with_in_sync(before, "")), "e=3 q=10 p=n2 s=-");
 }
 
-TEST(Record, says_whether_its_last_rewind_was_forced) {
-  const Record before{.epoch = 3, .sequence = 9, .primary = "n2"};
-  EXPECT_TRUE(shows_lost_writes(before));
-  const Record reset = with_rewind(before);
-  EXPECT_FALSE(shows_lost_writes(reset));
+TEST(Record, says_which_rewind_was_forced) {
+  const Record before{.epoch = 3, .sequence = 9, .primary = "n2"}, reset = with_rewind(before);
+  EXPECT_TRUE(shows_lost_writes(before, before));
+  EXPECT_FALSE(shows_lost_writes(reset, before));
+  EXPECT_TRUE(shows_lost_writes(after_promotion_of("n1", reset), reset)) << "a rewind that it has seen does not matter";
   const Record forced = with_forced_rewind(with_forced_rewind(after_promotion_of("n1", reset), reset), reset);
-  EXPECT_EQ(to_string(forced), "e=4 q=0 p=n1 s=- r=2 f=1");
+  EXPECT_EQ(to_string(forced), "e=4 q=0 p=n1 s=- r=2 f=2");
   EXPECT_EQ(parse_record(to_string(forced)), forced);
-  EXPECT_TRUE(shows_lost_writes(after_promotion_of("n1", forced)));
-  EXPECT_FALSE(shows_lost_writes(with_rewind(forced)));
+  EXPECT_TRUE(shows_lost_writes(after_promotion_of("n1", forced), reset));
+  EXPECT_FALSE(shows_lost_writes(forced, before));
+  EXPECT_FALSE(shows_lost_writes(with_rewind(forced), reset));
+  EXPECT_EQ(with_rewind(forced).forced, 2U);
 }
 
 TEST(Report, reads_what_it_writes_and_nothing_else) {
