@@ -162,6 +162,10 @@ class Build:
             for number, file in enumerate(files):
                 if names := self.borrowed_names(file, self.with_headers(precompiled + files[:number])):
                     yield file, names, command
+                # A header can also get a name from a later #include of its own source file.
+                header = file.with_suffix(".hpp")
+                if header.exists() and (names := self.borrowed_names(header, self.with_headers([file]))):
+                    yield header, names, command
 
     def compile(self, suspect):
         """Returns what is wrong; nothing if the file compiles by itself."""

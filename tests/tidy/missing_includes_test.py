@@ -17,6 +17,8 @@ FILES = {
     "posix.cpp": "int end() { return ::close(0); }\n",
     "own_type.cpp": "lib::Node node;\n",
     "own_function.cpp": "namespace lib {\nint twice() { return 2 * count(1); }\n}\n",
+    "too_late.hpp": "#pragma once\nlib::Node late();\n",
+    "too_late.cpp": '#include "too_late.hpp"\n#include "names.hpp"\n',
     "complete.cpp": '#include <map>\n#include "names.hpp"\nstd::map<int, lib::Node> nodes;\n',
     "only_suspected.cpp": "int sum() {\n  int a(1), count(2);\n  return a + count;\n}\n",
 }
@@ -41,8 +43,9 @@ class MissingIncludes(unittest.TestCase):
         ran = subprocess.run([pathlib.Path(__file__).with_name("missing_includes.py"), root, build],
                              stdout=subprocess.PIPE, text=True)
         self.assertEqual(ran.returncode, 1)
-        self.assertEqual(re.findall(rf"^{root}/(\w+)\.cpp: ", ran.stdout, re.M),
-                         ["precompiled", "only_declared", "posix", "own_type", "own_function"], ran.stdout)
+        self.assertEqual(re.findall(rf"^{root}/(\w+)\..pp: ", ran.stdout, re.M),
+                         ["precompiled", "only_declared", "posix", "own_type", "own_function", "too_late"],
+                         ran.stdout)
 
 
 if __name__ == "__main__":
