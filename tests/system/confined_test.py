@@ -72,9 +72,10 @@ class Confined(ShopCase, Scenarios):
             self.assertEqual(self.at(name, f"getfattr --only-values -n security.selinux /var/lib/mysql{path}"), LABEL)
 
     def reseed(self, name):
-        before = self.at(name, "stat -c %i /var/lib/mysql/mysql")
+        inode = ("stat", "-c", "%i", "/var/lib/mysql/mysql")  # it is missing while the databases are swapped
+        before = self.shop.machine(name).run(*inode).stdout
         self.at(name, "systole mysql reseed --yes")
-        wait_until(lambda: self.shop.machine(name).run("stat", "-c", "%i", "/var/lib/mysql/mysql").stdout != before,
+        wait_until(lambda: self.shop.machine(name).run(*inode, check=False).stdout not in ("", before),
                    PATIENCE, "the copy to replace the database",
                    state=lambda: self.shop.machine(name).journal("-n", 40))
         self.until_well()

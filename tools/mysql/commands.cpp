@@ -63,7 +63,7 @@ std::string archives_text(const std::string& folder, const std::string& resource
   if (text.empty())
     return fmt::format("No transactions{} were ever rolled back on this node.\n",
                        resource.empty() ? "" : fmt::format(" of a resource '{}'", resource));
-  return text + fmt::format("\nComplete archives, with the rows and the commands that apply them again: {}/\n", folder);
+  return text + fmt::format("\nDetails, and the commands that apply saved rows again: {}/\n", folder);
 }
 
 constexpr std::string_view mysql_tool = "systole mysql";

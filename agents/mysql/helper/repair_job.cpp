@@ -84,10 +84,10 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
 }
 
 Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& record, bool disposable) {
-  // A database that cannot be asked may have missed every rewind. One without a record has had no writes of the
-  // cluster.
+  // Without its record, a database counts as current if it does not start, or has had no writes of the cluster.
   const auto stored = instance_.server.stored_record(boot_time() + settings_.sql_timeout);
-  const Record seen = !stored ? Record{} : stored->exists() ? *stored : record;
+  const bool is_current = stored ? !stored->exists() : stored.error().code == Errc::not_connected;
+  const Record seen = is_current ? record : stored ? *stored : Record{};
   return reseed_.value().make_ready(lock, record, seen, disposable, Deadline::in(step_timeout));
 }
 

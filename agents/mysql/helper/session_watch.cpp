@@ -61,9 +61,11 @@ void SessionWatch::add_findings(SeenServer& seen) const {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
 }
 
-void SessionWatch::handle_full_disk(const ServerProcess& process) {
+void SessionWatch::handle_full_disk(const ServerProcess& process, const SeenServer& seen) {
   const unsigned long waits = sampler_.waits_for_room();
   if (waits == 0 || !has_room_again(process.pid(), sampler_.log())) return;
+  // A replica would need a new copy after half a statement, or if it exits while it flushes lazily.
+  if (!seen.writable && (seen.flushes_lazily || !has_room_again(process.pid(), settings_.datadir + "/"))) return;
   log_.warning(
       "the disk of the binary log was full and has free space again: closing connection {}, whose commit would block "
       "all others for up to a minute",

@@ -23,7 +23,7 @@ class SessionWatch {
   /// Adds what the other nodes should know.
   void add_findings(SeenServer& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.
-  void handle_full_disk(const ServerProcess& process);
+  void handle_full_disk(const ServerProcess& process, const SeenServer& seen);
 
  private:
   Result<void> watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline);

@@ -421,8 +421,8 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
                     node, report.events_off));
   if (report.archives == Archives::lost)
     all.push_back(fmt::format(
-        "ACKNOWLEDGED WRITES ARE LOST: {0} has confirmed writes to clients that the primary does not have. They "
-        "are saved: run 'systole mysql archives' on {0} to see how to apply them again",
+        "ACKNOWLEDGED WRITES ARE LOST: {0} has confirmed writes to clients that the primary does not have. Run "
+        "'systole mysql archives' on {0} to see which are saved, and how to apply them again",
         node));
   if (report.archives == Archives::unknown)
     all.push_back(fmt::format(
