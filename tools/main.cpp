@@ -77,10 +77,10 @@ Result<health::StatusView> status_here(DaemonLink& daemon) {
   return view;
 }
 
-int status(ToolContext& here, bool json, bool watch, bool verbose) {
+int status(ToolContext& context, bool json, bool watch, bool verbose) {
   const bool terminal = ::isatty(STDOUT_FILENO) == 1;
   for (;;) {
-    const auto view = status_here(*here.daemon);
+    const auto view = status_here(*context.daemon);
     std::string text;
     int code = 0;
     if (view) {
@@ -88,9 +88,9 @@ int status(ToolContext& here, bool json, bool watch, bool verbose) {
       code = view->exit_code();
     } else if (!watch) {
       if (const auto file = read_own_conf(); !file && file.error().code == Errc::invalid)
-        here.err += fmt::format("systole: {}\n", file.error().what);
+        context.err += fmt::format("systole: {}\n", file.error().what);
       constexpr int unknown = 3;  // 1 would say that the cluster has a problem
-      code = fail(here, "systole", view.error());
+      code = fail(context, "systole", view.error());
       return code == exit_code::error ? unknown : code;
     } else {
       text = fmt::format("systole: {}\n", view.error().what);
@@ -182,11 +182,11 @@ void describe_alert(CLI::App& app, AlertOptions& options) {
   alert->add_subcommand("test", "send a test message to all of them");
 }
 
-int alert(const CLI::App& verb, const AlertOptions& options, ToolContext& here) {
+int alert(const CLI::App& verb, const AlertOptions& options, ToolContext& context) {
   const std::string what = verb.get_subcommands().front()->get_name();
-  if (what == "add") return add_recipient(here, options);
-  if (what == "remove") return remove_recipient(here, options.recipient);
-  return what == "test" ? test_alerts(here) : list_recipients(here);
+  if (what == "add") return add_recipient(context, options);
+  if (what == "remove") return remove_recipient(context, options.recipient);
+  return what == "test" ? test_alerts(context) : list_recipients(context);
 }
 
 void describe_fence(CLI::App& app, FenceOptions& options) {
@@ -500,7 +500,7 @@ KeyStep key_step(const Command& command) {
   return command.drop_old_keys ? KeyStep::drop_old : KeyStep::first;
 }
 
-int perform(const CLI::App& app, Command& command, ToolContext& here) {
+int perform(const CLI::App& app, Command& command, ToolContext& context) {
   const std::string verb = app.get_subcommands().front()->get_name();
   const Duration timeout = std::chrono::seconds(command.timeout_s);
   command.move.lasts = std::chrono::seconds(command.move_lasts_s);
@@ -508,45 +508,45 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   const bool founds = verb == "init" || verb == "invite" || verb == "join";
   const bool changes_members = verb == "node" || verb == "config" || command.rotate_key;
   if (const auto live = founds || changes_members || verb == "mysql" ? check_no_sandbox() : Result<void>{}; !live)
-    return fail(here, "systole", live.error());
+    return fail(context, "systole", live.error());
   if (founds) return found(verb, command);
   if (changes_members || verb == "mysql") put_own_tools_into_path();
   if (changes_members) return change_members(*app.get_subcommands().front(), command);
   if (verb == "reboot") return reboot_command(own_console(), command.reboot);
-  if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
-  if (verb == "mysql") return mysql_command(here, *app.get_subcommands().front(), command.mysql);
-  if (verb == "status") return status(here, command.json, command.watch, command.verbose);
-  if (verb == "events") return events(here, command.events, epoch_ms());
-  if (verb == "report") return report(here, command.report);
-  if (verb == "top") return become_program(here, "systole top", "systole-top", {});
-  if (verb == "fence") return fence_command(here, command.fence);
-  if (verb == "link") return link_status(here, command.json);
+  if (verb == "agent") return agent(context, *app.get_subcommands().front(), command.agent);
+  if (verb == "mysql") return mysql_command(context, *app.get_subcommands().front(), command.mysql);
+  if (verb == "status") return status(context, command.json, command.watch, command.verbose);
+  if (verb == "events") return events(context, command.events, epoch_ms());
+  if (verb == "report") return report(context, command.report);
+  if (verb == "top") return become_program(context, "systole top", "systole-top", {});
+  if (verb == "fence") return fence_command(context, command.fence);
+  if (verb == "link") return link_status(context, command.json);
   if (verb == "web")
-    return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(here, command.web_listens)
-                                                                   : disable_web(here);
-  if (verb == "alert") return alert(*app.get_subcommands().front(), command.alert, here);
-  if (verb == "confirm-lost") return control::confirm_lost(here, command.node);
-  if (verb == "daemon") return control::reexec(here, pause);
-  if (verb == "reload") return control::reload(here);
-  if (verb == "why" && !command.node.empty()) return control::why_not_on(here, "", command.resource, command.node);
-  if (verb == "why") return control::why(here, command.resource);
+    return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(context, command.web_listens)
+                                                                   : disable_web(context);
+  if (verb == "alert") return alert(*app.get_subcommands().front(), command.alert, context);
+  if (verb == "confirm-lost") return control::confirm_lost(context, command.node);
+  if (verb == "daemon") return control::reexec(context, pause);
+  if (verb == "reload") return control::reload(context);
+  if (verb == "why" && !command.node.empty()) return control::why_not_on(context, "", command.resource, command.node);
+  if (verb == "why") return control::why(context, command.resource);
   if (verb == "simulate") {
     if (!command.quorum.empty()) command.what_if.quorum = command.quorum == "yes";
-    return control::what_if(here, command.what_if);
+    return control::what_if(context, command.what_if);
   }
-  if (verb == "verify") return verify(here, command.verify);
-  if (verb == "move") return control::move_resource(here, command.move, pause);
-  if (verb == "standby") return control::standby(here, command.standby, pause);
-  if (verb == "maintenance") return control::maintenance(here, command.off);
+  if (verb == "verify") return verify(context, command.verify);
+  if (verb == "move") return control::move_resource(context, command.move, pause);
+  if (verb == "standby") return control::standby(context, command.standby, pause);
+  if (verb == "maintenance") return control::maintenance(context, command.off);
   if (verb == "add") {
     const std::string kind = app.get_subcommands().front()->get_subcommands().front()->get_name();
-    return (kind == "address" ? add_address : kind == "service" ? add_service : add_agent)(here, command.add, pause);
+    return (kind == "address" ? add_address : kind == "service" ? add_service : add_agent)(context, command.add, pause);
   }
-  if (verb == "remove") return remove_resource(here, command.resource, timeout, pause);
-  if (verb == "cleanup") return control::cleanup(here, command.resource, command.node);
-  if (verb == "probe") return control::probe_again(here, command.resource, command.node);
-  if (verb == "keygen") return keygen(here, command.key_file, key_step(command));
-  return control::wait_until_ready(here, timeout, pause, [](const std::string& line) { own_console().err(line); });
+  if (verb == "remove") return remove_resource(context, command.resource, timeout, pause);
+  if (verb == "cleanup") return control::cleanup(context, command.resource, command.node);
+  if (verb == "probe") return control::probe_again(context, command.resource, command.node);
+  if (verb == "keygen") return keygen(context, command.key_file, key_step(command));
+  return control::wait_until_ready(context, timeout, pause, [](const std::string& line) { own_console().err(line); });
 }
 
 int run_systole(int argc, char** argv) {
@@ -560,14 +560,14 @@ int run_systole(int argc, char** argv) {
   if (const auto code = migrates ? std::nullopt : parse_command_line(app, arguments)) return *code;
   SocketLink daemon;
   if (verb == "fence") daemon.set_timeout(11min);  // crmd gives up after ten
-  ToolContext here;
-  here.daemon = &daemon;
+  ToolContext context;
+  context.daemon = &daemon;
   const int code =
-      migrates ? become_program(here, "systole", "systole-migrate", arguments) : perform(app, command, here);
+      migrates ? become_program(context, "systole", "systole-migrate", arguments) : perform(app, command, context);
   const std::string& last_verb = has({"agent", "link", "mysql"}, verb) ? arguments.at(1) : verb;
   const bool is_shown = ::isatty(STDOUT_FILENO) == 1 || last_verb == "status";  // which is often read through ssh
-  own_console().out(is_shown ? without_controls(here.out, "\n\t") : here.out);
-  own_console().err(without_controls(here.err, "\n\t"));
+  own_console().out(is_shown ? without_controls(context.out, "\n\t") : context.out);
+  own_console().err(without_controls(context.err, "\n\t"));
   const bool has_own_codes = last_verb == "run" || !command.reboot.task.empty();  // an agent's, or answers for crmd
   return has_own_codes ? code : documented_exit_code(code, has({"status", "check", "wait"}, last_verb));
 }

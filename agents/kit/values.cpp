@@ -209,7 +209,7 @@ std::vector<std::string> Meta::notify_nodes(std::string_view what) const {
 Paths paths_from(const Environment& env) {
   return {.state = std::string(value_or(env, "HA_RSCTMP", "/run/resource-agents")),
           .rundir = std::string(value_or(env, "SYSTOLE_RUNDIR", "/run/systole")),
-          .kept = std::string(value_or(env, "SYSTOLE_STATEDIR", "/var/lib/systole"))};
+          .state_dir = std::string(value_or(env, "SYSTOLE_STATEDIR", "/var/lib/systole"))};
 }
 
 }  // namespace systole::agents

@@ -84,9 +84,9 @@ class Meta {
 };
 
 struct Paths {
-  std::string state;   // HA_RSCTMP, default /run/resource-agents: pid files and the like; emptied at boot
-  std::string rundir;  // SYSTOLE_RUNDIR, default /run/systole: has the manager's socket
-  std::string kept;    // SYSTOLE_STATEDIR, default /var/lib/systole: files that survive a reboot
+  std::string state;      // HA_RSCTMP, default /run/resource-agents: pid files and the like; emptied at boot
+  std::string rundir;     // SYSTOLE_RUNDIR, default /run/systole: has the manager's socket
+  std::string state_dir;  // SYSTOLE_STATEDIR, default /var/lib/systole: files that survive a reboot
 };
 
 Paths paths_from(const Environment& env);

@@ -41,11 +41,11 @@ ACTION     start, stop, restart, try-restart, reload, force-reload or status. A 
   OCF_TIMEOUT=60s                   each action is killed after this time; default: never
   ip='192.0.2.10'                   a parameter of the agent; quotes as in a shell, variables are refused
 
-exit codes  0 done, 1 failed, 2 wrong words, 3 no such action, 4 not permitted, 5 not installed, 6 not configured,
-            7 not running; of status: 0 running, 3 stopped, 4 unknown (also: running, but failed)
+exit codes  0 done, 1 failed, 2 invalid arguments, 3 no such action, 4 not permitted, 5 not installed,
+            6 not configured, 7 not running; of status: 0 running, 3 stopped, 4 unknown (also: running, but failed)
 )";
 
-int complain_of(const Error& error, Lsb code) {
+int report_error(const Error& error, Lsb code) {
   complain(fmt::format("{}: {}\n", own_name, error.what));
   return static_cast<int>(code);
 }
@@ -75,7 +75,7 @@ Result<std::string> trusted(const std::string& path) {
 
 /// Returns the exit code if the service cannot be called. For status this is "unknown".
 int unready(const Error& error, Lsb code, bool status) {
-  complain_of(error, code);
+  report_error(error, code);
   return status ? static_cast<int>(LsbStatus::unknown) : static_cast<int>(code);
 }
 
@@ -109,17 +109,17 @@ std::string own_path() {
 }
 
 int add(const std::vector<std::string>& words, const std::string& folder) {
-  if (words.size() < 2) return complain_of({Errc::invalid, "--install NAME AGENT [PARAMETER=VALUE…]"}, Lsb::args);
+  if (words.size() < 2) return report_error({Errc::invalid, "--install NAME AGENT [PARAMETER=VALUE…]"}, Lsb::args);
   const Environment env = process_environment();
   const auto name = parse_agent_name(words[1]);
-  if (!name) return complain_of(name.error(), Lsb::args);
+  if (!name) return report_error(name.error(), Lsb::args);
   const auto agent = find_agent(*name, ocf_roots(env));
-  if (!agent) return complain_of(agent.error(), Lsb::installed);
+  if (!agent) return report_error(agent.error(), Lsb::installed);
   auto parameters = parse_parameters({words.begin() + 2, words.end()});
-  if (!parameters) return complain_of(parameters.error(), Lsb::args);
+  if (!parameters) return report_error(parameters.error(), Lsb::args);
   const std::string id = name->path.empty() ? agent->id() : agent->program;
   const Installation wanted{folder, words[0], own_path(), id, *parameters};
-  if (const auto done = install(wanted); !done) return complain_of(done.error(), code_of(done.error().code));
+  if (const auto done = install(wanted); !done) return report_error(done.error(), code_of(done.error().code));
   say(fmt::format("created {} and {}\n", script_path(folder, wanted.name), settings_path(folder, wanted.name)));
   const int valid = call_agent({*agent, wanted.name, *parameters, 20s}, "validate-all", env);
   if (valid != 0)
@@ -129,9 +129,9 @@ int add(const std::vector<std::string>& words, const std::string& folder) {
 }
 
 int take_away(const std::vector<std::string>& words, const std::string& folder) {
-  if (words.size() != 1) return complain_of({Errc::invalid, "--remove NAME"}, Lsb::args);
+  if (words.size() != 1) return report_error({Errc::invalid, "--remove NAME"}, Lsb::args);
   if (const auto done = uninstall(folder, words[0]); !done)
-    return complain_of(done.error(), code_of(done.error().code));
+    return report_error(done.error(), code_of(done.error().code));
   return 0;
 }
 
@@ -162,7 +162,7 @@ int main(int argc, char** argv) {
   if (first == "--install") return add(rest, folder);
   if (first == "--remove") return take_away(rest, folder);
   if (!is_script_name(first))
-    return complain_of({Errc::invalid, fmt::format("there is no service '{}' (see {} --help)", first, own_name)},
-                       Lsb::args);
+    return report_error({Errc::invalid, fmt::format("there is no service '{}' (see {} --help)", first, own_name)},
+                        Lsb::args);
   return serve(first, rest, folder);
 }

@@ -1,3 +1,3 @@
-foreach(folder binlog protocol policy store server jobs backup follower follower_sql lifecycle helper)
+foreach(folder binlog protocol policy store sql server workers jobs copy backup follower follower_sql lifecycle helper)
   add_subdirectory(${folder})
 endforeach()

@@ -145,7 +145,7 @@ struct Colocation {
   bool operator==(const Colocation&) const = default;
 };
 
-struct Order {
+struct OrderConstraint {
   std::string id;
   ResourceId first, then;
   std::string first_action = "start", then_action;  // then_action defaults to first_action
@@ -154,7 +154,7 @@ struct Order {
   std::optional<bool> require_all = {};  // false: one instance of a clone is enough
   std::vector<ResourceSet> sets = {};    // instead of first and then
   std::vector<Rule> lifetime = {};
-  bool operator==(const Order&) const = default;
+  bool operator==(const OrderConstraint&) const = default;
 };
 
 /// <rsc_ticket>, for one of its resources: the resource may have this role only while the ticket is granted.
@@ -202,7 +202,7 @@ struct Configuration {
   std::vector<Resource> resources;
   std::vector<Location> locations;
   std::vector<Colocation> colocations;
-  std::vector<Order> orders;
+  std::vector<OrderConstraint> orders;
   std::vector<AttributeSet> resource_defaults, operation_defaults;
   std::vector<FencingLevel> fencing_levels = {};
   /// Parts of the document that have no effect here, as "element id". verify reports them.

@@ -537,7 +537,7 @@ class Reader {
   }
 
   void read_order(const xmlNode* element) {
-    Order read;
+    OrderConstraint read;
     read.id = text_of(element, "id");
     read.first_action = attribute(element, "first-action").value_or("start");
     read.then_action = attribute(element, "then-action").value_or(read.first_action);

@@ -26,11 +26,11 @@ class CibFile final : public DaemonLink {
 
 /// Runs the program on the file in CIB_file, if that is set.
 template <Program program>
-int on_cib_file(ToolContext& here) {
+int on_cib_file(ToolContext& context) {
   std::optional<CibFile> file;
-  const auto is_set = [&](std::string_view name) { return !here.environment(name).value_or("").empty(); };
-  if (is_set("CIB_file") && !is_set("CIB_shadow")) here.daemon = &file.emplace(*here.environment("CIB_file"));
-  return program(here);
+  const auto is_set = [&](std::string_view name) { return !context.environment(name).value_or("").empty(); };
+  if (is_set("CIB_file") && !is_set("CIB_shadow")) context.daemon = &file.emplace(*context.environment("CIB_file"));
+  return program(context);
 }
 
 }  // namespace systole

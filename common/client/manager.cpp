@@ -103,15 +103,15 @@ Result<std::string> own_node_name() {
   return name ? Result<std::string>(std::string(trim(*name))) : name;
 }
 
-Result<void> run_command(const std::function<int(ToolContext& here)>& command, int code_max) {
+Result<void> run_command(const std::function<int(ToolContext& context)>& command, int code_max) {
   SocketLink daemon;
   daemon.set_timeout(timeout);
-  ToolContext here;
-  here.environment = own_environment;
-  here.daemon = &daemon;
-  const int code = command(here);
+  ToolContext context;
+  context.environment = own_environment;
+  context.daemon = &daemon;
+  const int code = command(context);
   if (code <= code_max) return {};
-  return Error{errc_of(code), std::string(trim(here.err.empty() ? here.out : here.err))};
+  return Error{errc_of(code), std::string(trim(context.err.empty() ? context.out : context.err))};
 }
 
 bool crmd_answers() {

@@ -31,7 +31,7 @@ Result<void> add_to_cib(const std::string& section, const std::string& xml);
 
 /// Runs a command of `systole` in this process, such as move_resource(). An exit code above `code_max` is an error with
 /// its messages.
-Result<void> run_command(const std::function<int(ToolContext& here)>& command, int code_max = 0);
+Result<void> run_command(const std::function<int(ToolContext& context)>& command, int code_max = 0);
 
 /// Returns whether Systole's own cluster manager is running here.
 bool crmd_answers();

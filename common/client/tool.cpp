@@ -28,36 +28,36 @@ std::optional<std::string> own_environment(std::string_view name) {
 
 int run_main(Program program, int argc, char** argv) {
   SocketLink daemon;
-  ToolContext here;
-  here.words.assign(argv + 1, argv + argc);
-  here.environment = own_environment;
-  here.daemon = &daemon;
-  const int code = program(here);
-  print_all(STDOUT_FILENO, here.out);
-  print_all(STDERR_FILENO, here.err);
+  ToolContext context;
+  context.words.assign(argv + 1, argv + argc);
+  context.environment = own_environment;
+  context.daemon = &daemon;
+  const int code = program(context);
+  print_all(STDOUT_FILENO, context.out);
+  print_all(STDERR_FILENO, context.err);
   return code;
 }
 
-int fail(ToolContext& here, std::string_view tool, const Error& error) {
-  here.err += fmt::format("{}: {}\n", tool, error.what);
+int fail(ToolContext& context, std::string_view tool, const Error& error) {
+  context.err += fmt::format("{}: {}\n", tool, error.what);
   return exit_code_of(error);
 }
 
-int change_cib(ToolContext& here, std::string_view tool, cib::Change request) {
-  const auto reply = here.daemon->ask(wire::ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, tool, reply.error());
+int change_cib(ToolContext& context, std::string_view tool, cib::Change request) {
+  const auto reply = context.daemon->ask(wire::ipc::ChangeCib{std::move(request)});
+  if (!reply) return fail(context, tool, reply.error());
   if (reply->exit_code == exit_code::ok) return exit_code::ok;
-  const int code = fail(here, tool, refusal(*reply));
+  const int code = fail(context, tool, refusal(*reply));
   return reply->exit_code == exit_code::denied_by_acl ? exit_code::denied_by_acl : code;
 }
 
-int usage(ToolContext& here, std::string_view tool, std::string_view problem) {
-  here.err += fmt::format("{}: {} (see {} --help)\n", tool, problem, tool);
+int usage(ToolContext& context, std::string_view tool, std::string_view problem) {
+  context.err += fmt::format("{}: {} (see {} --help)\n", tool, problem, tool);
   return exit_code::usage;
 }
 
-std::string node_of_environment(const ToolContext& here) {
-  return here.environment("OCF_RESKEY_CRM_meta_on_node").value_or("");
+std::string node_of_environment(const ToolContext& context) {
+  return context.environment("OCF_RESKEY_CRM_meta_on_node").value_or("");
 }
 
 int fail(const Console& console, const Error& error) {
@@ -65,14 +65,14 @@ int fail(const Console& console, const Error& error) {
   return exit_code_of(error);
 }
 
-int become_program(ToolContext& here, std::string_view tool, const std::string& program,
+int become_program(ToolContext& context, std::string_view tool, const std::string& program,
                    std::vector<std::string> words) {
   const std::string path = find_beside(program, {".", "../lib/systole"});
   if (path.empty())
-    return fail(here, tool, {Errc::not_found, fmt::format("'{}' is not in /usr/lib/systole: install it", program)});
+    return fail(context, tool, {Errc::not_found, fmt::format("'{}' is not in /usr/lib/systole: install it", program)});
   words.insert(words.begin(), program);
   ::execv(path.c_str(), c_strings(words).data());
-  return fail(here, tool, errno_error(fmt::format("cannot run '{}'", path)));
+  return fail(context, tool, errno_error(fmt::format("cannot run '{}'", path)));
 }
 
 bool systemd_runs() {

@@ -20,7 +20,7 @@ struct ToolContext {
   std::string out, err;  // what the tool prints when it exits
 };
 
-using Program = int (*)(ToolContext& here);
+using Program = int (*)(ToolContext& context);
 
 /// Returns a variable of this process's environment.
 std::optional<std::string> own_environment(std::string_view name);
@@ -35,13 +35,13 @@ int run_as(int argc, char** argv) {
 }
 
 /// Prints "TOOL: …" to `err` and returns the exit code of the error.
-int fail(ToolContext& here, std::string_view tool, const Error& error);
+int fail(ToolContext& context, std::string_view tool, const Error& error);
 /// Asks the daemon to change the CIB and returns the exit code. A failure or refusal is printed as by fail().
-int change_cib(ToolContext& here, std::string_view tool, cib::Change request);
-int usage(ToolContext& here, std::string_view tool, std::string_view problem);
+int change_cib(ToolContext& context, std::string_view tool, cib::Change request);
+int usage(ToolContext& context, std::string_view tool, std::string_view problem);
 
 /// Returns the node that an agent means if it names none (OCF_RESKEY_CRM_meta_on_node); "" is the local one.
-std::string node_of_environment(const ToolContext& here);
+std::string node_of_environment(const ToolContext& context);
 
 /// Prints immediately: `out` for output that a script may read, `err` for messages.
 struct Console {
@@ -55,7 +55,7 @@ int fail(const Console& console, const Error& error);
 
 /// Replaces this process by the program, which is in lib/systole. Returns an exit code only if that fails. `tool` is
 /// the command's name for the message.
-int become_program(ToolContext& here, std::string_view tool, const std::string& program,
+int become_program(ToolContext& context, std::string_view tool, const std::string& program,
                    std::vector<std::string> words);
 
 /// Returns whether this machine was booted with systemd; see sd_booted(3).

@@ -52,7 +52,7 @@ std::map<std::string, std::string> homes_of(const cib::Configuration& configurat
 
 /// The cluster as one subcommand of cl_status needs it.
 struct StatusQuery {
-  ToolContext& here;
+  ToolContext& context;
   Strings words;  // without the subcommand and without options
   bool verbose = false;
   health::Situation situation;
@@ -76,12 +76,12 @@ std::string_view state_of_link(const NodeInfo& node, std::size_t number) {
 }
 
 int print(const StatusQuery& query, std::string_view line) {
-  query.here.out += fmt::format("{}\n", line);
+  query.context.out += fmt::format("{}\n", line);
   return exit_code::ok;
 }
 
 int no_such_node(const StatusQuery& query) {
-  query.here.err += "Error. May be due to incorrect node name\n";
+  query.context.err += "Error. May be due to incorrect node name\n";
   return unknown_node;
 }
 
@@ -120,14 +120,14 @@ int link_state(const StatusQuery& query) {
   const Strings names = names_of_links(query.situation.cluster);
   for (std::size_t i = 0; i < names.size(); ++i)
     if (query.words.size() > 1 && names[i] == query.words[1]) return print(query, state_of_link(*query.node(), i));
-  query.here.err += "Error. May be due to incorrect node name or link name\n";
+  query.context.err += "Error. May be due to incorrect node name or link name\n";
   return unknown_link;
 }
 
 int resource_status(const StatusQuery& query) {
   const std::string_view holding =
       holding_of(health::make_status(query.situation), query.situation.configuration, query.situation.cluster.self);
-  const bool readable = has(query.here.words, "-m");
+  const bool readable = has(query.context.words, "-m");
   return print(query, readable ? fmt::format("This node is holding {} resources.", holding) : std::string(holding));
 }
 
@@ -143,7 +143,7 @@ int parameter(const StatusQuery& query) {
   if (text)
     for (const HaDirective& directive : parse_ha_cf(*text).directives)
       if (directive.word == name) return print(query, join(directive.values, " "));
-  query.here.err += fmt::format("ERROR: Cannot get parameter {}'s value\n", name);
+  query.context.err += fmt::format("ERROR: Cannot get parameter {}'s value\n", name);
   return exit_code::error;
 }
 
@@ -160,8 +160,8 @@ const std::map<std::string, std::function<int(const StatusQuery&)>, std::less<>>
     {"hbparameter", parameter},
 };
 
-int heartbeat_status(ToolContext& here, bool runs) {
-  here.out += fmt::format("Heartbeat is {} on this machine.\n", runs ? "running" : "stopped");
+int heartbeat_status(ToolContext& context, bool runs) {
+  context.out += fmt::format("Heartbeat is {} on this machine.\n", runs ? "running" : "stopped");
   return runs ? exit_code::ok : exit_code::error;
 }
 
@@ -192,36 +192,36 @@ std::string other_node(const health::StatusView& view) {
 
 /// Moves one resource, instead of earlier moves. It can still fail over, and at its home it stays by itself after a
 /// while.
-int move_to(ToolContext& here, const std::string& id, const std::string& node, bool is_home) {
-  ToolContext step{.words = {}, .environment = here.environment, .daemon = here.daemon, .out = {}, .err = {}};
+int move_to(ToolContext& context, const std::string& id, const std::string& node, bool is_home) {
+  ToolContext step{.words = {}, .environment = context.environment, .daemon = context.daemon, .out = {}, .err = {}};
   control::MoveOptions options;
   options.resource = id;
   options.node = node;
   if (is_home) options.lasts = 1min;
   const int code = control::move_resource(step, options, [](Duration time) { std::this_thread::sleep_for(time); });
-  here.err += step.err;
+  context.err += step.err;
   return code;
 }
 
-int move_all(ToolContext& here, std::string_view tool, bool away) {
-  const std::string word = here.words.empty() ? "all" : here.words.front();
-  if (here.words.size() > 1 || (word != "all" && word != "local" && word != "foreign" && word != "failback")) {
-    here.err += fmt::format("usage: {} [all|foreign|local|failback]\n", tool);
+int move_all(ToolContext& context, std::string_view tool, bool away) {
+  const std::string word = context.words.empty() ? "all" : context.words.front();
+  if (context.words.size() > 1 || (word != "all" && word != "local" && word != "foreign" && word != "failback")) {
+    context.err += fmt::format("usage: {} [all|foreign|local|failback]\n", tool);
     return exit_code::error;
   }
-  const auto situation = control::gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  const auto situation = control::gather_situation(*context.daemon);
+  if (!situation) return fail(context, tool, situation.error());
   const health::StatusView view = health::make_status(*situation);
   const std::string& self = situation->cluster.self;
   const std::string target = away ? other_node(view) : self;
-  if (target.empty()) return fail(here, tool, {Errc::refused, "no other node can take the resources over"});
-  if (away) here.out += fmt::format("Going standby [{}].\n", word);
+  if (target.empty()) return fail(context, tool, {Errc::refused, "no other node can take the resources over"});
+  if (away) context.out += fmt::format("Going standby [{}].\n", word);
   const auto homes = homes_of(situation->configuration);
   int worst = exit_code::ok;
   for (const std::string& id : selected(*situation, word == "failback" ? "foreign" : word)) {
     if ((place_of(view, id) == self) != away) continue;
     const auto home = homes.find(id);
-    worst = std::max(worst, move_to(here, id, target, home != homes.end() && home->second == target));
+    worst = std::max(worst, move_to(context, id, target, home != homes.end() && home->second == target));
   }
   return worst;
 }
@@ -236,9 +236,9 @@ std::string_view holding_of(const health::StatusView& view, const cib::Configura
     return each.info.name != node && each.info.joined && !each.info.witness;
   });
   for (const auto& [resource, home] : homes_of(configuration)) {
-    const bool here = place_of(view, resource) == node;
-    if (home == node && !here) local = false;
-    if (home != node && here) foreign = true;
+    const bool runs_here = place_of(view, resource) == node;
+    if (home == node && !runs_here) local = false;
+    if (home != node && runs_here) foreign = true;
   }
   return local && foreign ? "all" : local ? "local" : foreign ? "foreign" : "none";
 }
@@ -255,45 +255,45 @@ Strings names_of_links(const wire::ipc::ClusterInfo& cluster) {
   return names;
 }
 
-int cl_status(ToolContext& here) {
-  if (here.words.empty()) {
-    here.out += "usage: cl_status SUBCOMMAND [ARGUMENTS]; the subcommands are: hbstatus";
-    for (const auto& [name, run] : subcommands) here.out += ", " + name;
-    here.out += "\n";
+int cl_status(ToolContext& context) {
+  if (context.words.empty()) {
+    context.out += "usage: cl_status SUBCOMMAND [ARGUMENTS]; the subcommands are: hbstatus";
+    for (const auto& [name, run] : subcommands) context.out += ", " + name;
+    context.out += "\n";
     return exit_code::ok;
   }
-  const std::string name = here.words.front();
+  const std::string name = context.words.front();
   const auto known = subcommands.find(name);
   if (known == subcommands.end() && name != "hbstatus") {
-    here.err += fmt::format("ERROR: {}: invalid sub-command.\n", name);
+    context.err += fmt::format("ERROR: {}: invalid sub-command.\n", name);
     return unknown_node;
   }
-  auto situation = control::gather_situation(*here.daemon);
-  if (name == "hbstatus") return heartbeat_status(here, situation.has_value());
+  auto situation = control::gather_situation(*context.daemon);
+  if (name == "hbstatus") return heartbeat_status(context, situation.has_value());
   if (!situation && name != "hbparameter") {
-    here.err += "ERROR: Heartbeat is not running on this machine.\n";
+    context.err += "ERROR: Heartbeat is not running on this machine.\n";
     return exit_code::error;
   }
-  StatusQuery query{.here = here,
+  StatusQuery query{.context = context,
                     .words = {},
                     .situation = situation ? std::move(*situation) : health::Situation{},
                     .ping_targets = {}};
-  for (std::size_t i = 1; i < here.words.size(); ++i)
-    if (here.words[i] == "-v")
+  for (std::size_t i = 1; i < context.words.size(); ++i)
+    if (context.words[i] == "-v")
       query.verbose = true;
-    else if (!here.words[i].starts_with('-'))
-      query.words.push_back(here.words[i]);
+    else if (!context.words[i].starts_with('-'))
+      query.words.push_back(context.words[i]);
   if (const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf)))
     query.ping_targets = conf->ping_targets;
   return known->second(query);
 }
 
-int hb_standby(ToolContext& here) {
-  return move_all(here, "hb_standby", true);
+int hb_standby(ToolContext& context) {
+  return move_all(context, "hb_standby", true);
 }
 
-int hb_takeover(ToolContext& here) {
-  return move_all(here, "hb_takeover", false);
+int hb_takeover(ToolContext& context) {
+  return move_all(context, "hb_takeover", false);
 }
 
 }  // namespace systole::tools

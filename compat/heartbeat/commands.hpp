@@ -12,13 +12,13 @@
 namespace systole::tools {
 
 /// Shows nodes, links and resources. Each subcommand prints one word, or one line for each node.
-int cl_status(ToolContext& here);
+int cl_status(ToolContext& context);
 /// Moves resources to the other node: all, only local or only foreign ones.
-int hb_standby(ToolContext& here);
+int hb_standby(ToolContext& context);
 /// Moves resources to this node.
-int hb_takeover(ToolContext& here);
+int hb_takeover(ToolContext& context);
 /// Prints the lines of Heartbeat's log until it is killed. Checks the cluster once a second.
-int ha_log(ToolContext& here);
+int ha_log(ToolContext& context);
 
 /// Heartbeat names links by their network interface.
 std::vector<std::string> names_of_links(const wire::ipc::ClusterInfo& cluster);

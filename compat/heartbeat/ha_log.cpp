@@ -80,10 +80,10 @@ std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClus
 
 }  // namespace
 
-int ha_log(ToolContext& here) {
+int ha_log(ToolContext& context) {
   HaClusterState before;
   while (true) {
-    if (const auto view = control::gather_status(*here.daemon)) {
+    if (const auto view = control::gather_status(*context.daemon)) {
       HaClusterState cluster_state = cluster_state_of(*view, names_of_links(view->cluster));
       const std::time_t seconds = std::time(nullptr);
       std::tm now{};

@@ -4,7 +4,7 @@
 namespace systole::controller {
 namespace {
 
-bool is_one_way(const cib::Order& order) {
+bool is_one_way(const cib::OrderConstraint& order) {
   const auto goes_down = [](const std::string& action) { return action == "stop" || action == "demote"; };
   return order.sets.empty() && !order.symmetrical && order.kind != cib::OrderKind::serialize &&
          !goes_down(order.first_action) && !goes_down(order.then_action);
@@ -24,7 +24,7 @@ Relations::Relations(const cib::Configuration& configuration) {
       if (const auto* group = std::get_if<cib::Group>(&clone->child)) relate_members(*group);
     }
   }
-  for (const cib::Order& order : configuration.orders) {
+  for (const cib::OrderConstraint& order : configuration.orders) {
     if (is_one_way(order))
       direct_.emplace(order.first, order.then);
     else

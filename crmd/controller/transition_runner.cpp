@@ -23,7 +23,7 @@ std::string uuid_of(std::uint64_t term, Dice& dice) {
 }  // namespace
 
 TransitionRunner::TransitionRunner(const LeaderState& state, Dice& dice)
-    : state_(state), uuid_(uuid_of(state.term.number, dice)), last_order_(state.first_number()) {}
+    : state_(state), uuid_(uuid_of(state.term.number, dice)), last_id_(state.first_number()) {}
 
 Time TransitionRunner::next_deadline() const {
   Time soonest = report_at_;
@@ -37,14 +37,14 @@ Resources TransitionRunner::busy() const {
   return all;
 }
 
-const scheduler::Action* TransitionRunner::action_of(std::uint64_t order) const {
-  const auto found = orders_.find(order);
-  return found == orders_.end() ? nullptr : found->second.action;
+const scheduler::Action* TransitionRunner::action_of(std::uint64_t id) const {
+  const auto found = pending_.find(id);
+  return found == pending_.end() ? nullptr : found->second.action;
 }
 
 bool TransitionRunner::is_activating(const NodeName& node, const ResourceId& resource) const {
-  return std::ranges::any_of(orders_, [&](const auto& order) {
-    const scheduler::Action& action = *order.second.action;
+  return std::ranges::any_of(pending_, [&](const auto& pending) {
+    const scheduler::Action& action = *pending.second.action;
     return action.node == node && action.resource == resource && cib::activates(action.operation);
   });
 }
@@ -68,8 +68,8 @@ void TransitionRunner::on(Now now, Dispatch /*dispatch*/) {
     const std::uint64_t number = each->first;
     ActionGraph& graph = each->second.graph;
     ActionGraph::Load others;
-    for (const auto& [id, order] : orders_)
-      if (order.transition != number) ++others[order.action->node];
+    for (const auto& [id, pending] : pending_)
+      if (pending.transition != number) ++others[pending.action->node];
     const std::vector<const scheduler::Action*> ready = graph.next(now.at, std::move(others));
     for (const scheduler::Action* action : ready) carry_out(now, {number, action});
     if (!ready.empty() || !graph.done()) {
@@ -95,25 +95,25 @@ void TransitionRunner::on(Now /*now*/, const Abort& abort) {
 }
 
 void TransitionRunner::on(Now now, const NodeLost& lost) {
-  for (const auto& [id, order] : std::map(orders_)) {
-    if (order.action->node != lost.node && order.waits_for != lost.node) continue;
-    orders_.erase(id);
-    end_action(now, order, false);
+  for (const auto& [id, pending] : std::map(pending_)) {
+    if (pending.action->node != lost.node && pending.waits_for != lost.node) continue;
+    pending_.erase(id);
+    end_action(now, pending, false);
   }
 }
 
 void TransitionRunner::on(Now /*now*/, const HasForgotten& done) {
-  for (const auto& [id, order] : std::map(orders_)) {
-    if (order.waits_for != done.node) continue;
-    orders_.erase(id);
-    send({order.transition, order.action});
+  for (const auto& [id, pending] : std::map(pending_)) {
+    if (pending.waits_for != done.node) continue;
+    pending_.erase(id);
+    send({pending.transition, pending.action});
   }
 }
 
 void TransitionRunner::on(Now now, const executor::Report& report) {
   const cib::OperationResult& result = report.result;
-  const Order order = orders_.at(report.request);
-  const scheduler::Action& action = *order.action;
+  const PendingAction pending = pending_.at(report.request);
+  const scheduler::Action& action = *pending.action;
   const bool success = !result.failed() || (action.probe && result.status == cib::OpStatus::done);
   if (!success) {
     out_.reschedule(fmt::format(
@@ -122,8 +122,8 @@ void TransitionRunner::on(Now now, const executor::Report& report) {
   } else if (action.probe && result.rc != action.expected_rc) {
     out_.reschedule(fmt::format("{} was found active on {}", result.resource.value, action.node.value));
   }
-  orders_.erase(report.request);
-  end_action(now, order, success);
+  pending_.erase(report.request);
+  end_action(now, pending, success);
 }
 
 void TransitionRunner::on(Now now, membership::Tick /*tick*/) {
@@ -133,15 +133,15 @@ void TransitionRunner::on(Now now, membership::Tick /*tick*/) {
       const scheduler::Action& action = each.graph.action(late);
       out_.note(Level::warning, fmt::format("{} {} on {} did not return a result in time", action.operation,
                                             action.resource.value, action.node.value));
-      std::erase_if(orders_, [&](const auto& order) { return order.second.action == &action; });
+      std::erase_if(pending_, [&](const auto& pending) { return pending.second.action == &action; });
       end_action(now, {number, &action}, false);
       out_.reschedule("an operation did not return a result in time");
     }
   }
 }
 
-void TransitionRunner::end_action(Now now, Order order, bool success) {
-  running_.at(order.transition).graph.ended(order.action->id, success);
+void TransitionRunner::end_action(Now now, PendingAction pending, bool success) {
+  running_.at(pending.transition).graph.ended(pending.action->id, success);
   report_at_ = std::min(report_at_, now.at + results_collected_for);
 }
 
@@ -152,8 +152,8 @@ void TransitionRunner::report_finished() {
   if (idle != before.end()) out_.add(Finished{fmt::format("the actions for {} have ended", idle->value)});
 }
 
-void TransitionRunner::carry_out(Now now, Order order) {
-  const scheduler::Action& action = *order.action;
+void TransitionRunner::carry_out(Now now, PendingAction pending) {
+  const scheduler::Action& action = *pending.action;
   const std::string verb = action.kind == scheduler::ActionKind::cancel
                                ? fmt::format("cancel the {} of", action.operation)
                            : action.probe ? "probe"
@@ -161,31 +161,31 @@ void TransitionRunner::carry_out(Now now, Order order) {
   out_.note(Level::info, fmt::format("{} {} on {}: {}", verb, action.resource.value, action.node.value, action.reason));
   if (action.kind == scheduler::ActionKind::clear_failure) {
     out_.add(ClearFailure{action.node, action.resource});
-    end_action(now, order, true);
+    end_action(now, pending, true);
     return;
   }
   const NodeId node = state_.id_of(action.node);
   if (!state_.has_joined(node)) {
-    end_action(now, order, false);
+    end_action(now, pending, false);
     out_.reschedule(fmt::format("node {} is not a member", action.node.value));
     return;
   }
-  if (action.operation != "migrate_to") return send(order);
-  order.waits_for = NodeName{action.meta.at("migrate_target")};
-  orders_[++last_order_] = order;
-  out_.add(ForgetHistory{order.waits_for, action.resource});
+  if (action.operation != "migrate_to") return send(pending);
+  pending.waits_for = NodeName{action.meta.at("migrate_target")};
+  pending_[++last_id_] = pending;
+  out_.add(ForgetHistory{pending.waits_for, action.resource});
 }
 
-void TransitionRunner::send(Order order) {
-  const executor::Request request = request_for(order);
-  orders_[request.id] = order;
-  out_.send(state_.id_of(order.action->node), RunOperation{state_.term, request});
+void TransitionRunner::send(PendingAction pending) {
+  const executor::Request request = request_for(pending);
+  pending_[request.id] = pending;
+  out_.send(state_.id_of(pending.action->node), RunOperation{state_.term, request});
 }
 
-executor::Request TransitionRunner::request_for(Order order) {
-  const scheduler::Action& action = *order.action;
+executor::Request TransitionRunner::request_for(PendingAction pending) {
+  const scheduler::Action& action = *pending.action;
   executor::Request request;
-  request.id = ++last_order_;
+  request.id = ++last_id_;
   request.resource = action.resource;
   request.operation = action.kind == scheduler::ActionKind::cancel ? "cancel" : action.operation;
   request.interval = action.interval;
@@ -198,7 +198,7 @@ executor::Request TransitionRunner::request_for(Order order) {
   request.timeout = action.timeout;
   request.expected_rc = action.expected_rc;
   request.probe = action.probe;
-  request.transition_key = fmt::format("{}:{}:{}:{}", action.id, order.transition, action.expected_rc, uuid_);
+  request.transition_key = fmt::format("{}:{}:{}:{}", action.id, pending.transition, action.expected_rc, uuid_);
   return request;
 }
 

@@ -68,7 +68,7 @@ class TransitionRunner : public StateMachine<TransitionRunner> {
   /// Returns the number of the newest transition of this term; the first one is 1.
   std::uint64_t number() const { return number_; }
   /// Returns nullptr unless the order belongs to a running transition and has no result yet.
-  const scheduler::Action* action_of(std::uint64_t order) const;
+  const scheduler::Action* action_of(std::uint64_t id) const;
   /// Returns true if a start or a promotion has no result yet.
   bool is_activating(const NodeName& node, const ResourceId& resource) const;
   std::vector<std::string> under_way(Time now) const;
@@ -79,7 +79,7 @@ class TransitionRunner : public StateMachine<TransitionRunner> {
     ActionGraph graph;
     std::shared_ptr<const Relations> relations;
   };
-  struct Order {
+  struct PendingAction {
     std::uint64_t transition = 0;
     const scheduler::Action* action = nullptr;
     NodeName waits_for = {};  // the order is sent when this node HasForgotten
@@ -92,20 +92,20 @@ class TransitionRunner : public StateMachine<TransitionRunner> {
   void on(Now now, const HasForgotten& done);
   void on(Now now, const executor::Report& report);
   void on(Now now, membership::Tick tick);
-  void carry_out(Now now, Order order);
-  void send(Order order);
-  executor::Request request_for(Order order);
-  void end_action(Now now, Order order, bool success);
+  void carry_out(Now now, PendingAction pending);
+  void send(PendingAction pending);
+  executor::Request request_for(PendingAction pending);
+  void end_action(Now now, PendingAction pending, bool success);
   /// Reports the resources that are no longer busy although other ones still are.
   void report_finished();
 
   const LeaderState& state_;
-  const std::string uuid_;                    // in transition keys
-  std::map<std::uint64_t, Running> running_;  // by number
-  std::map<std::uint64_t, Order> orders_;     // those without a result, by id
-  Resources was_busy_;                        // at some time since the last Finished
-  Time report_at_ = never;                    // when report_finished() is due
-  std::uint64_t number_ = 0, last_order_;
+  const std::string uuid_;                          // in transition keys
+  std::map<std::uint64_t, Running> running_;        // by number
+  std::map<std::uint64_t, PendingAction> pending_;  // those without a result, by id
+  Resources was_busy_;                              // at some time since the last Finished
+  Time report_at_ = never;                          // when report_finished() is due
+  std::uint64_t number_ = 0, last_id_;
   Outbox<Effect> out_;
 };
 

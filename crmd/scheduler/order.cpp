@@ -64,7 +64,7 @@ class Restarts {
 };
 
 /// Returns each member once.
-std::vector<Item*> members_of(Plan& plan, const cib::Order& order, const cib::ResourceSet& set) {
+std::vector<Item*> members_of(Plan& plan, const cib::OrderConstraint& order, const cib::ResourceSet& set) {
   std::vector<Item*> members;
   std::set<const Item*> known;
   for (const ResourceId& id : set.members) {
@@ -83,12 +83,12 @@ Task task_of(const cib::ResourceSet& set, Symmetry symmetry) {
   return symmetry == Symmetry::inverse ? opposite(task) : task;
 }
 
-Symmetry symmetry_within(const cib::Order& order, const cib::ResourceSet& set) {
+Symmetry symmetry_within(const cib::OrderConstraint& order, const cib::ResourceSet& set) {
   const bool serial = set.kind.value_or(order.kind) == cib::OrderKind::serialize;
   return set.symmetrical.value_or(order.symmetrical) && !serial ? Symmetry::forward : Symmetry::none;
 }
 
-void order_members(Plan& plan, const cib::Order& order, const cib::ResourceSet& set) {
+void order_members(Plan& plan, const cib::OrderConstraint& order, const cib::ResourceSet& set) {
   const std::vector<Item*> members = members_of(plan, order, set);
   const cib::OrderKind kind = set.kind.value_or(order.kind);
   const Symmetry symmetry = symmetry_within(order, set);
@@ -111,8 +111,8 @@ std::vector<Item*> edge_of(std::vector<Item*> members, const cib::ResourceSet& s
   return {last ? members.back() : members.front()};
 }
 
-void order_sets(Plan& plan, const cib::Order& order, const cib::ResourceSet& first, const cib::ResourceSet& then,
-                Symmetry symmetry) {
+void order_sets(Plan& plan, const cib::OrderConstraint& order, const cib::ResourceSet& first,
+                const cib::ResourceSet& then, Symmetry symmetry) {
   const Task first_task = task_of(first, symmetry), then_task = task_of(then, symmetry);
   const Flags flags = flags_of(order.kind, then_task, symmetry);
   const bool goes_up = first_task == Task::start || first_task == Task::promote;
@@ -271,14 +271,14 @@ void add_after(Plan& plan, PlanAction& point, Item& then, Task task, Flags flags
 namespace {
 
 /// Returns how many instances must be available (clone-min, or 1 with require-all=false); 0: all.
-int enough_of(const Item& first, const cib::Order& order) {
+int enough_of(const Item& first, const cib::OrderConstraint& order) {
   if (first.kind != Kind::clone) return 0;
   const auto clone_min = parse_int<int>(meta_of(first, "clone-min", ""));
   if (clone_min) return std::max(0, *clone_min);
   return order.require_all == false ? 1 : 0;
 }
 
-void simple_order(Plan& plan, const cib::Order& order, const Ordering& pair) {
+void simple_order(Plan& plan, const cib::OrderConstraint& order, const Ordering& pair) {
   if (const int needed = enough_of(*pair.first, order); needed > 0) {
     PlanAction& point =
         add_some_of(plan, "clone-one-or-more:" + order.id, needed, pair.first->children, pair.first_task);
@@ -292,7 +292,7 @@ void simple_order(Plan& plan, const cib::Order& order, const Ordering& pair) {
 }
 
 void user_orders(Plan& plan) {
-  for (const cib::Order& order : plan.configuration.orders) {
+  for (const cib::OrderConstraint& order : plan.configuration.orders) {
     if (!order.sets.empty()) {
       add_set_orders(plan, order);
       continue;
@@ -391,7 +391,7 @@ void create_probe_restarts(Plan& plan) {
 // Ordering constraints with sets: the members of a set are ordered one after the other (unless sequential=false), and
 // so are the sets. With require-all=false, one member of a set is enough for the next set.
 
-void add_set_orders(Plan& plan, const cib::Order& order) {
+void add_set_orders(Plan& plan, const cib::OrderConstraint& order) {
   const Symmetry symmetry = order.symmetrical ? Symmetry::forward : Symmetry::none;
   const cib::ResourceSet* before = nullptr;
   for (const cib::ResourceSet& set : order.sets) {

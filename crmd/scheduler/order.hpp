@@ -26,7 +26,7 @@ PlanAction& add_some_of(Plan& plan, const std::string& name, int needed, const s
 /// Makes `then` wait for that boundary.
 void add_after(Plan& plan, PlanAction& point, Item& then, Task task, Flags flags);
 
-void add_set_orders(Plan& plan, const cib::Order& order);
+void add_set_orders(Plan& plan, const cib::OrderConstraint& order);
 
 /// Returns the instance that will be on a node; for a stop or demotion, the one that is there now.
 Item* instance_at(const Item& clone, int node, Task task);

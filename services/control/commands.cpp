@@ -65,9 +65,9 @@ Result<void> wait_for_pacemaker(Duration limit) {
 
 /// Returns the reply's exit code, after printing the reason for a failure.
 template <class Reply>
-int answer(ToolContext& here, const Result<Reply>& reply) {
-  if (!reply) return fail(here, systole_tool, reply.error());
-  if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, reply->text);
+int answer(ToolContext& context, const Result<Reply>& reply) {
+  if (!reply) return fail(context, systole_tool, reply.error());
+  if (reply->exit_code != 0) context.err += fmt::format("{}: {}\n", systole_tool, reply->text);
   return reply->exit_code;
 }
 
@@ -129,15 +129,15 @@ bool is_own(const cib::Location& each, const std::string& resource) {
                                              each.id.starts_with(fmt::format("cli-ban-{}-on-", resource)));
 }
 
-int clear_moves(ToolContext& here, const std::string& resource, const std::string& as_typed = {}) {
+int clear_moves(ToolContext& context, const std::string& resource, const std::string& as_typed = {}) {
   const std::string xpath = resource.empty()
                                 ? "//rsc_location[starts-with(@id,'cli-prefer-') or starts-with(@id,'cli-ban-')]"
                                 : own_constraints(resource);
   const auto reply =
-      change(*here.daemon, health::to_client({"move--clear", "", as_typed}), cib::ChangeKind::erase, xpath, "");
-  if (const int code = answer(here, reply); code != 0 && code != exit_code::no_such) return code;
-  here.out += fmt::format("Cleared the moves of {}. The cluster now places {} by its own rules again.\n",
-                          resource.empty() ? "all resources" : resource, resource.empty() ? "them" : "it");
+      change(*context.daemon, health::to_client({"move--clear", "", as_typed}), cib::ChangeKind::erase, xpath, "");
+  if (const int code = answer(context, reply); code != 0 && code != exit_code::no_such) return code;
+  context.out += fmt::format("Cleared the moves of {}. The cluster now places {} by its own rules again.\n",
+                             resource.empty() ? "all resources" : resource, resource.empty() ? "them" : "it");
   return 0;
 }
 
@@ -163,14 +163,14 @@ std::string xml_of(const cib::Location& location, std::int64_t until_s) {
 }
 
 /// Returns exit code 107 and prints the reasons if services would stop.
-int refuse_to_end(ToolContext& here, const std::vector<health::Ending>& endings, std::string_view what) {
+int refuse_to_end(ToolContext& context, const std::vector<health::Ending>& endings, std::string_view what) {
   if (endings.empty()) return exit_code::ok;
-  here.err += fmt::format("{}: {} would end a service:\n", systole_tool, what);
+  context.err += fmt::format("{}: {} would end a service:\n", systole_tool, what);
   for (const health::Ending& ending : endings) {
-    here.err += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
-    for (const std::string& each : ending.advice) here.err += fmt::format("    {}\n", each);
+    context.err += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
+    for (const std::string& each : ending.advice) context.err += fmt::format("    {}\n", each);
   }
-  here.err += "Nothing was changed. Wait or fix this first, or add --force.\n";
+  context.err += "Nothing was changed. Wait or fix this first, or add --force.\n";
   return exit_code::needs_force;
 }
 
@@ -187,9 +187,9 @@ Handovers handovers(const health::Situation& situation, const mysql::AdminReques
   return all;
 }
 
-int ask_for_force(ToolContext& here, const Error& why) {
+int ask_for_force(ToolContext& context, const Error& why) {
   if (why.code == mysql::errc::interrupted) return interrupted_exit_code;
-  here.err +=
+  context.err +=
       fmt::format("{}: {}\nNothing was changed. Wait or fix this first, or add --force.\n", systole_tool, why.what);
   return exit_code::needs_force;
 }
@@ -215,29 +215,29 @@ Result<void> check_arrival(const health::Situation& situation, const cib::Locati
 }
 
 /// Returns exit code 107 and prints the reason if a service or a request needs the node.
-int check_standby(ToolContext& here, const Result<health::Situation>& situation, const std::string& node) {
-  if (!situation) return fail(here, systole_tool, situation.error());
+int check_standby(ToolContext& context, const Result<health::Situation>& situation, const std::string& node) {
+  if (!situation) return fail(context, systole_tool, situation.error());
   for (const auto& [id, facts] : situation->databases)
     if (const auto turn = mysql::check_turn({}, facts); !turn && facts.record.in_sync == node)
-      return ask_for_force(here, turn.error());
-  return refuse_to_end(here, health::endings_in_standby(*situation, node), "standby of " + node);
+      return ask_for_force(context, turn.error());
+  return refuse_to_end(context, health::endings_in_standby(*situation, node), "standby of " + node);
 }
 
 /// Returns exit code 107 and prints the reason if the move would end a service, or would not happen.
-int check_move(ToolContext& here, Result<health::Situation> situation, const Target& target,
+int check_move(ToolContext& context, Result<health::Situation> situation, const Target& target,
                const MoveOptions& options) {
-  if (!situation) return fail(here, systole_tool, situation.error());
+  if (!situation) return fail(context, systole_tool, situation.error());
   const cib::Location wanted = constraint(target, options);
   std::erase_if(situation->configuration.locations, [&](const cib::Location& each) { return is_own(each, target.id); });
-  if (const int code = refuse_to_end(here, health::endings_with(*situation, wanted), "this move"); code != 0)
+  if (const int code = refuse_to_end(context, health::endings_with(*situation, wanted), "this move"); code != 0)
     return code;
   const auto arrives = options.node.empty() ? Result<void>() : check_arrival(*situation, wanted);
-  return arrives ? exit_code::ok : ask_for_force(here, arrives.error());
+  return arrives ? exit_code::ok : ask_for_force(context, arrives.error());
 }
 
 /// Waits until the cluster is idle and everything that worked before works again.
-int wait_for_service(ToolContext& here, Duration timeout, const Pause& pause, const health::StatusView& before) {
-  return wait_until(here, timeout, pause, [&](const health::StatusView& now) -> std::string {
+int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::StatusView& before) {
+  return wait_until(context, timeout, pause, [&](const health::StatusView& now) -> std::string {
     for (const health::Finding& outage : now.findings.all()) {
       if (outage.severity() < health::Health::out_of_service) continue;
       const auto is_same = [&](const health::Finding& old) {
@@ -279,16 +279,16 @@ health::Situation with_standby(health::Situation situation, const NodeName& name
 }
 
 /// Stores the value, or deletes the attribute if it is empty. Returns the exit code.
-int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value,
+int keep(ToolContext& context, const StoredAttribute& attribute, const std::string& value,
          const health::Command& command) {
   const std::string client = to_client(command);
-  return answer(here,
-                value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client));
+  return answer(context, value.empty() ? erase(*context.daemon, attribute, client)
+                                       : store(*context.daemon, attribute, value, client));
 }
 
-void say(ToolContext& here, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
-  here.out += fmt::format("{}: {}\n", kind, text);
-  for (const std::string& each : advice) here.out += fmt::format("  what to do: {}\n", each);
+void say(ToolContext& context, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
+  context.out += fmt::format("{}: {}\n", kind, text);
+  for (const std::string& each : advice) context.out += fmt::format("  what to do: {}\n", each);
 }
 
 /// Returns whether crmd's program file has been replaced since its start.
@@ -318,23 +318,23 @@ std::vector<std::string> new_resources(DaemonLink& daemon, const health::Situati
 }  // namespace
 
 /// Needs several queries in a row, because the cluster does not react to a change immediately.
-int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
+int wait_until(ToolContext& context, Duration timeout, const Pause& pause,
                const std::function<std::string(const health::StatusView&)>& what_is_missing, const Notify& notify) {
   int quiet = 0;
   std::string last = "crmd did not answer", reported;
   Duration report_at = report_after;
   for (Duration waited{}; waited <= timeout; waited += check_again) {
-    const auto reply = here.daemon->ask(ipc::QueryCluster{});
-    if (!reply) return fail(here, systole_tool, reply.error());
-    if (!reply->cluster) return fail(here, systole_tool, refusal(*reply));
+    const auto reply = context.daemon->ask(ipc::QueryCluster{});
+    if (!reply) return fail(context, systole_tool, reply.error());
+    if (!reply->cluster) return fail(context, systole_tool, refusal(*reply));
     const ipc::ClusterInfo& cluster = *reply->cluster;
     quiet = cluster.settled && !cluster.leader.empty() ? quiet + 1 : 0;
     last = cluster.leader.empty()      ? why_no_leader(cluster)
            : cluster.under_way.empty() ? "the cluster is still working"
                                        : cluster.under_way.front();
     if (quiet >= quiet_checks) {
-      const auto status = gather_status(*here.daemon);
-      if (!status) return fail(here, systole_tool, status.error());
+      const auto status = gather_status(*context.daemon);
+      if (!status) return fail(context, systole_tool, status.error());
       last = what_is_missing(*status);
       if (last.empty()) return exit_code::ok;
     }
@@ -345,7 +345,7 @@ int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
     }
     pause(check_again);
   }
-  here.err += fmt::format("{}: timed out after {}: {}\n", systole_tool, to_text(timeout), last);
+  context.err += fmt::format("{}: timed out after {}: {}\n", systole_tool, to_text(timeout), last);
   return exit_code::timeout;
 }
 
@@ -371,182 +371,183 @@ Result<void> check_destination(DaemonLink& daemon, const std::string& resource, 
   return check_arrival(*situation, wanted);
 }
 
-int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause) {
-  if (options.clear && options.resource.empty()) return clear_moves(here, "");
-  if (options.resource.empty()) return usage(here, systole_tool, "move: the resource is missing");
-  auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, systole_tool, situation.error());
+int move_resource(ToolContext& context, const MoveOptions& options, const Pause& pause) {
+  if (options.clear && options.resource.empty()) return clear_moves(context, "");
+  if (options.resource.empty()) return usage(context, systole_tool, "move: the resource is missing");
+  auto situation = gather_situation(*context.daemon);
+  if (!situation) return fail(context, systole_tool, situation.error());
   const auto target = find_target(*situation, options.resource, options.node);
-  if (!target) return fail(here, systole_tool, target.error());
-  if (options.clear) return clear_moves(here, target->id, options.resource);
+  if (!target) return fail(context, systole_tool, target.error());
+  if (options.clear) return clear_moves(context, target->id, options.resource);
   if (options.node.empty() && target->now_on.empty()) {
-    here.err += fmt::format("{}: {} is not running, so it cannot be moved away; choose a node with --to NODE\n",
-                            systole_tool, target->id);
+    context.err += fmt::format("{}: {} is not running, so it cannot be moved away; choose a node with --to NODE\n",
+                               systole_tool, target->id);
     return exit_code::no_such;
   }
   const health::StatusView before = health::make_status(*situation);
   const cib::Location wanted = constraint(*target, options);
-  if (const int code = options.force ? 0 : check_move(here, situation, *target, options); code != 0) return code;
+  if (const int code = options.force ? 0 : check_move(context, situation, *target, options); code != 0) return code;
   const auto moves = [&](const std::string& id, const std::string& primary) {
     return !options.force && primary != options.node && follows_primary(situation->configuration, target->id, id);
   };
   const Handovers requests =
       handovers(*situation, {.kind = mysql::AdminRequest::Kind::move, .node = options.node}, moves);
   if (options.dry_run) {
-    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error());
+    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(context, fit.error());
     std::erase_if(situation->configuration.locations, [&](const auto& each) { return is_own(each, target->id); });
     situation->configuration.locations.push_back(wanted);
     return options.dry_run(*situation);
   }
   const std::int64_t lasts_s = to_ms(options.lasts) / 1000;
-  const auto moved = hand_over(*here.daemon, *situation, requests, [&] {
+  const auto moved = hand_over(*context.daemon, *situation, requests, [&] {
     // The requests take a while, in which the cluster may have changed.
-    const auto now = requests.empty() ? situation : gather_situation(*here.daemon);
-    if (const int code = requests.empty() ? 0 : check_move(here, now, *target, options); code != 0) return code;
+    const auto now = requests.empty() ? situation : gather_situation(*context.daemon);
+    if (const int code = requests.empty() ? 0 : check_move(context, now, *target, options); code != 0) return code;
     const std::int64_t until_s = options.lasts > Duration{} ? now->now_s + lasts_s : 0;
     // An earlier move of the resource would contradict this one.
     const bool is_switch = !requests.empty() && until_s > 0 && !options.node.empty();
     const char* const kind = is_switch ? "switch" : options.node.empty() ? "move--away" : "move";
     const std::string client = health::to_client({kind, options.node, options.resource});
-    const auto forgotten = change(*here.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
-    if (!forgotten) return fail(here, systole_tool, forgotten.error());
-    return answer(here, change(*here.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s)));
+    const auto forgotten = change(*context.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
+    if (!forgotten) return fail(context, systole_tool, forgotten.error());
+    return answer(context, change(*context.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s)));
   });
-  if (!moved) return ask_for_force(here, moved.error());
+  if (!moved) return ask_for_force(context, moved.error());
   if (*moved != exit_code::ok) return *moved;
-  here.out += options.node.empty() ? fmt::format("{} moves away from {}.", target->id, target->now_on)
-                                   : fmt::format("{} {} on {}.", target->id,
-                                                 target->promotable ? "will be promoted" : "will run", options.node);
-  here.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
-                          options.lasts > Duration{} ? fmt::format("for {} s, or ", lasts_s) : "", target->id);
+  context.out += options.node.empty() ? fmt::format("{} moves away from {}.", target->id, target->now_on)
+                                      : fmt::format("{} {} on {}.", target->id,
+                                                    target->promotable ? "will be promoted" : "will run", options.node);
+  context.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
+                             options.lasts > Duration{} ? fmt::format("for {} s, or ", lasts_s) : "", target->id);
   if (!options.wait) return 0;
-  if (const int code = wait_for_service(here, options.timeout, pause, before); code != 0) return code;
-  const auto status = gather_status(*here.daemon);
-  if (!status) return fail(here, systole_tool, status.error());
+  if (const int code = wait_for_service(context, options.timeout, pause, before); code != 0) return code;
+  const auto status = gather_status(*context.daemon);
+  if (!status) return fail(context, systole_tool, status.error());
   const std::string home = home_of(*status, target->id, target->promotable);
   const bool arrived = options.node.empty() ? !home.empty() && home != target->now_on : home == options.node;
-  here.out += fmt::format("{} is {}{}.\n", target->id, home.empty() ? "nowhere" : "on ", home);
+  context.out += fmt::format("{} is {}{}.\n", target->id, home.empty() ? "nowhere" : "on ", home);
   if (arrived) return 0;
-  here.err += fmt::format("{}: this is not the requested result; see 'systole why {}'\n", systole_tool, target->id);
+  context.err += fmt::format("{}: this is not the requested result; see 'systole why {}'\n", systole_tool, target->id);
   return exit_code::error;
 }
 
-int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause) {
-  const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, systole_tool, situation.error());
+int standby(ToolContext& context, const StandbyOptions& options, const Pause& pause) {
+  const auto situation = gather_situation(*context.daemon);
+  if (!situation) return fail(context, systole_tool, situation.error());
   StoredAttribute attribute;
   attribute.name = "standby";
   attribute.node = options.node.empty() ? situation->cluster.self : options.node;
   if (std::ranges::any_of(situation->cluster.nodes,
                           [&](const ipc::NodeInfo& node) { return node.name == attribute.node && node.witness; }))
-    return fail(here, systole_tool,
+    return fail(context, systole_tool,
                 {Errc::invalid, fmt::format("{} is a witness, which runs no resources", attribute.node)});
   if (!options.off && !options.force)
-    if (const int code = check_standby(here, situation, attribute.node); code != 0) return code;
+    if (const int code = check_standby(context, situation, attribute.node); code != 0) return code;
   const auto moves = [&](const std::string&, const std::string& primary) {
     return !options.off && !options.force && primary == attribute.node;
   };
   const Handovers requests = handovers(*situation, {.kind = mysql::AdminRequest::Kind::standby}, moves);
   if (options.dry_run) {
-    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(here, fit.error());
+    if (const auto fit = check_handovers(*situation, requests); !fit) return ask_for_force(context, fit.error());
     return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
   }
-  const auto kept = hand_over(*here.daemon, *situation, requests, [&] {
+  const auto kept = hand_over(*context.daemon, *situation, requests, [&] {
     // The requests take a while, in which another node may have gone into standby.
-    const int code = requests.empty() ? 0 : check_standby(here, gather_situation(*here.daemon), attribute.node);
+    const int code = requests.empty() ? 0 : check_standby(context, gather_situation(*context.daemon), attribute.node);
     const health::Command command{options.off ? "standby--off" : "standby", attribute.node};
-    return code != 0 ? code : keep(here, attribute, options.off ? "" : "on", command);
+    return code != 0 ? code : keep(context, attribute, options.off ? "" : "on", command);
   });
-  if (!kept) return ask_for_force(here, kept.error());
+  if (!kept) return ask_for_force(context, kept.error());
   if (*kept != exit_code::ok) return *kept;
-  here.out += options.off
-                  ? fmt::format("{} may run resources again.\n", attribute.node)
-                  : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",
-                                attribute.node);
-  return options.wait ? wait_for_service(here, options.timeout, pause, health::make_status(*situation)) : 0;
+  context.out += options.off
+                     ? fmt::format("{} may run resources again.\n", attribute.node)
+                     : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",
+                                   attribute.node);
+  return options.wait ? wait_for_service(context, options.timeout, pause, health::make_status(*situation)) : 0;
 }
 
-int maintenance(ToolContext& here, bool off) {
+int maintenance(ToolContext& context, bool off) {
   const StoredAttribute attribute{
       .where = StoredAttribute::Where::crm_config, .name = "maintenance-mode", .node = {}, .set = {}, .id = {}};
-  if (const int code = keep(here, attribute, off ? "" : "true", {off ? "maintenance--off" : "maintenance"}); code != 0)
+  if (const int code = keep(context, attribute, off ? "" : "true", {off ? "maintenance--off" : "maintenance"});
+      code != 0)
     return code;
-  here.out += off ? "The cluster manages its resources again.\n"
-                  : fmt::format(
-                        "The cluster no longer starts, stops or monitors anything, so there is no failover "
-                        "either.\n{}\n",
-                        health::how_to_end_maintenance);
+  context.out += off ? "The cluster manages its resources again.\n"
+                     : fmt::format(
+                           "The cluster no longer starts, stops or monitors anything, so there is no failover "
+                           "either.\n{}\n",
+                           health::how_to_end_maintenance);
   return exit_code::ok;
 }
 
-int cleanup(ToolContext& here, const std::string& resource, const std::string& node) {
+int cleanup(ToolContext& context, const std::string& resource, const std::string& node) {
   ipc::Cleanup cleanup;
   cleanup.resource = resource;
   cleanup.node = node;
-  const auto reply = here.daemon->ask(cleanup);
-  const int code = answer(here, reply);
-  if (code == 0) here.out += reply->text.empty() ? "Done.\n" : reply->text + "\n";
+  const auto reply = context.daemon->ask(cleanup);
+  const int code = answer(context, reply);
+  if (code == 0) context.out += reply->text.empty() ? "Done.\n" : reply->text + "\n";
   return code;
 }
 
-int probe_again(ToolContext& here, const std::string& resource, const std::string& node) {
-  const auto situation = gather_situation(*here.daemon);
+int probe_again(ToolContext& context, const std::string& resource, const std::string& node) {
+  const auto situation = gather_situation(*context.daemon);
   const auto target = situation ? find_target(*situation, resource, node) : situation.error();
-  if (!target) return fail(here, systole_tool, target.error());
+  if (!target) return fail(context, systole_tool, target.error());
   const auto primitives = cib::primitives_of(situation->configuration);
   if (std::ranges::none_of(primitives, [&](const cib::Primitive* each) { return each->id.value == resource; }))
-    return fail(here, systole_tool,
+    return fail(context, systole_tool,
                 {Errc::invalid, fmt::format("'{}' is a group or clone: name a resource in it", resource)});
-  const auto reply = change(*here.daemon, "systole probe " + resource, cib::ChangeKind::erase,
+  const auto reply = change(*context.daemon, "systole probe " + resource, cib::ChangeKind::erase,
                             fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource), "");
   if (!reply || reply->exit_code != exit_code::no_such)  // otherwise a probe is due already
-    if (const int code = answer(here, reply); code != 0) return code;
-  here.out += fmt::format("The cluster checks whether {} runs on {}.\n", resource, node);
+    if (const int code = answer(context, reply); code != 0) return code;
+  context.out += fmt::format("The cluster checks whether {} runs on {}.\n", resource, node);
   return 0;
 }
 
-int confirm_lost(ToolContext& here, const std::string& node) {
-  const auto reply = here.daemon->ask(ipc::ConfirmLost{node});
-  const int code = answer(here, reply);
-  if (code == 0) here.out += reply->text + ".\n";
+int confirm_lost(ToolContext& context, const std::string& node) {
+  const auto reply = context.daemon->ask(ipc::ConfirmLost{node});
+  const int code = answer(context, reply);
+  if (code == 0) context.out += reply->text + ".\n";
   return code;
 }
 
-int reexec(ToolContext& here, const Pause& pause) {
+int reexec(ToolContext& context, const Pause& pause) {
   const bool upgrades = is_newly_installed();
-  const auto reply = here.daemon->ask(ipc::Reexec{});
-  if (const int code = answer(here, reply); code != 0) return code;
+  const auto reply = context.daemon->ask(ipc::Reexec{});
+  if (const int code = answer(context, reply); code != 0) return code;
   for (int n = 0; n < 50; ++n) {
     pause(200ms);
-    const auto back = here.daemon->ask(ipc::QueryCluster{});
+    const auto back = context.daemon->ask(ipc::QueryCluster{});
     if (!back && back.error().code == Errc::timeout) break;
     if (!back || !back->cluster) continue;
     if (upgrades)
-      report_request(*here.daemon,
+      report_request(*context.daemon,
                      {wire::RequestEvent::Stage::done, "install", "", back->cluster->self,
                       fmt::format("{} runs version {}", back->cluster->self, back->cluster->daemon_version)});
-    here.out += fmt::format("crmd {} runs on {}.\n", back->cluster->daemon_version, back->cluster->self);
+    context.out += fmt::format("crmd {} runs on {}.\n", back->cluster->daemon_version, back->cluster->self);
     return 0;
   }
-  here.err += "crmd restarted, but has not answered for 10 seconds: see its log\n";
+  context.err += "crmd restarted, but has not answered for 10 seconds: see its log\n";
   return exit_code::timeout;
 }
 
-int reload(ToolContext& here) {
-  const auto reply = here.daemon->ask(ipc::Reload{});
-  const int code = answer(here, reply);
-  if (code == 0) here.out += reply->text + "\n";
+int reload(ToolContext& context) {
+  const auto reply = context.daemon->ask(ipc::Reload{});
+  const int code = answer(context, reply);
+  if (code == 0) context.out += reply->text + "\n";
   return code;
 }
 
-int why(ToolContext& here, const std::string& resource) {
+int why(ToolContext& context, const std::string& resource) {
   ipc::Why why;
   why.resource = resource;
-  const auto reply = here.daemon->ask(why);
-  if (const int code = answer(here, reply); code != 0) return code;
-  here.out += reply->text;
-  const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, systole_tool, situation.error());
+  const auto reply = context.daemon->ask(why);
+  if (const int code = answer(context, reply); code != 0) return code;
+  context.out += reply->text;
+  const auto situation = gather_situation(*context.daemon);
+  if (!situation) return fail(context, systole_tool, situation.error());
   const auto is_meant = [&](const std::string& id) {
     const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
     return resource.empty() || id == resource || (top != nullptr && cib::id_of(*top).value == resource);
@@ -555,14 +556,14 @@ int why(ToolContext& here, const std::string& resource) {
        health::failures_in(situation->configuration, situation->status, situation->now_s))
     if (is_meant(failure.resource)) {
       const health::Recovery recovery = health::recovery_of(*situation, failure);
-      say(here, "failure", recovery.text, recovery.advice);
+      say(context, "failure", recovery.text, recovery.advice);
     }
   for (const health::Ending& ending : health::without_takeover(*situation))
-    if (is_meant(ending.resource)) say(here, "cannot fail over", ending.why, ending.advice);
+    if (is_meant(ending.resource)) say(context, "cannot fail over", ending.why, ending.advice);
   return exit_code::ok;
 }
 
-int wait_until_ready(ToolContext& here, Duration timeout, const Pause& pause, const Notify& notify) {
+int wait_until_ready(ToolContext& context, Duration timeout, const Pause& pause, const Notify& notify) {
   std::string verdict;
   int code = 0;
   const auto heals = [&](const health::StatusView& now) {
@@ -570,16 +571,16 @@ int wait_until_ready(ToolContext& here, Duration timeout, const Pause& pause, co
     code = now.exit_code();
     return now.findings.healing() == nullptr ? std::string() : now.findings.healing()->text;
   };
-  const int waited = wait_until(here, timeout, pause, heals, notify);
+  const int waited = wait_until(context, timeout, pause, heals, notify);
   if (waited != exit_code::ok) return waited;
-  if (code != 0) here.err += verdict;
+  if (code != 0) context.err += verdict;
   return code;
 }
 
 Result<void> wait_until_idle(bool crmd, Duration limit) {
   const int worst = exit_code_for(health::Health::unknown);  // the cluster is idle, whatever its verdict is
   const auto pause = [](Duration duration) { pause_for(duration, boot_time() + duration); };
-  if (crmd) return run_command([&](ToolContext& here) { return wait_until_ready(here, limit, pause); }, worst);
+  if (crmd) return run_command([&](ToolContext& context) { return wait_until_ready(context, limit, pause); }, worst);
   return wait_for_pacemaker(limit);
 }
 

@@ -26,7 +26,7 @@ struct MoveOptions {
   Duration timeout = 120s;
   DryRun dry_run = {};
 };
-int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
+int move_resource(ToolContext& context, const MoveOptions& options, const Pause& pause);
 /// Errc::refused: the configuration would keep the resource away from the node, or a service would end. An earlier move
 /// to a node does not count, and a database's replica there is judged as if it were the one in sync.
 Result<void> check_destination(DaemonLink& daemon, const std::string& resource, const std::string& node);
@@ -38,29 +38,29 @@ struct StandbyOptions {
   Duration timeout = 120s;
   DryRun dry_run = {};
 };
-int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause);
+int standby(ToolContext& context, const StandbyOptions& options, const Pause& pause);
 
 /// Makes the cluster leave all resources as they are, or manage them again.
-int maintenance(ToolContext& here, bool off);
+int maintenance(ToolContext& context, bool off);
 
-int cleanup(ToolContext& here, const std::string& resource, const std::string& node);
+int cleanup(ToolContext& context, const std::string& resource, const std::string& node);
 /// Makes the cluster check again whether the primitive runs on the node.
-int probe_again(ToolContext& here, const std::string& resource, const std::string& node);
-int confirm_lost(ToolContext& here, const std::string& node);
+int probe_again(ToolContext& context, const std::string& resource, const std::string& node);
+int confirm_lost(ToolContext& context, const std::string& node);
 /// Waits up to 10 s until the new crmd answers.
-int reexec(ToolContext& here, const Pause& pause);
+int reexec(ToolContext& context, const Pause& pause);
 /// Makes crmd read cluster.conf and the keys again, without a restart.
-int reload(ToolContext& here);
-int why(ToolContext& here, const std::string& resource);
+int reload(ToolContext& context);
+int why(ToolContext& context, const std::string& resource);
 
 /// Prints a line at once, while a command is still running.
 using Notify = std::function<void(const std::string&)>;
 /// Waits until the cluster is idle and `what_is_missing` returns "". Returns exit code 124 on a timeout. If this takes
 /// longer than a few seconds, `notify` gets what it waits for.
-int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
+int wait_until(ToolContext& context, Duration timeout, const Pause& pause,
                const std::function<std::string(const health::StatusView&)>& what_is_missing, const Notify& notify = {});
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
-int wait_until_ready(ToolContext& here, Duration timeout, const Pause& pause, const Notify& notify = {});
+int wait_until_ready(ToolContext& context, Duration timeout, const Pause& pause, const Notify& notify = {});
 
 /// Makes a companion of crmd continue as the user hacluster.
 Result<void> give_up_root();

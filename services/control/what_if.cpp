@@ -21,14 +21,14 @@ using scheduler::Action;
 /// After so many transitions, the cluster will never be idle.
 constexpr int rounds_max = 20;
 
-Result<health::SimulatedCluster> read_cluster(ToolContext& here, const std::string& cib_file) {
+Result<health::SimulatedCluster> read_cluster(ToolContext& context, const std::string& cib_file) {
   std::string cib;
   if (!cib_file.empty()) {
     auto text = read_whole(cib_file);
     if (!text) return text.error();
     cib = std::move(*text);
   } else {
-    const auto reply = here.daemon->ask(wire::ipc::QueryCib{});
+    const auto reply = context.daemon->ask(wire::ipc::QueryCib{});
     if (!reply) return reply.error();
     if (reply->exit_code != 0) return refusal(*reply);
     cib = reply->text;
@@ -222,15 +222,15 @@ std::vector<std::string> effects_on_clients(const health::Situation& now, const 
 }
 
 /// Prints what the cluster would do in this situation, and where its resources would run in the end.
-int show_reaction(ToolContext& here, const health::Situation& situation, std::vector<std::string>& effects,
+int show_reaction(ToolContext& context, const health::Situation& situation, std::vector<std::string>& effects,
                   const std::string& lost = "") {
-  const auto now = gather_situation(*here.daemon);
-  if (!now) return fail(here, "systole", now.error());
+  const auto now = gather_situation(*context.daemon);
+  if (!now) return fail(context, "systole", now.error());
   health::SimulatedCluster cluster = health::SimulatedCluster::of(situation);
-  here.out += "The cluster would:\n";
-  const bool rests = react(cluster, here.out, false);
-  here.out += "\nActive afterwards:\n";
-  for (const auto& [place, role] : places(cluster)) here.out += fmt::format("  {} ({})\n", place, role);
+  context.out += "The cluster would:\n";
+  const bool rests = react(cluster, context.out, false);
+  context.out += "\nActive afterwards:\n";
+  for (const auto& [place, role] : places(cluster)) context.out += fmt::format("  {} ({})\n", place, role);
   effects = effects_on_clients(*now, cluster, lost);
   return rests ? exit_code::ok : exit_code::error;
 }
@@ -239,13 +239,13 @@ int show_reaction(ToolContext& here, const health::Situation& situation, std::ve
 constexpr Duration switch_over_lasts = 120s;
 
 /// The scheduler alone cannot know whether a database agent would accept the promotion.
-int predict_loss(ToolContext& here, const std::string& node, std::vector<std::string>& effects) {
-  const auto now = gather_situation(*here.daemon);
-  if (!now) return fail(here, "systole", now.error());
+int predict_loss(ToolContext& context, const std::string& node, std::vector<std::string>& effects) {
+  const auto now = gather_situation(*context.daemon);
+  if (!now) return fail(context, "systole", now.error());
   if (std::ranges::count(now->cluster.nodes, node, &wire::ipc::NodeInfo::name) == 0)
-    return fail(here, "systole", {Errc::not_found, fmt::format("there is no node '{}'", node)});
+    return fail(context, "systole", {Errc::not_found, fmt::format("there is no node '{}'", node)});
   if (health::cannot_be_fenced(*now, node)) {
-    here.out += fmt::format(
+    context.out += fmt::format(
         "If {0} fails now, nothing is taken over until you run 'systole confirm-lost {0}', because it cannot be "
         "fenced. 'systole fence test' says why.\n",
         node);
@@ -253,82 +253,83 @@ int predict_loss(ToolContext& here, const std::string& node, std::vector<std::st
   }
   const std::vector<health::Ending> endings = health::endings_without(*now, node);
   if (endings.empty()) {
-    here.out += fmt::format("If {} fails now, the running services continue.\n\n", node);
-    return show_reaction(here, health::without_node(*now, node), effects, node);
+    context.out += fmt::format("If {} fails now, the running services continue.\n\n", node);
+    return show_reaction(context, health::without_node(*now, node), effects, node);
   }
-  here.out += fmt::format("If {} fails now, a service stops.\n", node);
+  context.out += fmt::format("If {} fails now, a service stops.\n", node);
   for (const health::Ending& ending : endings) {
-    here.out += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
-    for (const std::string& each : ending.advice) here.out += fmt::format("    {}\n", each);
+    context.out += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
+    for (const std::string& each : ending.advice) context.out += fmt::format("    {}\n", each);
   }
   return exit_code::ok;
 }
 
-int predict_end_of_maintenance(ToolContext& here, std::vector<std::string>& effects) {
-  auto after = gather_situation(*here.daemon);
-  if (!after) return fail(here, "systole", after.error());
+int predict_end_of_maintenance(ToolContext& context, std::vector<std::string>& effects) {
+  auto after = gather_situation(*context.daemon);
+  if (!after) return fail(context, "systole", after.error());
   for (cib::AttributeSet& set : after->configuration.cluster_properties) set.pairs.erase("maintenance-mode");
-  const int code = show_reaction(here, *after, effects);
+  const int code = show_reaction(context, *after, effects);
   effects.emplace_back(
       "This assumes that nothing has failed or was stopped during the maintenance. Otherwise the cluster recovers it "
       "now, which can mean a failover.");
   return code;
 }
 
-int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed, std::vector<std::string>& effects) {
+int run_interaction(ToolContext& context, const Interaction& wanted, bool confirmed,
+                    std::vector<std::string>& effects) {
   using Kind = Interaction::Kind;
   const DryRun dry_run =
-      confirmed ? DryRun() : [&](const health::Situation& after) { return show_reaction(here, after, effects); };
+      confirmed ? DryRun() : [&](const health::Situation& after) { return show_reaction(context, after, effects); };
   switch (wanted.kind) {
     case Kind::why:
-      return why(here, wanted.resource);
+      return why(context, wanted.resource);
     case Kind::loss:
-      return predict_loss(here, wanted.node, effects);
+      return predict_loss(context, wanted.node, effects);
     case Kind::standby:
     case Kind::online:
-      return standby(here, {.node = wanted.node, .off = wanted.kind == Kind::online, .dry_run = dry_run}, {});
+      return standby(context, {.node = wanted.node, .off = wanted.kind == Kind::online, .dry_run = dry_run}, {});
     case Kind::switch_over:
     case Kind::move:
-      return move_resource(here,
+      return move_resource(context,
                            {.resource = wanted.resource,
                             .node = wanted.node,
                             .lasts = wanted.kind == Kind::move ? Duration{} : switch_over_lasts,
                             .dry_run = dry_run},
                            {});
     case Kind::cleanup:
-      if (confirmed) return cleanup(here, wanted.resource, "");
-      here.out += fmt::format("The cluster would forget the failures of {}, and try again where it has failed.\n",
-                              wanted.resource);
+      if (confirmed) return cleanup(context, wanted.resource, "");
+      context.out += fmt::format("The cluster would forget the failures of {}, and try again where it has failed.\n",
+                                 wanted.resource);
       effects = {"The cleanup itself disconnects no client.",
                  fmt::format("If {} prefers a node on which it has failed, it may move back there.", wanted.resource)};
       return exit_code::ok;
     case Kind::maintenance:
-      if (confirmed) return maintenance(here, false);
-      here.out += "The cluster would leave all resources as they are, and no longer start, stop or monitor them.\n";
+      if (confirmed) return maintenance(context, false);
+      context.out += "The cluster would leave all resources as they are, and no longer start, stop or monitor them.\n";
       effects = {"Clients stay connected.",
                  "There is no failover until you end the maintenance: if a server fails, its clients have no service."};
       return exit_code::ok;
     case Kind::end_maintenance:
-      return confirmed ? maintenance(here, true) : predict_end_of_maintenance(here, effects);
+      return confirmed ? maintenance(context, true) : predict_end_of_maintenance(context, effects);
   }
   return exit_code::usage;
 }
 
 }  // namespace
 
-int what_if(ToolContext& here, const WhatIfOptions& options) {
-  auto cluster = read_cluster(here, options.cib_file);
-  if (!cluster) return fail(here, "systole", cluster.error());
+int what_if(ToolContext& context, const WhatIfOptions& options) {
+  auto cluster = read_cluster(context, options.cib_file);
+  if (!cluster) return fail(context, "systole", cluster.error());
   if (options.quorum) cluster->set_quorum(*options.quorum);
   std::string left_out;
-  std::string& frame = options.is_brief ? left_out : here.out;
+  std::string& frame = options.is_brief ? left_out : context.out;
   frame += "Before any event:\n";
   bool rests = react(*cluster, frame);
   int number = 0;
   for (const Step& step : options.steps) {
     frame += fmt::format("\n{}. {}:\n", ++number, title_of(step));
-    if (const auto done = happen(*cluster, step, frame); !done) return fail(here, "systole", done.error());
-    rests = react(*cluster, here.out) && rests;
+    if (const auto done = happen(*cluster, step, frame); !done) return fail(context, "systole", done.error());
+    rests = react(*cluster, context.out) && rests;
     if (step.what == Step::What::node_leaves) cluster->gone(NodeName{step.value});
   }
   frame += "\n" + outcome(*cluster);
@@ -336,16 +337,17 @@ int what_if(ToolContext& here, const WhatIfOptions& options) {
     return step.what == Step::What::node_dies || step.what == Step::What::node_leaves;
   };
   if (!options.quorum && std::ranges::any_of(options.steps, loses))
-    here.out += fmt::format(
+    context.out += fmt::format(
         "Assumed: quorum is {}, whichever nodes fail (--quorum=yes or no changes this); promotion scores do not "
         "change; every action succeeds.\n",
         cluster->view().quorate ? "kept" : "still missing");
   return rests ? exit_code::ok : exit_code::error;
 }
 
-int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node) {
-  auto cluster = read_cluster(here, cib_file);
-  if (!cluster) return fail(here, "systole", cluster.error());
+int why_not_on(ToolContext& context, const std::string& cib_file, const std::string& resource,
+               const std::string& node) {
+  auto cluster = read_cluster(context, cib_file);
+  if (!cluster) return fail(context, "systole", cluster.error());
   const scheduler::Transition transition = scheduler::schedule_in_full(cluster->view());
   bool known = false, there = false;
   for (const scheduler::Decision& decision : transition.decisions) {
@@ -353,27 +355,28 @@ int why_not_on(ToolContext& here, const std::string& cib_file, const std::string
     if (!cluster->means(resource, decision.resource)) continue;
     known = true;
     if (decision.node.value == node) {
-      here.out += fmt::format("{}: it is on {}, {}\n", name, node, decision.sentence);
+      context.out += fmt::format("{}: it is on {}, {}\n", name, node, decision.sentence);
       there = true;
     }
     for (const auto& [other, why] : decision.elsewhere) {
       if (other.value != node) continue;
-      here.out += fmt::format("{}: not on {}: {}\n", name, node, why);
+      context.out += fmt::format("{}: not on {}: {}\n", name, node, why);
       there = true;
     }
   }
-  if (!known) return fail(here, "systole", Error{Errc::not_found, fmt::format("no resource is named '{}'", resource)});
-  if (!there) return fail(here, "systole", Error{Errc::not_found, fmt::format("no node is named '{}'", node)});
+  if (!known)
+    return fail(context, "systole", Error{Errc::not_found, fmt::format("no resource is named '{}'", resource)});
+  if (!there) return fail(context, "systole", Error{Errc::not_found, fmt::format("no node is named '{}'", node)});
   return exit_code::ok;
 }
 
 InteractionResult interact(DaemonLink& daemon, const Interaction& interaction, bool confirmed) {
-  ToolContext here;
-  here.environment = own_environment;
-  here.daemon = &daemon;
+  ToolContext context;
+  context.environment = own_environment;
+  context.daemon = &daemon;
   std::vector<std::string> effects;
-  const int code = run_interaction(here, interaction, confirmed, effects);
-  return {code == exit_code::ok, here.out + here.err, std::move(effects)};
+  const int code = run_interaction(context, interaction, confirmed, effects);
+  return {code == exit_code::ok, context.out + context.err, std::move(effects)};
 }
 
 }  // namespace systole::control

@@ -25,10 +25,10 @@ struct WhatIfOptions {
   std::optional<bool> quorum = {};  // overrides the CIB for all steps
   bool is_brief = false;            // prints only the actions that the steps cause
 };
-int what_if(ToolContext& here, const WhatIfOptions& options);
+int what_if(ToolContext& context, const WhatIfOptions& options);
 
 /// An empty `cib_file` is the running cluster.
-int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node);
+int why_not_on(ToolContext& context, const std::string& cib_file, const std::string& resource, const std::string& node);
 
 // The questions and commands behind the buttons of the web page and the keys of `systole top`. Each command has a dry
 // run, and refuses what `systole` refuses without --force.

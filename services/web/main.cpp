@@ -60,7 +60,7 @@ int fail(const Error& error) {
 /// Returns the file with the certificate and its key: the administrator's, or one that this node has made for itself.
 Result<std::string> certificate_file() {
   if (::access(given_certificate, F_OK) == 0) return std::string(given_certificate);
-  const std::string own = agents::paths_from(process_environment()).kept + "/web.pem";
+  const std::string own = agents::paths_from(process_environment()).state_dir + "/web.pem";
   if (::access(own.c_str(), F_OK) == 0) return own;
   const auto made = make_certificate({host_name()});
   if (!made) return made.error();

@@ -184,7 +184,7 @@ void serve_user(const Fd& server) {
 }
 
 void serve_metrics(const Fd& server, std::int64_t certificate_end_s) {
-  const std::string path = agents::paths_from(process_environment()).kept + "/web-plots";
+  const std::string path = agents::paths_from(process_environment()).state_dir + "/web-plots";
   Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   const auto saved = file ? read_file(path) : std::string();
   const auto user = user_by_name("hacluster");

@@ -285,10 +285,10 @@ def check_owners(name, text):
 
 def check_database(name, text):
     """One runner starts the database's jobs, and only the holder of the instance's lock changes a server (ADR 67).
-    Only agents/mysql/server, and the module that defines the products, ask which one it is."""
+    Only agents/mysql/server and sql, and the module that defines the products, ask which one it is."""
     match = re.search(r"\bProduct::(?:mariadb|mysql)\b|\bis_(?:mariadb|mysql)\b", text)
     defines_products = name.startswith("agents/mysql/protocol/server_version.")
-    if match and not defines_products and not is_below(name, ("agents/mysql/server", "tests")):
+    if match and not defines_products and not is_below(name, ("agents/mysql/server", "agents/mysql/sql", "tests")):
         yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: asks for the product: use Traits, Phrase or Flavor"
     if not is_below(name, DATABASE):
         return

@@ -101,7 +101,7 @@ Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const Ag
 }
 
 /// If the agent has meta-data, it provides the timeout and the valid parameter names.
-Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) {
+Result<AgentRequest> request_of(ToolContext& context, const AgentOptions& options) {
   auto found = find_named(options.name);
   if (!found) return found.error();
   auto parameters = lsb::parse_parameters(options.parameters);
@@ -127,7 +127,7 @@ Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) 
       if (!faults.empty() && !options.unchecked)
         return Error{Errc::invalid, join(faults, "; ") + " (see: systole agent info " + options.name + ")"};
       if (!offers(*data, options.action))
-        here.err +=
+        context.err +=
             fmt::format("{}: {} does not list an action '{}'\n", agent_tool, request.agent.id(), options.action);
     }
   }
@@ -141,11 +141,11 @@ Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) 
   return request;
 }
 
-int agent_list(ToolContext& here, const AgentOptions& options) {
+int agent_list(ToolContext& context, const AgentOptions& options) {
   auto all = lsb::agents_of(lsb::ocf_roots(process_environment()));
   if (!options.provider.empty())
     std::erase_if(all, [&](const lsb::FoundAgent& one) { return one.provider != options.provider; });
-  if (all.empty()) return fail(here, agent_tool, {Errc::not_found, "there are no OCF agents on this machine"});
+  if (all.empty()) return fail(context, agent_tool, {Errc::not_found, "there are no OCF agents on this machine"});
   std::vector<AgentRequest> requests;
   std::size_t width = 0;
   for (const lsb::FoundAgent& one : all) {
@@ -156,42 +156,42 @@ int agent_list(ToolContext& here, const AgentOptions& options) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto data = read_meta_data(all[i], answers[i]);
     const std::string brief = data ? data->brief : fmt::format("({})", data.error().what);
-    here.out += fmt::format("{:<{}}  {}\n", all[i].id(), width, brief);
+    context.out += fmt::format("{:<{}}  {}\n", all[i].id(), width, brief);
   }
   return 0;
 }
 
-int agent_info(ToolContext& here, const AgentOptions& options) {
+int agent_info(ToolContext& context, const AgentOptions& options) {
   const auto found = find_named(options.name);
-  if (!found) return fail(here, agent_tool, found.error());
+  if (!found) return fail(context, agent_tool, found.error());
   const auto data = ask_meta_data(*found);
-  if (!data) return fail(here, agent_tool, data.error());
-  here.out +=
+  if (!data) return fail(context, agent_tool, data.error());
+  context.out +=
       fmt::format("{}: {}\n{}\n{}\nParameters\n", found->id(), data->brief, found->program, folded(data->about, 0));
   for (const cib::AgentParameter& parameter : data->parameters) {
-    here.out += fmt::format("  {} ({})\n{}", parameter.name, facts_of(parameter), folded(parameter.brief, 6));
-    if (parameter.about != parameter.brief) here.out += folded(parameter.about, 6);
-    if (!parameter.deprecated.empty()) here.out += folded("Deprecated: " + parameter.deprecated, 6);
+    context.out += fmt::format("  {} ({})\n{}", parameter.name, facts_of(parameter), folded(parameter.brief, 6));
+    if (parameter.about != parameter.brief) context.out += folded(parameter.about, 6);
+    if (!parameter.deprecated.empty()) context.out += folded("Deprecated: " + parameter.deprecated, 6);
   }
-  if (data->parameters.empty()) here.out += "  none\n";
-  here.out += "\nActions\n";
-  for (const cib::AgentAction& action : data->actions) here.out += text_of(action);
+  if (data->parameters.empty()) context.out += "  none\n";
+  context.out += "\nActions\n";
+  for (const cib::AgentAction& action : data->actions) context.out += text_of(action);
   return 0;
 }
 
-int agent_run(ToolContext& here, const AgentOptions& options) {
-  const auto request = request_of(here, options);
+int agent_run(ToolContext& context, const AgentOptions& options) {
+  const auto request = request_of(context, options);
   if (!request) {
-    const int code = fail(here, agent_tool, request.error());
+    const int code = fail(context, agent_tool, request.error());
     return request.error().code == Errc::invalid ? exit_code::usage : code;
   }
   const AgentAnswer answer = call_agent(*request);
-  here.out += answer.output;
-  here.err += without_reasons(answer.errors);
+  context.out += answer.output;
+  context.err += without_reasons(answer.errors);
   const std::string& reason = answer.outcome.exit_reason;
-  here.err += fmt::format("{} {}: {} after {} ms\n", request->agent.id(), options.action, answer.in_words(),
-                          to_ms(answer.outcome.ran));
-  if (answer.code && !reason.empty()) here.err += fmt::format("reason: {}\n", reason);
+  context.err += fmt::format("{} {}: {} after {} ms\n", request->agent.id(), options.action, answer.in_words(),
+                             to_ms(answer.outcome.ran));
+  if (answer.code && !reason.empty()) context.err += fmt::format("reason: {}\n", reason);
   if (answer.timed_out()) return exit_code::timeout;
   return answer.code.value_or(answer.outcome.rc);
 }
@@ -272,9 +272,9 @@ void describe_agent(CLI::App& app, AgentOptions& options) {
   run->add_flag("--unchecked", options.unchecked, "accept parameters that are not in the meta-data");
 }
 
-int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options) {
-  if (chosen.got_subcommand("list")) return agent_list(here, options);
-  return chosen.got_subcommand("info") ? agent_info(here, options) : agent_run(here, options);
+int agent(ToolContext& context, const CLI::App& chosen, const AgentOptions& options) {
+  if (chosen.got_subcommand("list")) return agent_list(context, options);
+  return chosen.got_subcommand("info") ? agent_info(context, options) : agent_run(context, options);
 }
 
 }  // namespace systole::tools

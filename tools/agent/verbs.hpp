@@ -29,7 +29,7 @@ struct AgentOptions {
 void describe_agent(CLI::App& app, AgentOptions& options);
 
 /// `run` returns the agent's exit code, or 124 on a timeout.
-int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options);
+int agent(ToolContext& context, const CLI::App& chosen, const AgentOptions& options);
 
 /// The resource's parameters come from the cluster's configuration. Fails if that cannot be read.
 Result<AgentRequest> request_for_resource(const std::string& agent, const std::string& resource,

@@ -26,10 +26,10 @@ Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
   return own->recipients;
 }
 
-int change_alerts(ToolContext& here, cib::Change request) {
+int change_alerts(ToolContext& context, cib::Change request) {
   request.scope = "alerts";
   request.client = request.kind == cib::ChangeKind::erase ? "systole alert remove" : "systole alert add";
-  return change_cib(here, alert_tool, std::move(request));
+  return change_cib(context, alert_tool, std::move(request));
 }
 
 /// Ids appear in logs and events, so they must not contain the path of a webhook, which is a secret.
@@ -50,77 +50,78 @@ std::string pair_xml(const std::string& id, std::string_view name, const std::st
 
 constexpr std::string_view web_tool = "systole web";
 
-int change(ToolContext& here, cib::Change request) {
+int change(ToolContext& context, cib::Change request) {
   request.scope = "crm_config";
   request.client = request.kind == cib::ChangeKind::erase ? "systole web disable" : "systole web enable";
-  return change_cib(here, web_tool, std::move(request));
+  return change_cib(context, web_tool, std::move(request));
 }
 
 }  // namespace
 
-int add_recipient(ToolContext& here, const AlertOptions& options) {
+int add_recipient(ToolContext& context, const AlertOptions& options) {
   if (!cib::webhook_host(options.recipient) && options.recipient.find('@') == std::string::npos)
-    return usage(here, alert_tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
-  const auto known = recipients(*here.daemon);
-  if (!known) return fail(here, alert_tool, known.error());
+    return usage(context, alert_tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
+  const auto known = recipients(*context.daemon);
+  if (!known) return fail(context, alert_tool, known.error());
   const std::string id = id_for(options.recipient, *known);
   const std::string pairs = pair_xml(id, "smtp", options.smtp) + pair_xml(id, "from", options.from);
   const std::string settings =
       pairs.empty() ? "" : fmt::format(R"(<instance_attributes id="{}-settings">{}</instance_attributes>)", id, pairs);
   const int code =
-      change_alerts(here, {.kind = cib::ChangeKind::modify,
-                           .xml = fmt::format(R"(<alerts><alert id="{}" path="/usr/lib/systole/systole-alerts">)"
-                                              R"(<recipient id="{}" value="{}">{}</recipient></alert></alerts>)",
-                                              alert_id, id, escape_xml(options.recipient), settings),
-                           .allow_create = true});
+      change_alerts(context, {.kind = cib::ChangeKind::modify,
+                              .xml = fmt::format(R"(<alerts><alert id="{}" path="/usr/lib/systole/systole-alerts">)"
+                                                 R"(<recipient id="{}" value="{}">{}</recipient></alert></alerts>)",
+                                                 alert_id, id, escape_xml(options.recipient), settings),
+                              .allow_create = true});
   if (code == exit_code::ok)
-    here.out += fmt::format("{} is told what happens in the cluster. Try it: systole alert test\n", options.recipient);
+    context.out +=
+        fmt::format("{} is told what happens in the cluster. Try it: systole alert test\n", options.recipient);
   return code;
 }
 
-int remove_recipient(ToolContext& here, const std::string& recipient) {
-  const auto all = recipients(*here.daemon);
-  if (!all) return fail(here, alert_tool, all.error());
+int remove_recipient(ToolContext& context, const std::string& recipient) {
+  const auto all = recipients(*context.daemon);
+  if (!all) return fail(context, alert_tool, all.error());
   const auto found = std::ranges::find(*all, recipient, &cib::Recipient::value);
   if (found == all->end())
-    return fail(here, alert_tool, {Errc::not_found, fmt::format("'{}' is not told anything", recipient)});
+    return fail(context, alert_tool, {Errc::not_found, fmt::format("'{}' is not told anything", recipient)});
   // Without recipients, the alert itself has no purpose.
   const std::string xpath = all->size() == 1 ? fmt::format("//alert[@id='{}']", alert_id)
                                              : fmt::format("//alert/recipient[@id='{}']", found->id);
-  const int code = change_alerts(here, {.kind = cib::ChangeKind::erase, .xpath = xpath});
-  if (code == exit_code::ok) here.out += fmt::format("{} is no longer told.\n", recipient);
+  const int code = change_alerts(context, {.kind = cib::ChangeKind::erase, .xpath = xpath});
+  if (code == exit_code::ok) context.out += fmt::format("{} is no longer told.\n", recipient);
   return code;
 }
 
-int list_recipients(ToolContext& here) {
-  const auto all = recipients(*here.daemon);
-  if (!all) return fail(here, alert_tool, all.error());
-  for (const cib::Recipient& recipient : *all) here.out += recipient.value + "\n";
-  if (all->empty()) here.out += "No recipient is configured. Add one: systole alert add ADDRESS\n";
+int list_recipients(ToolContext& context) {
+  const auto all = recipients(*context.daemon);
+  if (!all) return fail(context, alert_tool, all.error());
+  for (const cib::Recipient& recipient : *all) context.out += recipient.value + "\n";
+  if (all->empty()) context.out += "No recipient is configured. Add one: systole alert add ADDRESS\n";
   return exit_code::ok;
 }
 
-int test_alerts(ToolContext& here) {
-  return become_program(here, alert_tool, "systole-alerts", {"--test"});
+int test_alerts(ToolContext& context) {
+  return become_program(context, alert_tool, "systole-alerts", {"--test"});
 }
 
 // crmd runs systole-web while the CIB has this property set.
 
-int enable_web(ToolContext& here, const std::string& listen) {
-  if (!SYSTOLE_WEB) return fail(here, web_tool, {Errc::not_found, "this build of Systole has no web page"});
+int enable_web(ToolContext& context, const std::string& listen) {
+  if (!SYSTOLE_WEB) return fail(context, web_tool, {Errc::not_found, "this build of Systole has no web page"});
   const auto at = net::parse_endpoint(listen, web_default_port);
-  if (!at) return usage(here, web_tool, at.error().what);
+  if (!at) return usage(context, web_tool, at.error().what);
   const std::string address = to_text(*at);
   const bool everywhere = at->ip.is_unspecified();
   const int code =
-      change(here, {.kind = cib::ChangeKind::modify,
-                    .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
-                                       R"(<nvpair id="systole-web-listen" name="systole-web-listen" value="{}"/>)"
-                                       R"(</cluster_property_set></crm_config>)",
-                                       escape_xml(address)),
-                    .allow_create = true});
+      change(context, {.kind = cib::ChangeKind::modify,
+                       .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
+                                          R"(<nvpair id="systole-web-listen" name="systole-web-listen" value="{}"/>)"
+                                          R"(</cluster_property_set></crm_config>)",
+                                          escape_xml(address)),
+                       .allow_create = true});
   if (code == exit_code::ok)
-    here.out += fmt::format(
+    context.out += fmt::format(
         "The web page is on port {} of {}, as in https://{}:{}\n"
         "Members of the group haclient can log in with their password for this machine.\n",
         at->port, everywhere ? "every node but a witness" : "the node with that address",
@@ -128,10 +129,11 @@ int enable_web(ToolContext& here, const std::string& listen) {
   return code;
 }
 
-int disable_web(ToolContext& here) {
+int disable_web(ToolContext& context) {
   // Not by XPath, which finds nothing to delete if ACLs hide the set from this user.
-  const int code = change(here, {.kind = cib::ChangeKind::erase, .xml = R"(<cluster_property_set id="systole-web"/>)"});
-  if (code == exit_code::ok) here.out += "The web page is off.\n";
+  const int code =
+      change(context, {.kind = cib::ChangeKind::erase, .xml = R"(<cluster_property_set id="systole-web"/>)"});
+  if (code == exit_code::ok) context.out += "The web page is off.\n";
   return code;
 }
 

@@ -13,16 +13,16 @@ struct AlertOptions {
   std::string smtp, from;  // "": this machine's sendmail; systole@HOST
 };
 
-int add_recipient(ToolContext& here, const AlertOptions& options);
-int remove_recipient(ToolContext& here, const std::string& recipient);
-int list_recipients(ToolContext& here);
+int add_recipient(ToolContext& context, const AlertOptions& options);
+int remove_recipient(ToolContext& context, const std::string& recipient);
+int list_recipients(ToolContext& context);
 /// Sends a test message to all recipients, from this node.
-int test_alerts(ToolContext& here);
+int test_alerts(ToolContext& context);
 
 // `systole web`: turns the web page on and off, on all nodes.
 
 /// `listen`: an address with or without a port, as in "192.0.2.1:7630"; "*" for all.
-int enable_web(ToolContext& here, const std::string& listen);
-int disable_web(ToolContext& here);
+int enable_web(ToolContext& context, const std::string& listen);
+int disable_web(ToolContext& context);
 
 }  // namespace systole::tools

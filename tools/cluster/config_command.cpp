@@ -491,11 +491,12 @@ class ConfigCommand {
     tell_(*warnings);
     const auto file = SecretText::of(document);
     if (!file) return file.error();
-    ToolContext here;
-    here.daemon = &daemon_;
-    const int code = control::what_if(here, {.steps = {{control::Step::What::apply, file->path()}}, .is_brief = true});
-    tell_("\nWhat the cluster would do (clients cannot use a resource while it restarts):\n" + here.out);
-    return here.err.empty() || code == exit_code::ok ? Result<void>() : Error{Errc::refused, here.err};
+    ToolContext context;
+    context.daemon = &daemon_;
+    const int code =
+        control::what_if(context, {.steps = {{control::Step::What::apply, file->path()}}, .is_brief = true});
+    tell_("\nWhat the cluster would do (clients cannot use a resource while it restarts):\n" + context.out);
+    return context.err.empty() || code == exit_code::ok ? Result<void>() : Error{Errc::refused, context.err};
   }
 
   bool is_confirmed(const std::string& verb) const {

@@ -15,7 +15,7 @@ struct FenceOptions {
   std::vector<std::string> parameters;  // NAME=VALUE, for the agent
   bool yes = false;
 };
-/// A device may take minutes to answer, so `here.daemon` must be patient.
-int fence_command(ToolContext& here, const FenceOptions& options);
+/// A device may take minutes to answer, so `context.daemon` must be patient.
+int fence_command(ToolContext& context, const FenceOptions& options);
 
 }  // namespace systole::tools

@@ -125,7 +125,7 @@ Result<void> found_cluster(const InitOptions& options) {
         Errc::invalid,
         fmt::format("choose the address of this machine that the cluster shall use with --address; available: {}",
                     fmt::join(net::local_addresses(), ", "))};
-  if (const auto here = all_local(founding.addresses); !here) return here;
+  if (const auto local = all_local(founding.addresses); !local) return local;
   const std::string first = first_cib(founding.cluster_name);
   remove_unfinished_cluster(paths, first);
   if (const auto none = belongs_to_no_cluster(paths); !none) return none;
@@ -281,20 +281,20 @@ std::string title_of(const config::NodeConf& node) {
   return fmt::format("{} ({})", node.name, fmt::join(node.addresses, ", "));
 }
 
-int keygen(ToolContext& here, const std::string& path, KeyStep step) {
+int keygen(ToolContext& context, const std::string& path, KeyStep step) {
   if (step == KeyStep::for_witness) {
     const auto keys = config::read_key_file(path);
-    if (!keys) return fail(here, "systole", keys.error());
-    here.out += config::witness_key_text(*keys);
+    if (!keys) return fail(context, "systole", keys.error());
+    context.out += config::witness_key_text(*keys);
     return 0;
   }
   if (step != KeyStep::first) {
-    if (const auto changed = change_keys(step, path); !changed) return fail(here, "systole", changed.error());
+    if (const auto changed = change_keys(step, path); !changed) return fail(context, "systole", changed.error());
   } else if (const auto done = config::generate_key_file(path); !done) {
-    here.err += fmt::format("{}: {}\n", "systole", done.error().what);
+    context.err += fmt::format("{}: {}\n", "systole", done.error().what);
     return done.error().code == Errc::exists ? exit_code::exists : exit_code::error;
   }
-  here.out += fmt::format(fmt::runtime(words_of(step)), path);
+  context.out += fmt::format(fmt::runtime(words_of(step)), path);
   return 0;
 }
 

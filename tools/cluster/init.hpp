@@ -85,6 +85,6 @@ std::string title_of(const config::NodeConf& node);
 /// witnesses.
 enum class KeyStep { first, add, use_new, drop_old, for_witness };
 
-int keygen(ToolContext& here, const std::string& path, KeyStep step);
+int keygen(ToolContext& context, const std::string& path, KeyStep step);
 
 }  // namespace systole::tools

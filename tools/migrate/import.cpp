@@ -154,25 +154,25 @@ std::string table_of(const Files& files, const HaTranslation& translation, bool 
   return text + "authkeys\n      not used: the cluster gets a new, random key\n\n" + translation.mode;
 }
 
-int refuse(ToolContext& here, const Strings& faults) {
-  here.err += fmt::format("{}: nothing was changed, because of:\n", tool);
-  for (const std::string& fault : faults) here.err += fmt::format("  - {}\n", fault);
+int refuse(ToolContext& context, const Strings& faults) {
+  context.err += fmt::format("{}: nothing was changed, because of:\n", tool);
+  for (const std::string& fault : faults) context.err += fmt::format("  - {}\n", fault);
   return exit_code::configuration;
 }
 
-int dry_run(ToolContext& here) {
-  here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", tool);
+int dry_run(ToolContext& context) {
+  context.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", tool);
   return exit_code::needs_force;
 }
 
 // ---- a new cluster
 
 /// Where an address of haresources is now.
-enum class Place { here, elsewhere, nowhere };
+enum class Place { context, elsewhere, nowhere };
 
 Place place_of(const std::string& ip) {
   const auto local = addresses_with_networks();
-  if (has_address(local, ip)) return Place::here;
+  if (has_address(local, ip)) return Place::context;
   const auto network = network_of(local, ip);
   return network && answers_arp(ip, network->interface) ? Place::elsewhere : Place::nowhere;
 }
@@ -192,7 +192,7 @@ std::string why_not_create(const Files& files) {
   const Strings ips = addresses_in(files.resources.groups);
   const Place place = ips.empty() ? Place::nowhere : place_of(ips.front());
   const std::string& first = files.conf.nodes.front();
-  if (place == Place::here || (place == Place::nowhere && lower(first) == lower(host_name()))) return "";
+  if (place == Place::context || (place == Place::nowhere && lower(first) == lower(host_name()))) return "";
   return fmt::format(
       "only one node creates the cluster and its key: {}. "
       "Run this command there first, then 'systole invite --again {}', and here the line that it prints",
@@ -227,16 +227,16 @@ std::string next_steps(const ImportOptions& options, const Files& files, const H
   return text + numbered(steps);
 }
 
-int found_cluster(ToolContext& here, const ImportOptions& options, const Files& files,
+int found_cluster(ToolContext& context, const ImportOptions& options, const Files& files,
                   const HaTranslation& translation) {
-  if (const std::string why = why_not_create(files); !why.empty()) return refuse(here, {why});
-  if (!options.yes) return dry_run(here);
+  if (const std::string why = why_not_create(files); !why.empty()) return refuse(context, {why});
+  if (!options.yes) return dry_run(context);
   const auto merged = merge(first_cib(files.conf.cluster_name), translation.elements, host_name());
-  if (!merged) return fail(here, tool, merged.error());
+  if (!merged) return fail(context, tool, merged.error());
   if (const auto done = write_first_files(options.paths, translation.cluster_conf, merged->cib); !done)
-    return fail(here, tool, done.error());
-  here.out += fmt::format("\nCreated the cluster '{}': {} and the files beside it\n{}", files.conf.cluster_name,
-                          options.paths.config, next_steps(options, files, translation));
+    return fail(context, tool, done.error());
+  context.out += fmt::format("\nCreated the cluster '{}': {} and the files beside it\n{}", files.conf.cluster_name,
+                             options.paths.config, next_steps(options, files, translation));
   return exit_code::ok;
 }
 
@@ -252,7 +252,7 @@ Strings missing_lines(const std::string& one, const std::string& other) {
   return missing;
 }
 
-void compare_conf(ToolContext& here, const ImportOptions& options, const HaTranslation& translation) {
+void compare_conf(ToolContext& context, const ImportOptions& options, const HaTranslation& translation) {
   const auto current = read_file(options.paths.config);
   if (!current) return;
   Strings missing = missing_lines(translation.cluster_conf, *current);
@@ -260,7 +260,7 @@ void compare_conf(ToolContext& here, const ImportOptions& options, const HaTrans
     std::erase_if(missing, [](const std::string& line) {  // a witness is better than what ha.cf can say
       return line.starts_with("mode:") || line.starts_with("ping_target:");
     });
-  here.out +=
+  context.out +=
       list(fmt::format("ha.cf says what {} does not. To apply it, edit that file on each node, and run 'systole "
                        "reload'",
                        options.paths.config),
@@ -276,8 +276,8 @@ void follow_cluster_conf(const ImportOptions& options, const HaCf& old, HaOption
 }
 
 /// Returns the whole CIB.
-Result<std::string> running_cib(ToolContext& here, const ImportOptions& options) {
-  const auto reply = here.daemon->ask(wire::ipc::QueryCib{});
+Result<std::string> running_cib(ToolContext& context, const ImportOptions& options) {
+  const auto reply = context.daemon->ask(wire::ipc::QueryCib{});
   if (!reply)
     return Error{Errc::not_connected, fmt::format("this machine has a cluster already, but crmd does not run. Start it "
                                                   "first: {}",
@@ -301,7 +301,7 @@ Result<void> check_cluster(std::string_view cib, HaMachine& machine) {
 
 /// The databases write into the CIB, too, for example after a failover. What they changed in the meantime is read and
 /// merged again.
-Result<void> replace_cib(ToolContext& here, const ImportOptions& options, std::string cib,
+Result<void> replace_cib(ToolContext& context, const ImportOptions& options, std::string cib,
                          const HaTranslation& translation) {
   constexpr int attempts_max = 20;
   for (int attempt = 1;; ++attempt) {
@@ -309,11 +309,11 @@ Result<void> replace_cib(ToolContext& here, const ImportOptions& options, std::s
     if (!merged) return merged.error();
     wire::ipc::ChangeCib change;
     change.request = {.kind = cib::ChangeKind::replace, .xml = merged->cib, .client = "systole"};
-    const auto done = here.daemon->ask(change);
+    const auto done = context.daemon->ask(change);
     if (!done) return done.error();
     if (done->exit_code == exit_code::ok) return {};
     if (done->exit_code != exit_code::old_version || attempt == attempts_max) return refusal(*done);
-    auto current = running_cib(here, options);
+    auto current = running_cib(context, options);
     if (!current) return current.error();
     cib = std::move(*current);
   }
@@ -330,54 +330,56 @@ Strings unprotected_storage(const ImportOptions& options, const Files& files, co
   return reasons;
 }
 
-int update_cluster(ToolContext& here, const ImportOptions& options, const Files& files, const std::string& cib,
+int update_cluster(ToolContext& context, const ImportOptions& options, const Files& files, const std::string& cib,
                    const HaTranslation& translation) {
   const auto merged = merge(cib, translation.elements, host_name());
-  if (!merged) return fail(here, tool, merged.error());
-  compare_conf(here, options, translation);
-  here.out += list("Changed in the cluster by others", merged->conflicts);
-  here.out += list("New in haresources", merged->added) + list("Changed in haresources", merged->changed) +
-              list("No longer in haresources", merged->removed);
+  if (!merged) return fail(context, tool, merged.error());
+  compare_conf(context, options, translation);
+  context.out += list("Changed in the cluster by others", merged->conflicts);
+  context.out += list("New in haresources", merged->added) + list("Changed in haresources", merged->changed) +
+                 list("No longer in haresources", merged->removed);
   if (merged->empty()) {
-    here.out += "\nThe cluster has all resources of haresources as they are there. There is nothing to change.\n";
+    context.out += "\nThe cluster has all resources of haresources as they are there. There is nothing to change.\n";
     return exit_code::ok;
   }
   if (!merged->added.empty() || !merged->changed.empty())
-    if (const Strings faults = unprotected_storage(options, files, cib); !faults.empty()) return refuse(here, faults);
+    if (const Strings faults = unprotected_storage(options, files, cib); !faults.empty())
+      return refuse(context, faults);
   if (merged->last_node != host_name() && (!merged->changed.empty() || !merged->removed.empty()))
-    here.out += fmt::format(
+    context.out += fmt::format(
         "\nCAUTION: the last import was on {0}. If haresources is newer there, copy it to this node first.\n",
         merged->last_node);
-  if (!options.yes) return dry_run(here);
-  if (const auto done = replace_cib(here, options, cib, translation); !done) return fail(here, tool, done.error());
-  here.out += "\nThe cluster has the new configuration. 'systole wait' waits until it is applied.\n";
+  if (!options.yes) return dry_run(context);
+  if (const auto done = replace_cib(context, options, cib, translation); !done)
+    return fail(context, tool, done.error());
+  context.out += "\nThe cluster has the new configuration. 'systole wait' waits until it is applied.\n";
   return exit_code::ok;
 }
 
 }  // namespace
 
-int import_heartbeat(ToolContext& here, const ImportOptions& options) {
+int import_heartbeat(ToolContext& context, const ImportOptions& options) {
   const auto files = read_files(options.folder);
-  if (!files) return fail(here, tool, files.error());
+  if (!files) return fail(context, tool, files.error());
   auto ha_options = ha_options_of(options, files->conf.nodes);
-  if (!ha_options) return usage(here, tool, ha_options.error().what);
+  if (!ha_options) return usage(context, tool, ha_options.error().what);
   Strings faults = files->conf.faults;
   faults.insert(faults.end(), files->resources.faults.begin(), files->resources.faults.end());
-  if (!faults.empty()) return refuse(here, faults);
+  if (!faults.empty()) return refuse(context, faults);
   std::error_code code;
   const bool exists = std::filesystem::exists(options.paths.config, code);
   HaMachine machine = check_machine(options.folder, files->conf, files->resources.groups);
-  const auto cib = exists ? running_cib(here, options) : Result<std::string>(std::string());
-  if (!cib) return fail(here, tool, cib.error());
+  const auto cib = exists ? running_cib(context, options) : Result<std::string>(std::string());
+  if (!cib) return fail(context, tool, cib.error());
   if (exists)
-    if (const auto done = check_cluster(*cib, machine); !done) return fail(here, tool, done.error());
+    if (const auto done = check_cluster(*cib, machine); !done) return fail(context, tool, done.error());
   if (exists) follow_cluster_conf(options, files->conf, *ha_options);
   const HaTranslation translation = translate(files->conf, files->resources.groups, machine, *ha_options);
-  if (!translation.faults.empty()) return refuse(here, translation.faults);
-  if (!exists) here.out += table_of(*files, translation, !ha_options->deadtime);
-  here.out += list("Please note", translation.notes);
-  return exists ? update_cluster(here, options, *files, *cib, translation)
-                : found_cluster(here, options, *files, translation);
+  if (!translation.faults.empty()) return refuse(context, translation.faults);
+  if (!exists) context.out += table_of(*files, translation, !ha_options->deadtime);
+  context.out += list("Please note", translation.notes);
+  return exists ? update_cluster(context, options, *files, *cib, translation)
+                : found_cluster(context, options, *files, translation);
 }
 
 }  // namespace systole::tools

@@ -17,6 +17,6 @@ struct ImportOptions {
   bool without_fencing = false, yes = false;
   FoundingPaths paths;
 };
-int import_heartbeat(ToolContext& here, const ImportOptions& options);
+int import_heartbeat(ToolContext& context, const ImportOptions& options);
 
 }  // namespace systole::tools

@@ -53,11 +53,11 @@ int run_migration(int argc, char** argv) {
   const Console console = own_console();
   if (const auto live = check_no_sandbox(); !live) return documented_exit_code(fail(console, live.error()));
   SocketLink daemon;
-  ToolContext here;
-  here.daemon = &daemon;
-  const int code = app.got_subcommand("grow") ? grow(console, growing) : import_heartbeat(here, importing);
-  console.out(here.out);
-  console.err(here.err);
+  ToolContext context;
+  context.daemon = &daemon;
+  const int code = app.got_subcommand("grow") ? grow(console, growing) : import_heartbeat(context, importing);
+  console.out(context.out);
+  console.err(context.err);
   return documented_exit_code(code);
 }
 

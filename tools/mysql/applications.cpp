@@ -7,7 +7,7 @@
 #include <map>
 
 #include "agents/mysql/server/checks.hpp"
-#include "agents/mysql/server/process_list.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 #include "tools/mysql/steps.hpp"
 

@@ -8,7 +8,7 @@
 #include <filesystem>
 
 #include "agents/mysql/backup/table_copy.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"

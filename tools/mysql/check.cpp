@@ -33,9 +33,9 @@ std::vector<mysql::Finding> compare_with_node(const OwnServer& server, const std
   };
   const auto login = replication_login_at(node, {resource}, server);
   const auto there = login ? profile_at(*login) : login.error();
-  const auto here = there ? profile_at(control_login(server)) : there;
-  if (!here) return {mysql::could_not_check(mysql::Check::settings, without_controls(here.error().what))};
-  return mysql::compare_profiles(*here, *there, node);
+  const auto own = there ? profile_at(control_login(server)) : there;
+  if (!own) return {mysql::could_not_check(mysql::Check::settings, without_controls(own.error().what))};
+  return mysql::compare_profiles(*own, *there, node);
 }
 
 std::vector<mysql::Finding> check_other_nodes(const OwnServer& server, const Result<std::string>& resource) {
@@ -106,23 +106,23 @@ int findings_code(const std::vector<mysql::Finding>& findings) {
   return has_severity(findings, Severity::unknown) ? 3 : has_severity(findings, Severity::serious) ? 1 : 0;
 }
 
-int mysql_check(ToolContext& here, const Result<std::string>& resource, const MysqlOptions& options) {
+int mysql_check(ToolContext& context, const Result<std::string>& resource, const MysqlOptions& options) {
   constexpr std::string_view tool = "systole mysql";
-  if (!resource && resource.error().code == Errc::invalid) return fail(here, tool, resource.error());
+  if (!resource && resource.error().code == Errc::invalid) return fail(context, tool, resource.error());
   const OwnServer server =
       resource ? server_of(*resource) : check_server(SetupNames{SetupOptions{}.resource}.credentials_file());
   if (!server.layout_known) {
-    here.err += fmt::format("{}: the server could not be checked: {}\n", tool, join(server.faults, "; "));
+    context.err += fmt::format("{}: the server could not be checked: {}\n", tool, join(server.faults, "; "));
     return 3;
   }
   const CureCounts cures =
       options.fix ? offer_cures(server, resource ? *resource : "", options.yes ? Consent::all : Consent::ask)
                   : CureCounts{};
   if (cures.declined > 0 && cures.applied + cures.failed == 0) return end_dry_run("check");
-  if (options.fix) here.out += "\n";
+  if (options.fix) context.out += "\n";
   std::vector<mysql::Finding> findings = check_own_server(server, mysql::Checks::all);
   for (mysql::Finding& each : check_other_nodes(server, resource)) findings.push_back(std::move(each));
-  here.out += options.json ? findings_json(findings) : findings_text(findings);
+  context.out += options.json ? findings_json(findings) : findings_text(findings);
   return std::max(findings_code(findings), cures.failed > 0 ? 1 : 0);
 }
 

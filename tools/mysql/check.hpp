@@ -24,6 +24,6 @@ std::string findings_json(const std::vector<mysql::Finding>& findings);
 int findings_code(const std::vector<mysql::Finding>& findings);
 
 /// Without a database in the cluster, this checks the server that `create` would take.
-int mysql_check(ToolContext& here, const Result<std::string>& resource, const MysqlOptions& options);
+int mysql_check(ToolContext& context, const Result<std::string>& resource, const MysqlOptions& options);
 
 }  // namespace systole::tools

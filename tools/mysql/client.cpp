@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/copy/login_relay.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/process.hpp"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agents/mysql/server/account.hpp"
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 
 namespace systole::tools {
 

@@ -123,16 +123,16 @@ MysqlView with_evidence(MysqlView view, Environment env, Log& log) {
   return view;
 }
 
-int status(ToolContext& here, const std::string& resource, const Result<MysqlView>& view, const Environment& env,
+int status(ToolContext& context, const std::string& resource, const Result<MysqlView>& view, const Environment& env,
            Log& log) {
   if (view) {
-    here.out += mysql_status_text(with_evidence(*view, env, log));
+    context.out += mysql_status_text(with_evidence(*view, env, log));
     return mysql_status_code(*view);
   }
   if (const auto own = mysql::OwnCopy(agents::paths_from(env), resource).read(); own && own->exists())
-    here.out +=
+    context.out +=
         fmt::format("Database {}, by this node's own copy of the record: {}\n\n", resource, mysql::record_words(*own));
-  here.out += status_or_error(view);
+  context.out += status_or_error(view);
   return 3;
 }
 
@@ -143,25 +143,25 @@ Result<void> confirm(const MysqlView& view, const std::string& node, bool restor
       .set_override(view.record, identity_of(facts_of(view), node));
 }
 
-int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env, Log& log) {
+int force(ToolContext& context, const MysqlView& view, const MysqlOptions& options, const Environment& env, Log& log) {
   const std::string &resource = view.resource, &node = options.node.empty() ? view.self : options.node;
   const auto there = seen_from(view, node);
-  if (!there) return fail(here, mysql_tool, there.error());
+  if (!there) return fail(context, mysql_tool, there.error());
   const auto meaning = meaning_of_force(*there, options.restored);
-  if (!meaning) return fail(here, mysql_tool, meaning.error());
+  if (!meaning) return fail(context, mysql_tool, meaning.error());
   for (const std::string& each : view.outdated)
-    here.out += fmt::format("WARNING: {}. It may still be running.\n", mysql::outdated_words(each));
-  here.out += fmt::format("{}: {}\n{}\n", resource,
-                          view.record.exists() ? mysql::record_words(view.record) : "no record yet", *meaning);
+    context.out += fmt::format("WARNING: {}. It may still be running.\n", mysql::outdated_words(each));
+  context.out += fmt::format("{}: {}\n{}\n", resource,
+                             view.record.exists() ? mysql::record_words(view.record) : "no record yet", *meaning);
   if (!options.yes) {
-    here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", mysql_tool);
+    context.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", mysql_tool);
     return exit_code::needs_force;
   }
   const auto given = confirm(view, node, options.restored, env);
-  if (!given) return fail(here, mysql_tool, given.error());
+  if (!given) return fail(context, mysql_tool, given.error());
   log.warning("{}: an administrator confirmed that the other node is gone for good ({})", resource,
               mysql::to_string(view.record));
-  here.out += fmt::format(
+  context.out += fmt::format(
       "Saved on {}. This confirmation is valid until the primary or its in-sync replica changes, or another primary is "
       "seen serving clients. It takes effect at that node's next promotion, or immediately if it is the primary.\n",
       node);
@@ -440,37 +440,37 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
       options.endpoint);
 }
 
-int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options) {
+int mysql_command(ToolContext& context, const CLI::App& verb, const MysqlOptions& options) {
   const std::string name = verb.get_subcommands().front()->get_name();
   const bool only_shows = name == "status" || name == "archives" || name == "endpoint";
-  if (const std::string refusal = only_shows ? "" : refusal_of_witness(here); !refusal.empty())
-    return fail(here, mysql_tool, {Errc::refused, refusal});
+  if (const std::string refusal = only_shows ? "" : refusal_of_witness(context); !refusal.empty())
+    return fail(context, mysql_tool, {Errc::refused, refusal});
   if (name == "create") return mysql_create(options.setup);
   if (name == "join") return mysql_join(options.setup);
   if (name == "leave") return mysql_leave(options.setup);
 
   if (name == "endpoint")  // systole-web has the database's client library
-    return become_program(here, "systole mysql endpoint", "systole-web", endpoint::words_of(options.endpoint));
+    return become_program(context, "systole mysql endpoint", "systole-web", endpoint::words_of(options.endpoint));
   const Environment env = process_environment();
   if (name == "archives") {
     const std::string folder = mysql::archives_folder(agents::paths_from(env));
     const auto names = mysql::archives_in(folder, options.resource);
-    if (!names) return fail(here, mysql_tool, names.error());
-    here.out += archives_text(folder, options.resource, *names);
+    if (!names) return fail(context, mysql_tool, names.error());
+    context.out += archives_text(folder, options.resource, *names);
     if (options.resource.empty())
       if (const auto marked = mysql::mark_archives_as_read(folder, *names); !marked)
-        return fail(here, mysql_tool, marked.error());
+        return fail(context, mysql_tool, marked.error());
     return 0;
   }
   const auto resource = resource_of(options);
-  if (name == "check") return mysql_check(here, resource, options);
-  if (!resource) return fail(here, mysql_tool, resource.error());
+  if (name == "check") return mysql_check(context, resource, options);
+  if (!resource) return fail(context, mysql_tool, resource.error());
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const ViewReader read_view = [&]() -> Result<MysqlView> {
     auto view = check_database(*resource, env, log,
                                name == "status" || name == "force" ? Tolerates::old_reports : Tolerates::nothing);
-    const auto cut_off = view ? read_cut_off(here) : view.error();
+    const auto cut_off = view ? read_cut_off(context) : view.error();
     if (!cut_off) return Error{cut_off.error().code, "the state of the database is unknown: " + cut_off.error().what};
     view->cut_off = *cut_off;
     return view;
@@ -481,18 +481,18 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (options.source.is_meant) return reseed_from_source(*resource, options.yes);
   if (name == "backup") return mysql_backup(options.backup, *resource);
   if (name == "restore") return mysql_restore(options, *resource, read_view, log);
-  if (name == "upgrade") return mysql_upgrade(here, options, read_view);
+  if (name == "upgrade") return mysql_upgrade(context, options, read_view);
   auto view = read_view();
   // Writers also wait for a moment when the replica reconnects. That needs no action.
   if (view && is_stalled(*view) && (name == "status" || name == "reseed"))
     await(read_view, boot_time() + stall_timeout, [&](const MysqlView& now) { return !is_stalled(*view = now); });
-  if (name == "status") return status(here, *resource, view, env, log);
-  if (!view) return fail(here, mysql_tool, {Errc::refused, view.error().what});
-  if (name == "force") return force(here, with_evidence(*view, env, log), options, env, log);
-  if (name == "switch") return mysql_switch(here, options, *view, read_view);
-  if (name == "restart") return mysql_restart(here, options, *view, read_view);
+  if (name == "status") return status(context, *resource, view, env, log);
+  if (!view) return fail(context, mysql_tool, {Errc::refused, view.error().what});
+  if (name == "force") return force(context, with_evidence(*view, env, log), options, env, log);
+  if (name == "switch") return mysql_switch(context, options, *view, read_view);
+  if (name == "restart") return mysql_restart(context, options, *view, read_view);
   if (name == "password") return mysql_password(*view, options);
-  return reseed(here, *view, options);
+  return reseed(context, *view, options);
 }
 
 }  // namespace systole::tools

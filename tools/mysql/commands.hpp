@@ -71,7 +71,7 @@ struct MysqlOptions {
 void describe_mysql(CLI::App& app, MysqlOptions& options);
 /// The exit code of `status` is 0 for two copies of every acknowledged write, 1 for one, 2 if writers are blocked
 /// or there is no primary, and 3 if that is unknown.
-int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options);
+int mysql_command(ToolContext& context, const CLI::App& verb, const MysqlOptions& options);
 
 using MysqlView = mysql::Overview;
 
@@ -100,7 +100,7 @@ std::string status_or_error(const Result<MysqlView>& view);
 int mysql_status_code(const MysqlView& view);
 
 /// Replaces a replica's database by a new copy of the primary's.
-int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options);
+int reseed(ToolContext& context, const MysqlView& view, const MysqlOptions& options);
 /// Runs `systole mysql password RESOURCE --yes`.
 int renew_password(const std::string& resource);
 /// Changes the replication password on all nodes.

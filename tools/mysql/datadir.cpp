@@ -5,7 +5,7 @@
 #include <array>
 #include <filesystem>
 
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <iostream>
 
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/interrupt.hpp"

@@ -8,13 +8,13 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/protocol/failover_readiness.hpp"
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/variables.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -96,229 +96,234 @@ struct Joining : SetupState {
   bool has_no_user_data() const { return data.state == State::missing || data.state == State::fresh; }
 };
 
-void check_cib(Joining& it) {
-  const CibFacts& cib = it.cluster.cib;
-  const mysql::Record& record = it.cluster.view.record;
-  const std::string name = it.names.resource;
+void check_cib(Joining& joining) {
+  const CibFacts& cib = joining.cluster.cib;
+  const mysql::Record& record = joining.cluster.view.record;
+  const std::string name = joining.names.resource;
   if (!cib.resource) {
-    it.faults.push_back(
+    joining.faults.push_back(
         fmt::format("the cluster has no database '{0}' that was created by 'systole mysql create'. Run on the server "
                     "that has the data: systole mysql create{1}",
                     name, name == "db" ? "" : " " + name));
     return;
   }
-  const bool listed = has(cib.databases, it.cluster.self);
-  const bool has_credentials = may_exist(it.names.credentials_file());
-  const bool prepared = it.drop_in.ours && has_credentials && check_datadir(it.server.settings).state != State::missing;
-  it.joined = listed && prepared;
-  it.replaced = listed && !prepared;
-  if (it.joined) return;
-  if (record.exists() && record.primary == it.cluster.self)
-    it.faults.push_back(fmt::format("according to the record ({}), the authoritative data is on this node",
-                                    mysql::record_words(record)));
-  else if (!record.exists() || !is_primary(it.cluster.view))
-    it.faults.push_back(
+  const bool listed = has(cib.databases, joining.cluster.self);
+  const bool has_credentials = may_exist(joining.names.credentials_file());
+  const bool prepared =
+      joining.drop_in.ours && has_credentials && check_datadir(joining.server.settings).state != State::missing;
+  joining.joined = listed && prepared;
+  joining.replaced = listed && !prepared;
+  if (joining.joined) return;
+  if (record.exists() && record.primary == joining.cluster.self)
+    joining.faults.push_back(fmt::format("according to the record ({}), the authoritative data is on this node",
+                                         mysql::record_words(record)));
+  else if (!record.exists() || !is_primary(joining.cluster.view))
+    joining.faults.push_back(
         fmt::format("the database '{}' has no primary to copy from now: see 'systole mysql status {}'", name, name));
 }
 
 /// Finds the password that the primary accepts.
-void log_in(Joining& it) {
-  const std::string node = it.cluster.view.record.primary;
-  const auto primary = login_at(node, it.names, it.server);
-  if (!primary) return it.faults.push_back(primary.error().what);
-  it.primary = *primary;
+void log_in(Joining& joining) {
+  const std::string node = joining.cluster.view.record.primary;
+  const auto primary = login_at(node, joining.names, joining.server);
+  if (!primary) return joining.faults.push_back(primary.error().what);
+  joining.primary = *primary;
   std::vector<std::string> passwords;
-  if (const std::string& kept = it.server.settings.replication.password; !kept.empty()) passwords.push_back(kept);
-  const mysql::PasswordRound round = it.cluster.view.reports.at(node).tasks.password;
+  if (const std::string& kept = joining.server.settings.replication.password; !kept.empty()) passwords.push_back(kept);
+  const mysql::PasswordRound round = joining.cluster.view.reports.at(node).tasks.password;
   const mysql::PasswordRound source{round.number,
-                                    it.options.password_file.empty() ? round.file : it.options.password_file};
+                                    joining.options.password_file.empty() ? round.file : joining.options.password_file};
   const auto possible =
-      mysql::possible_passwords(it.names.resource, source, it.cluster.crmd, it.server.settings.product);
+      mysql::possible_passwords(joining.names.resource, source, joining.cluster.crmd, joining.server.settings.product);
   if (possible) passwords.insert(passwords.end(), possible->begin(), possible->end());
   if (passwords.empty()) {
-    it.faults.push_back(possible.error().what);
+    joining.faults.push_back(possible.error().what);
     return;
   }
   Error last{};
   for (const std::string& password : passwords) {
-    it.primary.password = password;
-    it.password_round = password == it.server.settings.replication.password ? it.server.settings.password_round : round;
-    const auto version = MysqlClient(it.primary).value(mysql::version_query, tool_timeout);
+    joining.primary.password = password;
+    joining.password_round =
+        password == joining.server.settings.replication.password ? joining.server.settings.password_round : round;
+    const auto version = MysqlClient(joining.primary).value(mysql::version_query, tool_timeout);
     if (version) {
-      it.primary_version = *version;
+      joining.primary_version = *version;
       return;
     }
     last = version.error();
     if (last.code != Errc::permission) break;
   }
   if (last.code == Errc::permission)
-    it.faults.push_back(
+    joining.faults.push_back(
         fmt::format("{}. Either the cluster's key has changed since the database was created, or the account does not "
                     "allow connections from this node's network. Copy {} from {} to this node (chmod 600), or run "
                     "'systole mysql create' there with --replication-network",
-                    last.what, it.names.credentials_file(), node));
+                    last.what, joining.names.credentials_file(), node));
   else if (mysql::fault_of_connection(last).kind != mysql::Fault::Kind::network)
-    it.faults.push_back(fmt::format("{}. The server on {} must admit the replication account", last.what, node));
+    joining.faults.push_back(fmt::format("{}. The server on {} must admit the replication account", last.what, node));
   else
-    it.faults.push_back(
+    joining.faults.push_back(
         fmt::format("{0}. Check that the firewalls between the nodes allow TCP port {1} of {2}. If the server there "
                     "has another port, give this one the same in my.cnf",
-                    last.what, it.primary.port, node));
+                    last.what, joining.primary.port, node));
 }
 
 /// The copy will contain the primary's accounts, and the agent must be able to log in.
-void check_control_account(Joining& it, const std::string& node) {
-  const sql::Account& control = it.server.settings.control;
+void check_control_account(Joining& joining, const std::string& node) {
+  const sql::Account& control = joining.server.settings.control;
   if (!control.password.empty()) return;
   // Transfer only the answer, not the password hash.
-  const auto lets_in = MysqlClient(it.primary)
-                           .value(fmt::format("SELECT {} FROM {} WHERE Host='localhost' AND User={}",
-                                              it.server.dialect[mysql::Phrase::needs_no_password],
-                                              it.server.dialect[mysql::Phrase::accounts], sql_literal(control.user)),
-                                  tool_timeout);
-  if (!lets_in) return it.faults.push_back(lets_in.error().what);
+  const auto lets_in =
+      MysqlClient(joining.primary)
+          .value(fmt::format("SELECT {} FROM {} WHERE Host='localhost' AND User={}",
+                             joining.server.dialect[mysql::Phrase::needs_no_password],
+                             joining.server.dialect[mysql::Phrase::accounts], sql_literal(control.user)),
+                 tool_timeout);
+  if (!lets_in) return joining.faults.push_back(lets_in.error().what);
   if (*lets_in == "1") return;
-  it.faults.push_back(
+  joining.faults.push_back(
       fmt::format("the account {0} has a password on {1}, and will have the same one in the copy: copy {2} from {1} to "
                   "this node (chmod 600); its section [systole-control] must contain the password",
-                  control.user, node, it.names.credentials_file()));
+                  control.user, node, joining.names.credentials_file()));
 }
 
-void check_settings_of(Joining& it, const std::string& node) {
-  const OwnServer resource = server_of(it.names.resource);
-  if (!resource.layout_known) return it.faults.push_back(join(resource.faults, "; "));
+void check_settings_of(Joining& joining, const std::string& node) {
+  const OwnServer resource = server_of(joining.names.resource);
+  if (!resource.layout_known) return joining.faults.push_back(join(resource.faults, "; "));
   const Environment env = process_environment();
   auto hidden =
-      agents::Attributes(env).everywhere(mysql::options_attribute(it.names.resource), boot_time() + tool_timeout);
-  if (!hidden && hidden.error().code != Errc::not_found) return it.faults.push_back(hidden.error().what);
+      agents::Attributes(env).everywhere(mysql::options_attribute(joining.names.resource), boot_time() + tool_timeout);
+  if (!hidden && hidden.error().code != Errc::not_found) return joining.faults.push_back(hidden.error().what);
   AdoptionFacts facts{resource.settings.additional, resource.settings.variables,
                       split(hidden ? (*hidden)[node] : "", ';')};
-  if (const auto& reports = it.cluster.view.reports; reports.contains(node))
+  if (const auto& reports = joining.cluster.view.reports; reports.contains(node))
     facts.dependencies = reports.at(node).checks.dependencies;
-  if (!it.server.names_needed) facts.given.emplace_back("--skip-name-resolve");
-  it.server.settings.unit = resource.settings.unit;
-  check_unit(it, node);
-  const MysqlClient primary(it.primary);
-  check_adoption(it, primary, node, facts);
+  if (!joining.server.names_needed) facts.given.emplace_back("--skip-name-resolve");
+  joining.server.settings.unit = resource.settings.unit;
+  check_unit(joining, node);
+  const MysqlClient primary(joining.primary);
+  check_adoption(joining, primary, node, facts);
   // A running replica always has it off, so no comparison shows a difference.
   const auto events = primary.value("SELECT IF(@@global.event_scheduler = 'ON', 'ON', 'OFF')", tool_timeout);
-  if (!events) return it.faults.push_back(events.error().what);
-  if ((*events == "ON") != mysql::wants_events(it.server.options, it.server.settings.product))
-    it.adoption.push_back({"event_scheduler", *events});
+  if (!events) return joining.faults.push_back(events.error().what);
+  if ((*events == "ON") != mysql::wants_events(joining.server.options, joining.server.settings.product))
+    joining.adoption.push_back({"event_scheduler", *events});
 }
 
-void check_primary(Joining& it) {
-  log_in(it);
-  if (it.primary_version.empty()) return;
-  const std::string node = it.cluster.view.record.primary;
-  check_control_account(it, node);
-  const auto theirs = mysql::Dialect::of(it.primary_version);
-  const bool same = theirs && theirs->product() == it.server.settings.product &&
-                    theirs->version().series() == it.server.release->series();
+void check_primary(Joining& joining) {
+  log_in(joining);
+  if (joining.primary_version.empty()) return;
+  const std::string node = joining.cluster.view.record.primary;
+  check_control_account(joining, node);
+  const auto theirs = mysql::Dialect::of(joining.primary_version);
+  const bool same = theirs && theirs->product() == joining.server.settings.product &&
+                    theirs->version().series() == joining.server.release->series();
   if (!same)
-    it.faults.push_back(
+    joining.faults.push_back(
         fmt::format("{} runs version {}, but this node has {}: each must be able to replicate from the other. Install "
                     "the same series",
-                    node, it.primary_version, it.server.version));
-  if (std::string why = mysql::why_no_copy(mysql::releases_of(facts_of(it.cluster.view)), "", node); !why.empty())
-    it.faults.push_back(std::move(why));
-  const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", tool_timeout);
-  it.server.names_needed = !names || *names != "1";
-  if (same) check_settings_of(it, node);
+                    node, joining.primary_version, joining.server.version));
+  if (std::string why = mysql::why_no_copy(mysql::releases_of(facts_of(joining.cluster.view)), "", node); !why.empty())
+    joining.faults.push_back(std::move(why));
+  const auto names = MysqlClient(joining.primary).value("SELECT @@global.skip_name_resolve", tool_timeout);
+  joining.server.names_needed = !names || *names != "1";
+  if (same) check_settings_of(joining, node);
   const auto size =
-      MysqlClient(it.primary)
+      MysqlClient(joining.primary)
           .value("SELECT COALESCE(SUM(DATA_LENGTH + INDEX_LENGTH), 0) FROM information_schema.TABLES", 60s);
   const auto bytes = size ? parse_int<std::uint64_t>(*size) : std::nullopt;
   // With very many tables, the query times out. The agent checks the room, too, before it receives any data.
-  if (!bytes || !it.needs_copy()) return;
-  it.primary_size = "about " + size_in_words(*bytes);
-  std::string folder = it.server.settings.datadir;
+  if (!bytes || !joining.needs_copy()) return;
+  joining.primary_size = "about " + size_in_words(*bytes);
+  std::string folder = joining.server.settings.datadir;
   while (folder.size() > 1 && !is_folder(folder)) folder = folder_of(folder);
-  if (const auto fits = mysql::check_room(*bytes + room_beside, folder); !fits) it.faults.push_back(fits.error().what);
+  if (const auto fits = mysql::check_room(*bytes + room_beside, folder); !fits)
+    joining.faults.push_back(fits.error().what);
 }
 
 /// Files outside the datadir are not moved aside with it.
-void check_other_files(Joining& it) {
+void check_other_files(Joining& joining) {
   for (const auto check : {mysql::check_self_contained, mysql::check_log_paths})
-    if (const auto fit = check(it.server.settings.datadir, it.server.options); !fit)
-      it.faults.push_back(fit.error().what);
-  const auto logs = mysql::old_logs(it.server.settings.datadir, it.server.options);
-  if (!logs) return it.faults.push_back(logs.error().what);
-  if (!logs->empty() && !it.options.discard_data)
-    it.faults.push_back(fmt::format(
+    if (const auto fit = check(joining.server.settings.datadir, joining.server.options); !fit)
+      joining.faults.push_back(fit.error().what);
+  const auto logs = mysql::old_logs(joining.server.settings.datadir, joining.server.options);
+  if (!logs) return joining.faults.push_back(logs.error().what);
+  if (!logs->empty() && !joining.options.discard_data)
+    joining.faults.push_back(fmt::format(
         "there are old logs of this server, such as '{}', which would be taken for logs of the copy. If you "
         "do not need them, add --discard-data: it renames them and deletes nothing",
         logs->front()));
 }
 
-void check_data(Joining& it) {
-  const std::string& datadir = it.server.settings.datadir;
-  if (const auto there = mysql::check_mounted(datadir, it.server.options); !there)
-    return it.faults.push_back(there.error().what);
-  it.data = check_datadir(it.server.settings);
-  if (!it.needs_copy()) return;
-  check_other_files(it);
-  if (const auto possible = mysql::CopyPlaces(it.server.settings).check_replaceable(); !possible)
-    it.faults.push_back(possible.error().what);
-  if (it.has_no_user_data() || it.options.discard_data) return;
-  const std::string what = it.data.state == State::in_use
-                               ? fmt::format("'{}' contains databases: {}", datadir, join(it.data.databases, ", "))
+void check_data(Joining& joining) {
+  const std::string& datadir = joining.server.settings.datadir;
+  if (const auto there = mysql::check_mounted(datadir, joining.server.options); !there)
+    return joining.faults.push_back(there.error().what);
+  joining.data = check_datadir(joining.server.settings);
+  if (!joining.needs_copy()) return;
+  check_other_files(joining);
+  if (const auto possible = mysql::CopyPlaces(joining.server.settings).check_replaceable(); !possible)
+    joining.faults.push_back(possible.error().what);
+  if (joining.has_no_user_data() || joining.options.discard_data) return;
+  const std::string what = joining.data.state == State::in_use
+                               ? fmt::format("'{}' contains databases: {}", datadir, join(joining.data.databases, ", "))
                                : fmt::format("'{}' contains files, but no database", datadir);
-  it.faults.push_back(what +
-                      ". The copy would replace them. If you do not need them, add --discard-data: it moves them "
-                      "aside and deletes nothing");
+  joining.faults.push_back(what +
+                           ". The copy would replace them. If you do not need them, add --discard-data: it moves them "
+                           "aside and deletes nothing");
 }
 
 Joining prepare_joining(const SetupOptions& options, Log& log) {
-  Joining it{check_setup(options, log)};
-  if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
-  if (it.cluster.answers) check_cib(it);
-  if (it.joined) return it;
-  check_option_files(it);
-  check_services(it);
-  if (!it.server.release) return it;
-  check_data(it);
-  check_started_by_service(it);
-  if (it.cluster.cib.resource && is_primary(it.cluster.view)) check_primary(it);
-  return it;
+  Joining joining{check_setup(options, log)};
+  if (!joining.drop_in.fault.empty()) joining.faults.push_back(joining.drop_in.fault);
+  if (joining.cluster.answers) check_cib(joining);
+  if (joining.joined) return joining;
+  check_option_files(joining);
+  check_services(joining);
+  if (!joining.server.release) return joining;
+  check_data(joining);
+  check_started_by_service(joining);
+  if (joining.cluster.cib.resource && is_primary(joining.cluster.view)) check_primary(joining);
+  return joining;
 }
 
-std::vector<std::string> plan_of(const Joining& it) {
-  const std::string& primary = it.cluster.view.record.primary;
+std::vector<std::string> plan_of(const Joining& joining) {
+  const std::string& primary = joining.cluster.view.record.primary;
   std::vector<std::string> plan;
-  if (it.replaced)
-    plan.push_back(fmt::format(
-        "the cluster lists a copy on {} that does not exist on this machine: that entry is removed", it.cluster.self));
-  plan.push_back(
-      fmt::format("{}, which only root can read, gets the replication password", it.names.credentials_file()));
-  plan.push_back(drop_in_plan(it));
-  if (!it.adoption.empty()) plan.push_back(adoption_plan(it, primary));
-  plan.insert(plan.end(), it.not_adopted.begin(), it.not_adopted.end());
-  if (!it.unit.plan.empty()) plan.push_back(it.unit.plan);
-  if (const std::string names = names_of(it.services); !names.empty())
-    plan.push_back(fmt::format("{}: stopped and disabled", names));
-  const std::string& datadir = it.server.settings.datadir;
-  if (it.needs_copy()) {
+  if (joining.replaced)
     plan.push_back(
-        fmt::format("all databases and accounts of {}, {}, are copied while clients write", primary, it.primary_size));
+        fmt::format("the cluster lists a copy on {} that does not exist on this machine: that entry is removed",
+                    joining.cluster.self));
+  plan.push_back(
+      fmt::format("{}, which only root can read, gets the replication password", joining.names.credentials_file()));
+  plan.push_back(drop_in_plan(joining));
+  if (!joining.adoption.empty()) plan.push_back(adoption_plan(joining, primary));
+  plan.insert(plan.end(), joining.not_adopted.begin(), joining.not_adopted.end());
+  if (!joining.unit.plan.empty()) plan.push_back(joining.unit.plan);
+  if (const std::string names = names_of(joining.services); !names.empty())
+    plan.push_back(fmt::format("{}: stopped and disabled", names));
+  const std::string& datadir = joining.server.settings.datadir;
+  if (joining.needs_copy()) {
+    plan.push_back(fmt::format("all databases and accounts of {}, {}, are copied while clients write", primary,
+                               joining.primary_size));
     plan.push_back(fmt::format("the copy replaces the content of '{}', which {}", datadir,
-                               it.has_no_user_data() ? "has no user data" : "is kept as DATADIR.systole-old"));
+                               joining.has_no_user_data() ? "has no user data" : "is kept as DATADIR.systole-old"));
   } else {
     plan.push_back(fmt::format("'{}' keeps the complete copy from an earlier attempt", datadir));
   }
-  plan.push_back(fmt::format("the cluster runs an instance of '{}' on {}, too, which follows {}", it.names.clone(),
-                             it.cluster.self, primary));
+  plan.push_back(fmt::format("the cluster runs an instance of '{}' on {}, too, which follows {}", joining.names.clone(),
+                             joining.cluster.self, primary));
   return plan;
 }
 
-Result<void> move_logs(const Joining& it, Undo& undo) {
-  const auto logs = mysql::old_logs(it.server.settings.datadir, it.server.options);  // a stop can add files
+Result<void> move_logs(const Joining& joining, Undo& undo) {
+  const auto logs = mysql::old_logs(joining.server.settings.datadir, joining.server.options);  // a stop can add files
   if (!logs || logs->empty()) return logs ? Result<void>() : logs.error();
   const std::string time = time_for_names();
-  undo.add("restore the old logs", [settings = it.server.settings, files = *logs, time] {
+  undo.add("restore the old logs", [settings = joining.server.settings, files = *logs, time] {
     return mysql::move_logs_back(settings, files, time);
   });
-  if (const auto done = mysql::move_logs_aside(it.server.settings, *logs, time); !done) return done;
+  if (const auto done = mysql::move_logs_aside(joining.server.settings, *logs, time); !done) return done;
   say(fmt::format("  - renamed the old logs, such as '{}': their names begin with before-systole-{}\n", logs->front(),
                   time));
   return {};
@@ -344,14 +349,14 @@ Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
 }
 
 /// Reverts install_copy(), however far it came. `old` is the name that the former database gets.
-Result<void> put_back(const Joining& it, const std::string& old) {
-  const mysql::CopyPlaces places(it.server.settings);
-  const auto lock = lock_instance(it.names.resource);
+Result<void> put_back(const Joining& joining, const std::string& old) {
+  const mysql::CopyPlaces places(joining.server.settings);
+  const auto lock = lock_instance(joining.names.resource);
   if (!lock) return lock.error();
   if (places.is_pending() && !places.is_moving()) return places.discard(places.ready());
-  if (const auto settled = places.settle(*lock, it.server.options); !settled) return settled;
+  if (const auto settled = places.settle(*lock, joining.server.options); !settled) return settled;
   if (!may_exist(old)) return {};
-  const auto copy = places.replace(*lock, old, it.server.options);
+  const auto copy = places.replace(*lock, old, joining.server.options);
   return copy ? places.discard(*copy) : copy.error();
 }
 
@@ -363,15 +368,15 @@ Result<void> provide_datadir(const mysql::Settings& settings) {
 }
 
 /// Replaces the database by a copy, and sets `old` to where it is afterwards.
-Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
-  const auto lock = lock_instance(it.names.resource);
+Result<void> install_copy(const Joining& joining, Undo& undo, std::string& old) {
+  const auto lock = lock_instance(joining.names.resource);
   if (!lock) return lock.error();
-  if (const auto made = provide_datadir(it.server.settings); !made) return made;
-  const mysql::CopyPlaces places(it.server.settings);
-  if (const auto settled = places.settle(*lock, it.server.options); !settled) return settled;
-  if (!it.needs_copy()) {
+  if (const auto made = provide_datadir(joining.server.settings); !made) return made;
+  const mysql::CopyPlaces places(joining.server.settings);
+  if (const auto settled = places.settle(*lock, joining.server.options); !settled) return settled;
+  if (!joining.needs_copy()) {
     // The interrupted replacement may have been that of put_back().
-    if (check_datadir(it.server.settings).state != State::copied)
+    if (check_datadir(joining.server.settings).state != State::copied)
       return Error{Errc::exists,
                    fmt::format("'{}' has its former database again: repeat this command", places.datadir())};
     say(fmt::format("  - '{}' already contains a copy\n", places.datadir()));
@@ -379,66 +384,70 @@ Result<void> install_copy(const Joining& it, Undo& undo, std::string& old) {
   }
   const auto name = places.free_name();
   if (!name) return name.error();
-  if (const auto moved = move_logs(it, undo); !moved) return moved;
+  if (const auto moved = move_logs(joining, undo); !moved) return moved;
   undo.add("remove the incomplete copy", [places] { return places.remove_incoming(); });
-  say(fmt::format("  - copying {} from {}\n", it.primary_size, it.cluster.view.record.primary));
+  say(fmt::format("  - copying {} from {}\n", joining.primary_size, joining.cluster.view.record.primary));
   const Time begin = boot_time();
-  if (const auto copied = fetch_copy(it.names.resource); !copied) return copied;
+  if (const auto copied = fetch_copy(joining.names.resource); !copied) return copied;
   say(fmt::format("  - copied in {:.1f} s\n", static_cast<double>(to_ms(boot_time() - begin)) / 1000));
   old = *name;
   // The service must not start a part of a database.
   undo.add(
-      fmt::format("restore '{}'", places.datadir()), [&it, &old] { return put_back(it, old); }, Undo::Weight::decides);
-  const auto replaced = places.replace(*lock, mysql::database_in(places.incoming()), it.server.options);
+      fmt::format("restore '{}'", places.datadir()), [&joining, &old] { return put_back(joining, old); },
+      Undo::Weight::decides);
+  const auto replaced = places.replace(*lock, mysql::database_in(places.incoming()), joining.server.options);
   if (!replaced) return replaced.error();
   old = *replaced;
-  if (!it.has_no_user_data()) say(fmt::format("  - moved the content of '{}' to '{}'\n", places.datadir(), old));
+  if (!joining.has_no_user_data()) say(fmt::format("  - moved the content of '{}' to '{}'\n", places.datadir(), old));
   return places.remove_incoming();
 }
 
 /// The cluster must start nothing here before there is a copy, and must forget its earlier attempts.
-Result<void> take_out(const Joining& it) {
-  if (!it.replaced) return {};
-  const auto out =
-      unlist(it.names, it.cluster.self, [&] { return control::wait_until_idle(it.cluster.crmd, tool_timeout); });
+Result<void> take_out(const Joining& joining) {
+  if (!joining.replaced) return {};
+  const auto out = unlist(joining.names, joining.cluster.self,
+                          [&] { return control::wait_until_idle(joining.cluster.crmd, tool_timeout); });
   if (!out) return out;
-  if (const auto forgotten = forget_failures(it.names, it.cluster.crmd); !forgotten) return forgotten;
-  say(fmt::format("  - removed the cluster's entry for a copy on another machine named {}\n", it.cluster.self));
+  if (const auto forgotten = forget_failures(joining.names, joining.cluster.crmd); !forgotten) return forgotten;
+  say(fmt::format("  - removed the cluster's entry for a copy on another machine named {}\n", joining.cluster.self));
   return {};
 }
 
-Result<void> prepare(const Joining& it, Undo& undo, std::string& old) {
-  SetupSteps steps(it.names, it.server, undo);
-  const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
+Result<void> prepare(const Joining& joining, Undo& undo, std::string& old) {
+  SetupSteps steps(joining.names, joining.server, undo);
+  const unsigned id = server_id_of(joining.cluster.cib, joining.cluster.self);
   const std::vector<std::function<Result<void>()>> all{
-      [&] { return take_out(it); },
+      [&] { return take_out(joining); },
       [&]() -> Result<void> {  // before a rollback could start the service on a part of a database
-        if (it.data.state != State::moving) return {};
-        const auto lock = lock_instance(it.names.resource);
-        return lock ? mysql::CopyPlaces(it.server.settings).settle(*lock, it.server.options) : lock.error();
+        if (joining.data.state != State::moving) return {};
+        const auto lock = lock_instance(joining.names.resource);
+        return lock ? mysql::CopyPlaces(joining.server.settings).settle(*lock, joining.server.options) : lock.error();
       },
-      [&] { return steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); },
+      [&] { return steps.publish(joining.names.address_attribute(), joining.cluster.self, joining.cluster.address); },
 
-      [&] { return steps.write_credentials(it.primary.password, it.password_round); },
-      [&] { return steps.remember_services(it.before); },
-      [&] { return steps.write_drop_in(it.drop_in, id, it.before, it.log_options); },
-      [&] { return steps.adopt_unit(it.unit); },
-      [&] { return steps.retire_services(it.services); },
+      [&] { return steps.write_credentials(joining.primary.password, joining.password_round); },
+      [&] { return steps.remember_services(joining.before); },
+      [&] { return steps.write_drop_in(joining.drop_in, id, joining.before, joining.log_options); },
+      [&] { return steps.adopt_unit(joining.unit); },
+      [&] { return steps.retire_services(joining.services); },
       // Not earlier, because these settings may not suit the database that the service would start.
-      [&] { return steps.adopt_settings(it.drop_in, it.adoption, it.cluster.view.record.primary); },
-      [&] { return install_copy(it, undo, old); },
+      [&] { return steps.adopt_settings(joining.drop_in, joining.adoption, joining.cluster.view.record.primary); },
+      [&] { return install_copy(joining, undo, old); },
       // A record that this node has kept is that of its former database.
-      [&] { return mysql::OwnCopy(agents::paths_from(process_environment()), it.names.resource).remove(); },
+      [&] { return mysql::OwnCopy(agents::paths_from(process_environment()), joining.names.resource).remove(); },
       [&] {
         undo.add(
-            fmt::format("remove {} from the nodes of the database", it.cluster.self),
-            [&it] { return leave_cluster(it.names, it.cluster.self, it.cluster.crmd, it.server.settings.place()); },
+            fmt::format("remove {} from the nodes of the database", joining.cluster.self),
+            [&joining] {
+              return leave_cluster(joining.names, joining.cluster.self, joining.cluster.crmd,
+                                   joining.server.settings.place());
+            },
             Undo::Weight::decides);
-        return enter_cluster(it.names, it.cluster.self);
+        return enter_cluster(joining.names, joining.cluster.self);
       },
   };
   if (const auto done = run_steps(all); !done) return done;
-  say(fmt::format("  - the cluster runs '{}' on {}, too\n", it.names.clone(), it.cluster.self));
+  say(fmt::format("  - the cluster runs '{}' on {}, too\n", joining.names.clone(), joining.cluster.self));
   return {};
 }
 
@@ -450,43 +459,43 @@ bool is_whole(const MysqlView& view) {
 }
 
 /// A failure is not rolled back: the node has a complete copy, and the cluster knows it.
-int wait_for_sync(const Joining& it, Log& log) {
+int wait_for_sync(const Joining& joining, Log& log) {
   const Time begin = boot_time();
-  const auto check_again = [&] { return check_database(it.names.resource, process_environment(), log); };
-  say(fmt::format("  - waiting until {} is in sync\n", it.cluster.self));
-  const auto reached = await_cluster(it.names, sync_timeout, check_again, is_whole);
+  const auto check_again = [&] { return check_database(joining.names.resource, process_environment(), log); };
+  say(fmt::format("  - waiting until {} is in sync\n", joining.cluster.self));
+  const auto reached = await_cluster(joining.names, sync_timeout, check_again, is_whole);
   if (!reached) {
     complain(
         fmt::format("systole mysql join: {} is in the cluster and stays there, but is not in sync yet: {}\n"
                     "See 'systole mysql status' and 'systole status'. Fix the cause, then run this command again.\n",
-                    it.cluster.self, reached.error().what));
+                    joining.cluster.self, reached.error().what));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
   // The cluster manager learns a moment later that the replica can be promoted; 'systole status' would report a
   // problem.
-  if (it.cluster.crmd) (void)control::wait_until_idle(true, tool_timeout);
-  say(fmt::format("\n{} is a replica in sync now ({:.1f} s after the copy).\n\n{}", it.cluster.self,
+  if (joining.cluster.crmd) (void)control::wait_until_idle(true, tool_timeout);
+  say(fmt::format("\n{} is a replica in sync now ({:.1f} s after the copy).\n\n{}", joining.cluster.self,
                   static_cast<double>(to_ms(boot_time() - begin)) / 1000, status_or_error(check_again())));
   return exit_code::ok;
 }
 
-int act(const Joining& it, Log& log) {
+int act(const Joining& joining, Log& log) {
   const InterruptMark mark;
   const TerminalMayGo terminal;
-  if (it.joined) {
-    say(fmt::format("{} already has a copy and is in the cluster.\n", it.cluster.self));
-    if (const auto counted = enter_cluster(it.names, it.cluster.self); !counted)
+  if (joining.joined) {
+    say(fmt::format("{} already has a copy and is in the cluster.\n", joining.cluster.self));
+    if (const auto counted = enter_cluster(joining.names, joining.cluster.self); !counted)
       return refuse("join", {counted.error().what});
-    return wait_for_sync(it, log);
+    return wait_for_sync(joining, log);
   }
   Undo undo(complain);
   std::string old;
-  const auto done = prepare(it, undo, old);
+  const auto done = prepare(joining, undo, old);
   if (!done) return take_back("join", done.error(), undo);
-  if (it.has_no_user_data())
-    if (const auto gone = mysql::CopyPlaces(it.server.settings).discard(old); !gone)
+  if (joining.has_no_user_data())
+    if (const auto gone = mysql::CopyPlaces(joining.server.settings).discard(old); !gone)
       complain(fmt::format("systole mysql join: {}\n", gone.error().what));
-  return wait_for_sync(it, log);
+  return wait_for_sync(joining, log);
 }
 
 }  // namespace
@@ -500,17 +509,17 @@ int mysql_join(const SetupOptions& options) {
   if (!lock) return refuse("join", {lock.error().what});
   Log log;
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
-  const Joining it = prepare_joining(options, log);
-  if (!it.faults.empty()) return refuse("join", it.faults);
-  if (!it.joined && !it.primary.tls.required)
+  const Joining joining = prepare_joining(options, log);
+  if (!joining.faults.empty()) return refuse("join", joining.faults);
+  if (!joining.joined && !joining.primary.tls.required)
     say(fmt::format("Note: the database on {} does not offer TLS: replication between the nodes is not encrypted\n",
-                    it.cluster.view.record.primary));
-  if (!it.joined) {
-    say(fmt::format("A replica of '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
-                    it.server.settings.datadir, numbered(plan_of(it))));
+                    joining.cluster.view.record.primary));
+  if (!joining.joined) {
+    say(fmt::format("A replica of '{}' on {}, {} in {}:\n{}", joining.names.resource, joining.cluster.self,
+                    joining.server.version, joining.server.settings.datadir, numbered(plan_of(joining))));
     if (!options.yes) return end_dry_run("join");
   }
-  return act(it, log);
+  return act(joining, log);
 }
 
 }  // namespace systole::tools

@@ -10,7 +10,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/protocol/record_access.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/variables.hpp"
@@ -98,8 +98,8 @@ std::vector<std::string> other_copies(const ClusterSeen& cluster) {
 }
 
 /// The primary's report outlives its machine by the deadtime, so its server is asked.
-Result<void> check_serves(const Leaving& it, const std::string& primary) {
-  const auto login = replication_login_at(primary, it.names, it.server);
+Result<void> check_serves(const Leaving& leaving, const std::string& primary) {
+  const auto login = replication_login_at(primary, leaving.names, leaving.server);
   if (!login) return login.error();
   const auto read_only = MysqlClient(*login).value("SELECT @@global.read_only + 0", tool_timeout);
   if (!read_only) return read_only.error();
@@ -111,60 +111,63 @@ Error cannot_hand_over(const Error& error) {
 }
 
 /// Another node must have the data before this copy leaves.
-void check_others(Leaving& it) {
-  const MysqlView& view = it.cluster.view;
-  const auto plan = plan_leaving(view, other_copies(it.cluster));
-  it.last = plan && plan->dissolves;
-  if (it.last) return;
-  if (plan) it.successor = plan->successor;
-  if (const auto fit = it.successor.empty() ? Result<void>() : check_configuration(view, it.successor, false); !fit)
-    it.faults.push_back(cannot_hand_over(fit.error()).what);
+void check_others(Leaving& leaving) {
+  const MysqlView& view = leaving.cluster.view;
+  const auto plan = plan_leaving(view, other_copies(leaving.cluster));
+  leaving.last = plan && plan->dissolves;
+  if (leaving.last) return;
+  if (plan) leaving.successor = plan->successor;
+  if (const auto fit = leaving.successor.empty() ? Result<void>() : check_configuration(view, leaving.successor, false);
+      !fit)
+    leaving.faults.push_back(cannot_hand_over(fit.error()).what);
   if (!plan)
-    it.faults.push_back(plan.error().what);
+    leaving.faults.push_back(plan.error().what);
   else if (const auto serves =
-               view.record.in_sync == view.self ? check_serves(it, view.record.primary) : Result<void>();
+               view.record.in_sync == view.self ? check_serves(leaving, view.record.primary) : Result<void>();
            !serves)
-    it.faults.push_back(fmt::format("this node's copy may be needed, because the primary {} does not serve: {}",
-                                    view.record.primary, serves.error().what));
-  if (it.faults.empty()) return;
-  for (const std::string& node : other_copies(it.cluster))
+    leaving.faults.push_back(fmt::format("this node's copy may be needed, because the primary {} does not serve: {}",
+                                         view.record.primary, serves.error().what));
+  if (leaving.faults.empty()) return;
+  for (const std::string& node : other_copies(leaving.cluster))
     if (!view.reports.contains(node))
-      it.faults.push_back(fmt::format(
+      leaving.faults.push_back(fmt::format(
           "{0} has a copy, too, but does not report: switch it on. If it is gone for good, remove it from the cluster "
           "first, with '{1} {0}'",
-          node, it.cluster.crmd ? "systole node remove" : "crm_node --remove"));
+          node, leaving.cluster.crmd ? "systole node remove" : "crm_node --remove"));
 }
 
 /// The server keeps the variables that the cluster has set.
-void read_variables(Leaving& it) {
-  const OwnServer resource = server_of(it.names.resource);
-  if (!resource.layout_known && it.faults.empty()) it.faults = resource.faults;
+void read_variables(Leaving& leaving) {
+  const OwnServer resource = server_of(leaving.names.resource);
+  if (!resource.layout_known && leaving.faults.empty()) leaving.faults = resource.faults;
   for (const auto& [name, value] : mysql::usable_variables(resource.settings.variables))
-    it.adoption.push_back({mysql::option_of_variable(name), value});
+    leaving.adoption.push_back({mysql::option_of_variable(name), value});
 }
 
-Result<void> keep_variables(const Leaving& it) {
+Result<void> keep_variables(const Leaving& leaving) {
   Undo unused(complain);
-  return SetupSteps(it.names, it.server, unused).adopt_settings(it.drop_in, it.adoption, "the cluster");
+  return SetupSteps(leaving.names, leaving.server, unused)
+      .adopt_settings(leaving.drop_in, leaving.adoption, "the cluster");
 }
 
 Leaving prepare_leaving(const SetupOptions& options, Log& log) {
-  Leaving it{check_setup(options, log)};
-  it.listed = has(it.cluster.cib.databases, it.cluster.self);
+  Leaving leaving{check_setup(options, log)};
+  leaving.listed = has(leaving.cluster.cib.databases, leaving.cluster.self);
   const Environment env = process_environment();  // the attributes refer to it
   const auto events =
-      agents::Attributes(env).property(mysql::events_property(it.names.resource),
+      agents::Attributes(env).property(mysql::events_property(leaving.names.resource),
                                        std::string(mysql::replication_properties), boot_time() + tool_timeout);
   const bool may_be_on = events ? *events == "on" : events.error().code != Errc::not_found;
-  it.events = may_be_on || mysql::is_switched_on(it.server.options, "event-scheduler");
-  if (it.cluster.cib.resource) read_variables(it);
-  if (!it.faults.empty() || options.finishes) return it;
-  if (!it.listed && !it.drop_in.ours)
-    it.faults.push_back(
-        fmt::format("the server on {} does not belong to the cluster's '{}'", it.cluster.self, options.resource));
-  if (const auto managed = check_no_maintenance(it.cluster.view); !managed) it.faults.push_back(managed.error().what);
-  if (it.listed) check_others(it);
-  return it;
+  leaving.events = may_be_on || mysql::is_switched_on(leaving.server.options, "event-scheduler");
+  if (leaving.cluster.cib.resource) read_variables(leaving);
+  if (!leaving.faults.empty() || options.finishes) return leaving;
+  if (!leaving.listed && !leaving.drop_in.ours)
+    leaving.faults.push_back(
+        fmt::format("the server on {} does not belong to the cluster's '{}'", leaving.cluster.self, options.resource));
+  if (const auto managed = check_no_maintenance(leaving.cluster.view); !managed)
+    leaving.faults.push_back(managed.error().what);
+  if (leaving.listed) check_others(leaving);
+  return leaving;
 }
 
 /// Returns the bind-address if it admits only clients on this machine, or else "".
@@ -173,35 +176,36 @@ std::string loopback_address_in(const std::vector<std::string>& options) {
   return address == "localhost" || address.starts_with("127.") ? address : "";
 }
 
-std::vector<std::string> plan_of(const Leaving& it) {
+std::vector<std::string> plan_of(const Leaving& leaving) {
   std::vector<std::string> plan;
-  if (it.last)
-    plan.push_back(fmt::format(
-        "the cluster's '{}' is removed together with its address, because no other node has a copy", it.names.clone()));
-  if (it.last && !it.cluster.cib.address.empty())
+  if (leaving.last)
+    plan.push_back(
+        fmt::format("the cluster's '{}' is removed together with its address, because no other node has a copy",
+                    leaving.names.clone()));
+  if (leaving.last && !leaving.cluster.cib.address.empty())
     plan.push_back(
         fmt::format("CLIENTS OF {} LOSE THE DATABASE until you add that address to this machine's network "
                     "configuration ('ip address' shows its prefix and interface now)",
-                    it.cluster.cib.address));
-  if (it.last && !it.cluster.cib.foreign_constraints.empty())
+                    leaving.cluster.cib.address));
+  if (leaving.last && !leaving.cluster.cib.foreign_constraints.empty())
     plan.push_back(
-        fmt::format("constraints that name it are deleted: {}", join(it.cluster.cib.foreign_constraints, ", ")));
-  if (!it.successor.empty())
-    plan.push_back(fmt::format("{} becomes the primary, which interrupts the clients for a moment", it.successor));
-  if (it.listed && !it.last)
-    plan.push_back(fmt::format("the cluster stops '{}' on {}, and continues without this copy", it.names.clone(),
-                               it.cluster.self));
+        fmt::format("constraints that name it are deleted: {}", join(leaving.cluster.cib.foreign_constraints, ", ")));
+  if (!leaving.successor.empty())
+    plan.push_back(fmt::format("{} becomes the primary, which interrupts the clients for a moment", leaving.successor));
+  if (leaving.listed && !leaving.last)
+    plan.push_back(fmt::format("the cluster stops '{}' on {}, and continues without this copy", leaving.names.clone(),
+                               leaving.cluster.self));
   plan.push_back(
       fmt::format("the server's replication settings, its accounts '{}' and the cluster's records of it are removed",
                   replication_user));
-  if (!it.adoption.empty()) plan.push_back(adoption_plan(it, "the cluster"));
-  plan.push_back(fmt::format("{} and {} are removed", it.drop_in.path, it.names.credentials_file()));
-  const std::string services = names_of(it.drop_in.services);
+  if (!leaving.adoption.empty()) plan.push_back(adoption_plan(leaving, "the cluster"));
+  plan.push_back(fmt::format("{} and {} are removed", leaving.drop_in.path, leaving.names.credentials_file()));
+  const std::string services = names_of(leaving.drop_in.services);
   plan.push_back(
       services.empty()
           ? "the server stays stopped, because no service started it before"
           : fmt::format("{} manages the server again, as before the cluster; the data stays as it is now", services));
-  std::vector<std::string> own_options = it.server.options;
+  std::vector<std::string> own_options = leaving.server.options;
   std::erase(own_options, "--bind-address=*");  // from the drop-in file
   if (const std::string address = loopback_address_in(own_options); !address.empty())
     plan.push_back(
@@ -210,11 +214,12 @@ std::vector<std::string> plan_of(const Leaving& it) {
 }
 
 /// Removes the replication setup. Otherwise the server would follow its former primary when its service starts it.
-Result<void> forget_replication(const Leaving& it) {
-  const auto lock = lock_instance(it.names.resource);
+Result<void> forget_replication(const Leaving& leaving) {
+  const auto lock = lock_instance(leaving.names.resource);
   if (!lock) return lock.error();
-  if (const auto whole = mysql::CopyPlaces(it.server.settings).settle(*lock, it.server.options); !whole) return whole;
-  const mysql::Dialect& dialect = it.server.dialect;
+  if (const auto whole = mysql::CopyPlaces(leaving.server.settings).settle(*lock, leaving.server.options); !whole)
+    return whole;
+  const mysql::Dialect& dialect = leaving.server.dialect;
   const auto forget = [&](const MysqlClient& client) -> Result<void> {
     const auto accounts = client.ask(fmt::format("SELECT Host FROM {} WHERE User = {}",
                                                  dialect[mysql::Phrase::accounts], sql_literal(replication_user)),
@@ -233,153 +238,157 @@ Result<void> forget_replication(const Leaving& it) {
     if (*others == "0") statements += "DROP DATABASE IF EXISTS systole;\n";
     return client.run(statements, tool_timeout);
   };
-  if (const auto done = ask_privately(it.server, forget); !done) return done;
+  if (const auto done = ask_privately(leaving.server, forget); !done) return done;
   say("  - the server is no longer a replica\n");
   return {};
 }
 
-std::vector<std::string> left_behind(const Leaving& it) {
-  std::vector<std::string> all = old_databases(it.server.settings.datadir);
+std::vector<std::string> left_behind(const Leaving& leaving) {
+  std::vector<std::string> all = old_databases(leaving.server.settings.datadir);
   const std::string archives = mysql::archives_folder(agents::paths_from(process_environment()));
   if (const auto names = mysql::archives_in(archives, ""); !names || !names->empty()) all.push_back(archives);
   return all;
 }
 
-Result<void> hand_over(const Leaving& it, Log& log) {
-  const ViewReader read_view = [&] { return check_database(it.names.resource, process_environment(), log); };
-  const auto switched = run_command([&](ToolContext& here) {
-    const int code = switch_over(here, {}, it.cluster.view, read_view);
-    say(here.out);
+Result<void> hand_over(const Leaving& leaving, Log& log) {
+  const ViewReader read_view = [&] { return check_database(leaving.names.resource, process_environment(), log); };
+  const auto switched = run_command([&](ToolContext& context) {
+    const int code = switch_over(context, {}, leaving.cluster.view, read_view);
+    say(context.out);
     return code;
   });
   if (!switched) return cannot_hand_over(switched.error());
-  const auto serves = check_serves(it, it.successor);
+  const auto serves = check_serves(leaving, leaving.successor);
   if (serves) return {};
   return Error{serves.error().code,
                fmt::format("this node's copy may be needed, because the new primary {} does not serve: {}",
-                           it.successor, serves.error().what)};
+                           leaving.successor, serves.error().what)};
 }
 
 /// Takes the steps of mysql::leave_sync(), in the same order.
-Result<void> try_to_leave_sync(const Leaving& it, Log& log) {
+Result<void> try_to_leave_sync(const Leaving& leaving, Log& log) {
   const Environment env = process_environment();
-  const mysql::ClusterManager manager(env, log, it.names.resource);
+  const mysql::ClusterManager manager(env, log, leaving.names.resource);
   const auto record = manager.record(boot_time() + tool_timeout);
   if (!record) return record.error();
-  if (record->in_sync != it.cluster.self || !has(it.cluster.cib.nodes, record->primary)) return {};
-  if (const auto serves = check_serves(it, record->primary); !serves)
+  if (record->in_sync != leaving.cluster.self || !has(leaving.cluster.cib.nodes, record->primary)) return {};
+  if (const auto serves = check_serves(leaving, record->primary); !serves)
     return Error{serves.error().code,
                  fmt::format("this node's copy may be needed, because the primary {} does not serve: {}. Switch it on, "
                              "or remove it from the cluster if it is gone for good",
                              record->primary, serves.error().what)};
   const mysql::Record without = mysql::with_in_sync(*record, "");
   const Time deadline = boot_time() + tool_timeout;
-  return run_steps({[&] { return mysql::OwnCopy(agents::paths_from(env), it.names.resource).keep(without); },
+  return run_steps({[&] { return mysql::OwnCopy(agents::paths_from(env), leaving.names.resource).keep(without); },
                     [&] { return manager.publish(mysql::down_report(without, record->in_sync_id), deadline); },
                     [&] { return mysql::share_record(manager, *record, without, deadline); }});
 }
 
 /// A replica that is stopped while no primary serves stays in the record. The primary's commits would wait for it
 /// forever, because the cluster no longer runs the agent here.
-Result<void> leave_sync(const Leaving& it, Log& log) {
+Result<void> leave_sync(const Leaving& leaving, Log& log) {
   const Time end = boot_time() + stop_timeout;
-  auto left = try_to_leave_sync(it, log);
+  auto left = try_to_leave_sync(leaving, log);
   if (!left) say(fmt::format("  - waiting: {}\n", left.error().what));
-  while (!left && not_interrupted() && pause_for(1s, end)) left = try_to_leave_sync(it, log);
+  while (!left && not_interrupted() && pause_for(1s, end)) left = try_to_leave_sync(leaving, log);
   return left;
 }
 
 /// A failover can promote this node just before the configuration is changed. The command is withdrawn then.
-Result<void> stay_if_promoted(const Leaving& it, Log& log) {
-  const auto view = check_database(it.names.resource, process_environment(), log, Tolerates::old_reports);
+Result<void> stay_if_promoted(const Leaving& leaving, Log& log) {
+  const auto view = check_database(leaving.names.resource, process_environment(), log, Tolerates::old_reports);
   if (!view) return view.error();
   if (view->record.primary != view->self) return {};
-  const auto listed = modify_cib(joined_xml(it.names, view->self, other_copies(it.cluster).size() + 1));
+  const auto listed = modify_cib(joined_xml(leaving.names, view->self, other_copies(leaving.cluster).size() + 1));
   if (!listed) return listed;
   return Error{Errc::refused, view->self + " has become the primary meanwhile, so it stays in the cluster"};
 }
 
-Result<void> act(const Leaving& it, Log& log) {
-  if (const auto kept = keep_variables(it); !kept) return kept;  // first, because they end with the resource
-  if (it.last) {
-    if (const auto done = dissolve(it.names, it.cluster.crmd, it.server.settings.place(), ""); !done) return done;
-    say(fmt::format("  - the cluster no longer has '{}'\n", it.names.clone()));
-  } else if (it.listed) {
-    if (const auto done = leave_cluster(it.names, it.cluster.self, it.cluster.crmd, it.server.settings.place()); !done)
+Result<void> act(const Leaving& leaving, Log& log) {
+  if (const auto kept = keep_variables(leaving); !kept) return kept;  // first, because they end with the resource
+  if (leaving.last) {
+    if (const auto done = dissolve(leaving.names, leaving.cluster.crmd, leaving.server.settings.place(), ""); !done)
       return done;
-    say(fmt::format("  - the cluster runs '{}' without {}\n", it.names.clone(), it.cluster.self));
+    say(fmt::format("  - the cluster no longer has '{}'\n", leaving.names.clone()));
+  } else if (leaving.listed) {
+    if (const auto done =
+            leave_cluster(leaving.names, leaving.cluster.self, leaving.cluster.crmd, leaving.server.settings.place());
+        !done)
+      return done;
+    say(fmt::format("  - the cluster runs '{}' without {}\n", leaving.names.clone(), leaving.cluster.self));
   } else {  // an earlier run may have ended while the cluster was stopping the server
-    const auto wait = [&] { return control::wait_until_idle(it.cluster.crmd, stop_timeout); };
-    if (const auto done = it.cluster.cib.resource ? unlist(it.names, it.cluster.self, wait) : wait(); !done)
+    const auto wait = [&] { return control::wait_until_idle(leaving.cluster.crmd, stop_timeout); };
+    if (const auto done = leaving.cluster.cib.resource ? unlist(leaving.names, leaving.cluster.self, wait) : wait();
+        !done)
       return done;
   }
   // An earlier run that started the service has done this already.
   const auto services_now = find_services();
   if (!services_now) return services_now.error();
-  const bool is_stopped = is_absent(mysql::ServerProcess::find(it.server.settings.place()));
+  const bool is_stopped = is_absent(mysql::ServerProcess::find(leaving.server.settings.place()));
   if (!is_stopped && std::ranges::none_of(*services_now, &OwnService::active))
     return Error{Errc::exists, "the cluster has not stopped the server: see 'systole status'"};
-  const bool ended = it.last || !it.cluster.cib.resource;
+  const bool ended = leaving.last || !leaving.cluster.cib.resource;
   if (is_stopped && !ended) {
-    if (const auto may_go = stay_if_promoted(it, log); !may_go) return may_go;
-    if (const auto done = leave_sync(it, log); !done) return done;
+    if (const auto may_go = stay_if_promoted(leaving, log); !may_go) return may_go;
+    if (const auto done = leave_sync(leaving, log); !done) return done;
   }
   if (is_stopped)
-    if (const auto done = forget_replication(it); !done) return done;
-  if (const auto done = forget_records(it.names, it.server, it.cluster.self, ended); !done) return done;
-  if (const auto done = give_back(it.names, it.drop_in, it.cluster.self); !done) return done;
-  const std::string services = names_of(it.drop_in.services);
+    if (const auto done = forget_replication(leaving); !done) return done;
+  if (const auto done = forget_records(leaving.names, leaving.server, leaving.cluster.self, ended); !done) return done;
+  if (const auto done = give_back(leaving.names, leaving.drop_in, leaving.cluster.self); !done) return done;
+  const std::string services = names_of(leaving.drop_in.services);
   say(services.empty() ? "\nThe server is stopped and no longer belongs to the cluster.\n"
                        : fmt::format("\nThe server is managed by {} again.\n", services));
-  const OwnServer after = check_server(it.names.credentials_file());  // without the drop-in file
+  const OwnServer after = check_server(leaving.names.credentials_file());  // without the drop-in file
   if (const std::string listens = loopback_address_in(after.options); !listens.empty())
     say(
         fmt::format("It now accepts only clients on this machine. For others, change the line 'bind-address = {}' to "
                     "'bind-address = *' in the server's configuration (find it with: grep -r bind-address /etc/mysql "
                     "/etc/my.cnf*) and restart it.\n",
                     listens));
-  if (it.events && !mysql::is_switched_on(after.options, "event-scheduler"))
+  if (leaving.events && !mysql::is_switched_on(after.options, "event-scheduler"))
     say("Scheduled events no longer run: set event_scheduler = ON in the server's configuration and restart it.\n");
-  if (it.last && !it.cluster.cib.address.empty())
+  if (leaving.last && !leaving.cluster.cib.address.empty())
     say(
         fmt::format("No node has the address {0} any longer. If clients still use it, add it to this machine's network "
                     "configuration, and activate it now with 'ip address add {0}/PREFIX dev INTERFACE'.\n",
-                    it.cluster.cib.address));
-  if (it.last && !it.cluster.cib.companions.empty())
+                    leaving.cluster.cib.address));
+  if (leaving.last && !leaving.cluster.cib.companions.empty())
     say(
         fmt::format("These resources belonged to the database and are still configured: {}. To remove one, run "
                     "'systole remove NAME'.\n",
-                    join(it.cluster.cib.companions, ", ")));
-  if (const auto left = left_behind(it); !left.empty())
+                    join(leaving.cluster.cib.companions, ", ")));
+  if (const auto left = left_behind(leaving); !left.empty())
     say(fmt::format("Old databases and archived transactions stay here. Delete what you do not need: {}\n",
                     join(left, ", ")));
   return {};
 }
 
 /// The primary's helper admits no other request meanwhile, such as a switchover to this node.
-Result<void> act_in_turn(const Leaving& it, Log& log) {
-  if (!it.listed || it.last) return act(it, log);
-  const auto view = check_database(it.names.resource, process_environment(), log);
+Result<void> act_in_turn(const Leaving& leaving, Log& log) {
+  if (!leaving.listed || leaving.last) return act(leaving, log);
+  const auto view = check_database(leaving.names.resource, process_environment(), log);
   if (!view) return view.error();
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::leave, .node = view->self};
   const auto admitted = carry_out(*view, request, mysql::AdminRequest::Stage::leaving);
-  return admitted ? act(it, log) : admitted;
+  return admitted ? act(leaving, log) : admitted;
 }
 
-Result<void> leave(const Leaving& it, Log& log) {
-  const Continuation continuation(it.names.resource);
-  return run_steps({[&] { return it.successor.empty() ? Result<void>() : hand_over(it, log); },
-                    [&] { return continuation.install(); }, [&] { return act_in_turn(it, log); },
+Result<void> leave(const Leaving& leaving, Log& log) {
+  const Continuation continuation(leaving.names.resource);
+  return run_steps({[&] { return leaving.successor.empty() ? Result<void>() : hand_over(leaving, log); },
+                    [&] { return continuation.install(); }, [&] { return act_in_turn(leaving, log); },
                     [&] { return continuation.remove(false); }});
 }
 
 /// A command that had not taken this node out yet is withdrawn, because its checks are out of date.
 int finish_or_withdraw(const SetupOptions& options, Log& log) {
-  const Leaving it = prepare_leaving(options, log);
-  if (!it.faults.empty()) return refuse("leave", it.faults);
-  if (!it.listed && !it.drop_in.fault.empty()) return refuse("leave", {it.drop_in.fault});
-  auto done = !it.listed && it.drop_in.ours ? act(it, log) : Result<void>();
-  if (done) done = Continuation(it.names.resource).remove(true);
+  const Leaving leaving = prepare_leaving(options, log);
+  if (!leaving.faults.empty()) return refuse("leave", leaving.faults);
+  if (!leaving.listed && !leaving.drop_in.fault.empty()) return refuse("leave", {leaving.drop_in.fault});
+  auto done = !leaving.listed && leaving.drop_in.ours ? act(leaving, log) : Result<void>();
+  if (done) done = Continuation(leaving.names.resource).remove(true);
   if (!done) complain(fmt::format("systole mysql leave: {}\n", done.error().what));
   return done ? exit_code::ok : exit_code::error;
 }
@@ -415,14 +424,14 @@ int mysql_leave(const SetupOptions& options) {
   if (options.finishes) return finish(options, log);
   const auto lock = lock_setup();
   if (!lock) return refuse("leave", {lock.error().what});
-  const Leaving it = prepare_leaving(options, log);
-  if (!it.faults.empty()) return refuse("leave", it.faults);
-  say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
-                  it.server.settings.datadir, numbered(plan_of(it))));
+  const Leaving leaving = prepare_leaving(options, log);
+  if (!leaving.faults.empty()) return refuse("leave", leaving.faults);
+  say(fmt::format("Database '{}' on {}, {} in {}:\n{}", leaving.names.resource, leaving.cluster.self,
+                  leaving.server.version, leaving.server.settings.datadir, numbered(plan_of(leaving))));
   if (!options.yes) return end_dry_run("leave");
   const InterruptMark mark;
   const TerminalMayGo terminal;
-  if (const auto done = leave(it, log); !done) {
+  if (const auto done = leave(leaving, log); !done) {
     complain(fmt::format("systole mysql leave: {}\nThe completed steps remain. {}.\n", done.error().what,
                          Continuation(options.resource).advice()));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code_of(done.error());

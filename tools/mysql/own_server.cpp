@@ -9,10 +9,10 @@
 #include <filesystem>
 #include <map>
 #include "agents/mysql/server/credentials.hpp"
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/variables.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/client/tool.hpp"

@@ -10,15 +10,15 @@
 
 namespace systole::tools {
 
-int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options) {
+int reseed(ToolContext& context, const MysqlView& view, const MysqlOptions& options) {
   constexpr std::string_view tool = "systole mysql reseed";
   const std::string& node = options.node.empty() ? view.self : options.node;
   if (node == view.self && is_primary(view) && view.record.primary != node) {
     const std::string why = why_versions_forbid_reseed(view, server_of(view.resource).release);
-    if (!why.empty()) return fail(here, tool, {Errc::refused, "nothing was changed: " + why});
+    if (!why.empty()) return fail(context, tool, {Errc::refused, "nothing was changed: " + why});
   }
   const auto meaning = meaning_of_reseed(view, node);
-  if (!meaning) return fail(here, tool, meaning.error());
+  if (!meaning) return fail(context, tool, meaning.error());
   // A stopped server is replaced only if its start fails.
   if (view.says(node, mysql::has_server) && !needs_copy(facts_of(view), node) &&
       !(node == view.self && view.repair.needs_copy())) {
@@ -27,8 +27,8 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
   }
   const mysql::AdminRequest request{
       .kind = mysql::AdminRequest::Kind::reseed, .skips_checks = options.yes, .node = node};
-  if (const auto done = carry_out(view, request); !done) return fail(here, tool, done.error());
-  here.out += fmt::format("{0} gets a new copy now; 'systole mysql status' on {0} shows the progress.\n", node);
+  if (const auto done = carry_out(view, request); !done) return fail(context, tool, done.error());
+  context.out += fmt::format("{0} gets a new copy now; 'systole mysql status' on {0} shows the progress.\n", node);
   return exit_code::ok;
 }
 

@@ -70,7 +70,8 @@ Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, 
                                           last.node, ended.error().what, names.resource)};
 }
 
-int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
+int mysql_restart(ToolContext& context, const MysqlOptions& options, const MysqlView& view,
+                  const ViewReader& read_view) {
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes};
   if (const auto serves = switch_target(view, view.record.primary); !serves)
     return refuse("restart", {serves.error().what});
@@ -78,13 +79,13 @@ int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlVie
     return refuse("restart", {possible.error().what});
   const InterruptMark mark;
   if (const auto done = restart_in_turn(view, request, read_view); !done) {
-    here.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",
-                            done.error().what);
+    context.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",
+                               done.error().what);
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
   const auto now = read_view();
-  here.out += fmt::format("\nAll servers of {} were restarted.{}\n", view.resource,
-                          now ? fmt::format(" {} is the primary now.", now->record.primary) : "");
+  context.out += fmt::format("\nAll servers of {} were restarted.{}\n", view.resource,
+                             now ? fmt::format(" {} is the primary now.", now->record.primary) : "");
   return exit_code::ok;
 }
 

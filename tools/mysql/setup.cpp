@@ -69,8 +69,8 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
   seen.answers = true;
   seen.crmd = crmd_answers();
   Result<bool> cut_off = false;
-  const auto asked = run_command([&](ToolContext& here) {
-    cut_off = read_cut_off(here);
+  const auto asked = run_command([&](ToolContext& context) {
+    cut_off = read_cut_off(context);
     return 0;
   });
   if (!asked || !cut_off)

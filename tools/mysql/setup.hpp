@@ -110,6 +110,7 @@ int mysql_create(const SetupOptions& options, std::string* last_words = nullptr)
 int mysql_join(const SetupOptions& options);
 int mysql_leave(const SetupOptions& options);
 /// Called after a change of the servers' configuration or programs.
-int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
+int mysql_restart(ToolContext& context, const MysqlOptions& options, const MysqlView& view,
+                  const ViewReader& read_view);
 
 }  // namespace systole::tools

@@ -294,8 +294,8 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
   if (!state) copy_time_zones(source->session, own);
   if (!state) take_settings_over(variables, own, product);
   return error.result(std::function([=]() -> Result<void> {
-    const auto begun =
-        on_primary(resource, [&](OwnPrimary& it) { return begin_following(it, resource, *access, *delay_s); });
+    const auto begun = on_primary(
+        resource, [&](OwnPrimary& primary) { return begin_following(primary, resource, *access, *delay_s); });
     return begun ? Result<void>() : begun.error();
   }));
 }

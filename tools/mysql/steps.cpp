@@ -11,7 +11,6 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/mysql/jobs/port_filter.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/log_stamp.hpp"
@@ -24,6 +23,7 @@
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "agents/mysql/store/state_file.hpp"
+#include "agents/mysql/workers/port_filter.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/clock.hpp"
@@ -228,55 +228,57 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
 }  // namespace
 
 SetupState check_setup(const SetupOptions& options, Log& log) {
-  SetupState it{.options = options, .names = {options.resource}};
-  if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = check_cluster(options, it.names, log);
-  it.server = check_server(it.names.credentials_file());
-  for (const auto* from : {&it.cluster.faults, &it.server.faults})
-    it.faults.insert(it.faults.end(), from->begin(), from->end());
-  if (!it.server.include_folder.empty()) it.drop_in = check_drop_in(it.server, options.resource);
-  return it;
+  SetupState setup{.options = options, .names = {options.resource}};
+  if (::geteuid() != 0) setup.faults.emplace_back("this command needs root");
+  setup.cluster = check_cluster(options, setup.names, log);
+  setup.server = check_server(setup.names.credentials_file());
+  for (const auto* from : {&setup.cluster.faults, &setup.server.faults})
+    setup.faults.insert(setup.faults.end(), from->begin(), from->end());
+  if (!setup.server.include_folder.empty()) setup.drop_in = check_drop_in(setup.server, options.resource);
+  return setup;
 }
 
-void check_option_files(SetupState& it) {
-  if (!it.server.layout_known) return;
-  if (const auto all = check_one_option_file(it.server.settings); !all) it.faults.push_back(all.error().what);
+void check_option_files(SetupState& setup) {
+  if (!setup.server.layout_known) return;
+  if (const auto all = check_one_option_file(setup.server.settings); !all) setup.faults.push_back(all.error().what);
 }
 
-void check_services(SetupState& it) {
+void check_services(SetupState& setup) {
   if (const auto services = find_services())
-    it.services = *services;
+    setup.services = *services;
   else
-    it.faults.push_back(services.error().what);
-  it.before = it.drop_in.ours ? it.drop_in.services : it.services;
-  if (it.drop_in.ours) return;
+    setup.faults.push_back(services.error().what);
+  setup.before = setup.drop_in.ours ? setup.drop_in.services : setup.services;
+  if (setup.drop_in.ours) return;
   // If this machine replaces another one, the cluster may already have stopped the service's server.
-  for (OwnService& each : it.before) each.active = each.active || each.enabled;
+  for (OwnService& each : setup.before) each.active = each.active || each.enabled;
 }
 
-void check_started_by_service(SetupState& it) {
-  if (it.server.pid && std::ranges::none_of(it.services, &OwnService::active))
-    it.faults.push_back(fmt::format(
-        "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
+void check_started_by_service(SetupState& setup) {
+  if (setup.server.pid && std::ranges::none_of(setup.services, &OwnService::active))
+    setup.faults.push_back(
+        fmt::format("the server is running (pid {}), but was not started by a service of this machine: stop it",
+                    *setup.server.pid));
 }
 
-void check_unit(SetupState& it, const std::string& primary) {
-  const std::string& name = it.server.settings.unit;
+void check_unit(SetupState& setup, const std::string& primary) {
+  const std::string& name = setup.server.settings.unit;
   if (name.empty()) return;
-  const auto own = mysql::read_unit(it.server.settings);
-  if (!own) return it.faults.push_back(own.error().what);
-  std::string& plan = it.unit.plan;
+  const auto own = mysql::read_unit(setup.server.settings);
+  if (!own) return setup.faults.push_back(own.error().what);
+  std::string& plan = setup.unit.plan;
   plan = fmt::format("the server keeps the environment, the limits and the sandbox of {}", name);
   if (!own->ignored.empty()) plan += ", EXCEPT for " + join(own->ignored, ", ");
   for (const std::string& fault : own->faults) plan += "\n     BUT " + fault;
-  if (!it.cluster.view.reports.contains(primary)) return;
-  const mysql::UnitSummary model = mysql::parse_summary(it.cluster.view.reports.at(primary).checks.unit);
-  it.unit.path = fmt::format("/etc/systemd/system/{}.d/90-systole-settings.conf", name);
+  if (!setup.cluster.view.reports.contains(primary)) return;
+  const mysql::UnitSummary model = mysql::parse_summary(setup.cluster.view.reports.at(primary).checks.unit);
+  setup.unit.path = fmt::format("/etc/systemd/system/{}.d/90-systole-settings.conf", name);
   if (const auto lines = mysql::lines_to_adopt(own->summary, model); !lines.empty()) {
-    it.unit.text = fmt::format("# Taken over from {} by 'systole mysql join'. You may edit this file.\n[Service]\n{}\n",
-                               primary, join(lines, "\n"));
-    plan +=
-        fmt::format("\n     {} gets these settings of {}:\n       {}", it.unit.path, primary, join(lines, "\n       "));
+    setup.unit.text =
+        fmt::format("# Taken over from {} by 'systole mysql join'. You may edit this file.\n[Service]\n{}\n", primary,
+                    join(lines, "\n"));
+    plan += fmt::format("\n     {} gets these settings of {}:\n       {}", setup.unit.path, primary,
+                        join(lines, "\n       "));
   }
   for (const auto& [setting, value] : model)
     if (setting != mysql::unit_fault && !own->summary.contains(setting) &&
@@ -285,27 +287,27 @@ void check_unit(SetupState& it, const std::string& primary) {
           fmt::format("\n     {} is set on {}, and NOT copied: see 'systemctl cat {}' there", setting, primary, name);
 }
 
-void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin, const AdoptionFacts& facts) {
-  const auto plan = plan_adoption(it.server, model, facts);
+void check_adoption(SetupState& setup, const MysqlClient& model, std::string_view origin, const AdoptionFacts& facts) {
+  const auto plan = plan_adoption(setup.server, model, facts);
   if (!plan)
-    return it.faults.push_back(fmt::format("cannot take over the settings of {}: {}", origin, plan.error().what));
-  for (const std::string& each : plan->exceptions) it.not_adopted.push_back(without_controls(each));
+    return setup.faults.push_back(fmt::format("cannot take over the settings of {}: {}", origin, plan.error().what));
+  for (const std::string& each : plan->exceptions) setup.not_adopted.push_back(without_controls(each));
   for (const ServerOption& each : plan->options) {
     const bool is_of_log =
         each.name.starts_with("binlog_") || each.name.starts_with("log_bin_") || each.name == "expire_logs_days";
-    (is_of_log && !it.server.has_log() ? it.log_options : it.adoption).push_back(each);
+    (is_of_log && !setup.server.has_log() ? setup.log_options : setup.adoption).push_back(each);
   }
 }
 
-std::string adoption_plan(const SetupState& it, std::string_view origin) {
-  return fmt::format("{} gets these settings of {}:{}", it.drop_in.settings_path(), origin,
-                     listed_options(it.adoption));
+std::string adoption_plan(const SetupState& setup, std::string_view origin) {
+  return fmt::format("{} gets these settings of {}:{}", setup.drop_in.settings_path(), origin,
+                     listed_options(setup.adoption));
 }
 
-std::string drop_in_plan(const SetupState& it) {
+std::string drop_in_plan(const SetupState& setup) {
   return fmt::format("{} makes the server listen on the network, with server-id {} and a binary log{}{}",
-                     it.drop_in.path, server_id_of(it.cluster.cib, it.cluster.self), it.log_options.empty() ? "" : ":",
-                     listed_options(it.log_options));
+                     setup.drop_in.path, server_id_of(setup.cluster.cib, setup.cluster.self),
+                     setup.log_options.empty() ? "" : ":", listed_options(setup.log_options));
 }
 
 Result<void> run_steps(const std::vector<std::function<Result<void>()>>& steps) {
@@ -536,7 +538,7 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
 }
 
 Result<void> forget_failures(const SetupNames& names, bool crmd, const std::string& node) {
-  if (crmd) return run_command([&](ToolContext& here) { return control::cleanup(here, names.resource, node); });
+  if (crmd) return run_command([&](ToolContext& context) { return control::cleanup(context, names.resource, node); });
   std::vector<std::string> argv{"crm_resource", "--cleanup", "--resource", names.resource};
   if (!node.empty()) argv.insert(argv.end(), {"--node", node});
   const auto forgotten = run_tool(argv);

@@ -48,21 +48,22 @@ struct SetupState {
 /// Checks the caller's rights, the cluster and the server, and reads the drop-in file.
 SetupState check_setup(const SetupOptions& options, Log& log);
 /// Sets `services` and `before`.
-void check_services(SetupState& it);
+void check_services(SetupState& setup);
 /// Adds a fault if the server has settings in an option file that the agent would not pass to it.
-void check_option_files(SetupState& it);
+void check_option_files(SetupState& setup);
 /// Adds a fault if the server runs although no service of this machine has started it.
-void check_started_by_service(SetupState& it);
+void check_started_by_service(SetupState& setup);
 
 /// Sets `unit`, or adds a fault. `primary` is the node whose settings it is to get; "": none.
-void check_unit(SetupState& it, const std::string& primary);
+void check_unit(SetupState& setup, const std::string& primary);
 /// Sets `adoption`, `not_adopted` and `log_options`, or adds a fault. `origin` names the model in messages; see
 /// plan_adoption() for the rest.
-void check_adoption(SetupState& it, const MysqlClient& model, std::string_view origin, const AdoptionFacts& facts = {});
+void check_adoption(SetupState& setup, const MysqlClient& model, std::string_view origin,
+                    const AdoptionFacts& facts = {});
 
 /// Return the lines of the plan for SetupSteps::write_drop_in() and adopt_settings().
-std::string drop_in_plan(const SetupState& it);
-std::string adoption_plan(const SetupState& it, std::string_view origin);
+std::string drop_in_plan(const SetupState& setup);
+std::string adoption_plan(const SetupState& setup, std::string_view origin);
 
 /// Runs the steps in order, until one fails or Ctrl-C is pressed.
 Result<void> run_steps(const std::vector<std::function<Result<void>()>>& steps);

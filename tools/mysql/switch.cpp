@@ -39,8 +39,8 @@ bool await(const ViewReader& read_view, Time deadline, const std::function<bool(
   return false;
 }
 
-Result<bool> read_cut_off(const ToolContext& here) {
-  const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
+Result<bool> read_cut_off(const ToolContext& context) {
+  const auto reply = context.daemon == nullptr ? Error{} : context.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
     const auto quorum = run_child({"crm_node", "--quorum"}, process_environment(), boot_time() + tool_timeout);
     const std::string_view answer = quorum ? trim(quorum->out) : "";
@@ -55,8 +55,8 @@ Result<bool> read_cut_off(const ToolContext& here) {
          (self != nodes.end() && !self->joined && !self->witness);
 }
 
-std::string refusal_of_witness(const ToolContext& here) {
-  const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
+std::string refusal_of_witness(const ToolContext& context) {
+  const auto reply = context.daemon == nullptr ? Error{} : context.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) return {};
   std::vector<std::string> others;
   bool witness = false;
@@ -99,7 +99,7 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
 }
 
 /// Waits for the canary's first result: some networks do not let an address move.
-int check_clients(ToolContext& here, const ViewReader& read_view, const std::string& from) {
+int check_clients(ToolContext& context, const ViewReader& read_view, const std::string& from) {
   constexpr Duration canary_timeout = 10s;
   std::optional<mysql::Obstacle> fault;
   await(read_view, boot_time() + canary_timeout, [&](const MysqlView& now) {
@@ -110,28 +110,29 @@ int check_clients(ToolContext& here, const ViewReader& read_view, const std::str
            });
   });
   if (!fault) return exit_code::ok;
-  here.err += fmt::format("{}: {}\nTo go back, run 'systole mysql switch --to {} --yes'. Then {}.\n", switch_tool,
-                          fault->why, from, fault->advice);
+  context.err += fmt::format("{}: {}\nTo go back, run 'systole mysql switch --to {} --yes'. Then {}.\n", switch_tool,
+                             fault->why, from, fault->advice);
   return exit_code::error;
 }
 
-int report_failure(ToolContext& here, const std::string& target, const std::string& why, const ViewReader& read_view) {
-  if (const auto cut_off = read_cut_off(here); cut_off && *cut_off)
-    here.err += fmt::format(
+int report_failure(ToolContext& context, const std::string& target, const std::string& why,
+                   const ViewReader& read_view) {
+  if (const auto cut_off = read_cut_off(context); cut_off && *cut_off)
+    context.err += fmt::format(
         "{}: this node is not part of the cluster at the moment ('systole status' says why), so the outcome is not "
         "known here. Run 'systole mysql status' on {}\n",
         switch_tool, target);
   else if (const auto view = read_view(); view && view->record.primary == target && is_primary(*view))
-    here.err += fmt::format("{}: {} is the new primary, but the switchover is incomplete: {}.\n{}", switch_tool, target,
-                            why, status_or_error(view));
+    context.err += fmt::format("{}: {} is the new primary, but the switchover is incomplete: {}.\n{}", switch_tool,
+                               target, why, status_or_error(view));
   else
-    here.err += fmt::format("{}: {} was not promoted: {}.\n{}", switch_tool, target, why, status_or_error(view));
+    context.err += fmt::format("{}: {} was not promoted: {}.\n{}", switch_tool, target, why, status_or_error(view));
   return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
 }
 
-int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view) {
+int switch_over(ToolContext& context, const MysqlOptions& options, MysqlView view, const ViewReader& read_view) {
   const auto refuse = [&](const Error& error) {
-    here.err += fmt::format("{}: not switched, nothing was changed: {}\n", switch_tool, error.what);
+    context.err += fmt::format("{}: not switched, nothing was changed: {}\n", switch_tool, error.what);
     return exit_code::error;
   };
   auto target = switch_target(view, options.to);
@@ -144,12 +145,12 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
   if (!target) return refuse(target.error());
   const std::string from = view.record.primary;
   if (*target == from) {
-    here.out += fmt::format("{} is the primary already.\n", from);
+    context.out += fmt::format("{} is the primary already.\n", from);
     return exit_code::ok;
   }
   if (const auto fit = check_configuration(view, *target, options.yes); !fit) return refuse(fit.error());
   if (const std::string risk = mysql::why_switchover_risks_data(facts_of(view), *target); options.yes && !risk.empty())
-    here.err += fmt::format("{}: warning: {}\n", switch_tool, risk);
+    context.err += fmt::format("{}: warning: {}\n", switch_tool, risk);
 
   const bool will_follow = why_versions_forbid_switch(view, *target).empty();
   const InterruptMark mark;
@@ -171,7 +172,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
     const auto withdrawn = request->withdraw();
     if (InterruptMark::is_set()) why = "you have interrupted this command";
     if (!has_begun && withdrawn && !InterruptMark::is_set()) return refuse({Errc::refused, why});
-    return report_failure(here, *target, withdrawn ? why : why + "; the cluster may still do it", read_view);
+    return report_failure(context, *target, withdrawn ? why : why + "; the cluster may still do it", read_view);
   }
   const Time arrived = boot_time();
   std::string in_sync;
@@ -179,18 +180,19 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
                        in_sync = now.record.in_sync;
                        return is_switched(now, *target);
                      });
-  here.out += fmt::format("{} is the primary, {} ms after the command.\n", *target, to_ms(arrived - begin));
-  if (whole) here.out += fmt::format("{} follows it and is in sync.\n", in_sync);
-  if (!will_follow) here.out += fmt::format("{} will follow it when it has been upgraded.\n", from);
-  if (whole || !will_follow) return check_clients(here, read_view, from);
-  here.err += fmt::format("{}: no replica is in sync with it yet: see 'systole mysql status'\n", switch_tool);
+  context.out += fmt::format("{} is the primary, {} ms after the command.\n", *target, to_ms(arrived - begin));
+  if (whole) context.out += fmt::format("{} follows it and is in sync.\n", in_sync);
+  if (!will_follow) context.out += fmt::format("{} will follow it when it has been upgraded.\n", from);
+  if (whole || !will_follow) return check_clients(context, read_view, from);
+  context.err += fmt::format("{}: no replica is in sync with it yet: see 'systole mysql status'\n", switch_tool);
   return exit_code::error;
 }
 
-int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
+int mysql_switch(ToolContext& context, const MysqlOptions& options, const MysqlView& view,
+                 const ViewReader& read_view) {
   const std::string why = options.yes ? "" : why_versions_forbid_switch(view, options.to);
-  if (why.empty()) return switch_over(here, options, view, read_view);
-  here.err += fmt::format("{}: not switched, nothing was changed: {} (--yes skips this check)\n", switch_tool, why);
+  if (why.empty()) return switch_over(context, options, view, read_view);
+  context.err += fmt::format("{}: not switched, nothing was changed: {} (--yes skips this check)\n", switch_tool, why);
   return exit_code::error;
 }
 

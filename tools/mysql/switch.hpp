@@ -13,10 +13,10 @@ bool is_switched(const MysqlView& view, const std::string& target);
 
 /// Returns whether this node has lost the cluster (expelled, no leader, no quorum), so that it may know only old facts
 /// about others.
-Result<bool> read_cut_off(const ToolContext& here);
+Result<bool> read_cut_off(const ToolContext& context);
 
 /// Returns why this node is the wrong one for a command about its database: it is a witness; "" if it is not.
-std::string refusal_of_witness(const ToolContext& here);
+std::string refusal_of_witness(const ToolContext& context);
 
 /// Polls until `reached` returns true for a view that could be read. Returns false after Ctrl-C or at the deadline.
 bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached);
@@ -25,9 +25,9 @@ bool await(const ViewReader& read_view, Time deadline, const std::function<bool(
 Result<void> check_configuration(const MysqlView& view, const std::string& target, bool skips_checks);
 
 /// Returns exit code 1 if the switchover failed or is not complete; the last line then says where the primary is.
-int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view);
+int switch_over(ToolContext& context, const MysqlOptions& options, MysqlView view, const ViewReader& read_view);
 
 /// The command: it also refuses to make the present primary a replica of a newer series.
-int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
+int mysql_switch(ToolContext& context, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
 
 }  // namespace systole::tools

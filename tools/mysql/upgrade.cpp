@@ -77,8 +77,8 @@ std::string why_accounts_forbid_upgrade(const MysqlView& view, const OwnServer& 
 
 class Upgrade {
  public:
-  Upgrade(ToolContext& here, const MysqlOptions& options, const ViewReader& read_view)
-      : here_(here), options_(options), read_view_(read_view) {}
+  Upgrade(ToolContext& context, const MysqlOptions& options, const ViewReader& read_view)
+      : context_(context), options_(options), read_view_(read_view) {}
 
   Result<UpgradeFacts> gather() {
     auto view = read_view_();
@@ -134,16 +134,17 @@ class Upgrade {
     checked.yes = false;  // it would skip the checks of the switchover
     const auto view = read_view_();
     if (!view) return view.error();
-    const int code = switch_over(here_, checked, *view, read_view_);
-    say(std::exchange(here_.out, ""));
-    complain(std::exchange(here_.err, ""));
+    const int code = switch_over(context_, checked, *view, read_view_);
+    say(std::exchange(context_.out, ""));
+    complain(std::exchange(context_.err, ""));
     return code == exit_code::ok ? Result<void>() : Error{Errc::refused, "the switchover is not complete"};
   }
 
   /// crmd refuses a standby that would end a service.
   Result<void> set_standby(bool on) const {
     if (crmd_)
-      return run_command([&](ToolContext& here) { return control::standby(here, {.node = self_, .off = !on}, {}); });
+      return run_command(
+          [&](ToolContext& context) { return control::standby(context, {.node = self_, .off = !on}, {}); });
     return attributes_.set_permanent("standby", on ? "on" : "off", self_, boot_time() + tool_timeout);
   }
 
@@ -193,7 +194,7 @@ class Upgrade {
                              started.error().what)};
   }
 
-  ToolContext& here_;
+  ToolContext& context_;
   const MysqlOptions& options_;
   const ViewReader& read_view_;
   const Environment env_ = process_environment();
@@ -236,11 +237,11 @@ std::string step_in_words(UpgradeStep step, const UpgradeFacts& facts) {
 
 }  // namespace
 
-int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const ViewReader& read_view) {
+int mysql_upgrade(ToolContext& context, const MysqlOptions& options, const ViewReader& read_view) {
   if (::geteuid() != 0) return refuse("upgrade", {"this command needs root"});
   const auto lock = lock_setup();
   if (!lock) return refuse("upgrade", {lock.error().what});
-  Upgrade upgrade(here, options, read_view);
+  Upgrade upgrade(context, options, read_view);
   auto facts = upgrade.gather();
   const auto plan = facts ? plan_upgrade(*facts) : facts.error();
   if (!plan) return refuse("upgrade", {plan.error().what});

@@ -6,6 +6,6 @@
 
 namespace systole::tools {
 
-int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const ViewReader& read_view);
+int mysql_upgrade(ToolContext& context, const MysqlOptions& options, const ViewReader& read_view);
 
 }  // namespace systole::tools

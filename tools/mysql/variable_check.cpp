@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"

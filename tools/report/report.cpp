@@ -110,8 +110,9 @@ class Collection {
     if (!view) return add("status and events", view.error());
     add_text("status.txt", health::status_text(*view, false, true));
     add_text("links.txt", links_text(view->cluster));
-    add_command("why.txt", [](ToolContext& here) { control::why(here, ""); });
-    add_command("events.txt", [&](ToolContext& here) { events(here, {.since = since, .verbose = true}, epoch_ms()); });
+    add_command("why.txt", [](ToolContext& context) { control::why(context, ""); });
+    add_command("events.txt",
+                [&](ToolContext& context) { events(context, {.since = since, .verbose = true}, epoch_ms()); });
   }
 
   void add_logs() {
@@ -158,10 +159,10 @@ class Collection {
     add(name, text ? secrets_.clean_text(*text) : text);
   }
   void add_command(const std::string& name, const std::function<void(ToolContext&)>& command) {
-    ToolContext here;
-    here.daemon = &daemon_;
-    command(here);
-    add_text(name, here.out + here.err);
+    ToolContext context;
+    context.daemon = &daemon_;
+    command(context);
+    add_text(name, context.out + context.err);
   }
 
   void add_databases(const Result<cib::Configuration>& configuration) {
@@ -194,7 +195,7 @@ class Collection {
 
   DaemonLink& daemon_;
   const std::int64_t since_s_;
-  const std::string state_ = agents::paths_from(process_environment()).kept;
+  const std::string state_ = agents::paths_from(process_environment()).state_dir;
   std::vector<Database> databases_;
   Secrets secrets_;
   std::map<std::string, std::string> files_;
@@ -231,18 +232,18 @@ Result<void> pack(Collection& collection, const std::string& name, const std::st
 
 }  // namespace
 
-int report(ToolContext& here, const ReportOptions& options) {
+int report(ToolContext& context, const ReportOptions& options) {
   const auto since_ms = parse_since(options.since, epoch_ms());
-  if (!since_ms) return usage(here, tool, invalid_since(options.since));
-  Collection collection(*here.daemon, *since_ms / 1000);
+  if (!since_ms) return usage(context, tool, invalid_since(options.since));
+  Collection collection(*context.daemon, *since_ms / 1000);
   collection.add_configuration();
   collection.add_state(options.since);
   collection.add_logs();
   const std::string name =
       fmt::format("systole-report-{}-{}", host_name(), local_time(epoch_ms() / 1000, "%Y%m%d-%H%M%S"));
   const std::string file = options.file.empty() ? name + ".tar.gz" : options.file;
-  if (const auto packed = pack(collection, name, file); !packed) return fail(here, tool, packed.error());
-  here.out += fmt::format(
+  if (const auto packed = pack(collection, name, file); !packed) return fail(context, tool, packed.error());
+  context.out += fmt::format(
       "{}Wrote {}. It has the logs of this node only: run the command on the other nodes, too.\n"
       "{}",
       collection.missing(), file, what_was_hidden);

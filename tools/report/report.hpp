@@ -14,6 +14,6 @@ struct ReportOptions {
   std::string file;                 // "": systole-report-NODE-TIME.tar.gz
 };
 /// Never replaces a file. What cannot be collected is named in the output and in the archive, and is not an error.
-int report(ToolContext& here, const ReportOptions& options);
+int report(ToolContext& context, const ReportOptions& options);
 
 }  // namespace systole::tools

@@ -68,42 +68,43 @@ std::string readers_xml(const std::string& id, const Leader& database, std::stri
       id, escape_xml(attribute), database.id);
 }
 
-int change_resources(ToolContext& here, cib::Change request) {
+int change_resources(ToolContext& context, cib::Change request) {
   if (request.client.empty()) request.client = add_tool;
-  return change_cib(here, add_tool, std::move(request));
+  return change_cib(context, add_tool, std::move(request));
 }
 
-int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
+int start(ToolContext& context, const std::string& id, const std::string& resource, const std::string& constraints,
           Duration timeout, const control::Pause& pause) {
   const int changed = change_resources(
-      here, {.kind = cib::ChangeKind::modify,
-             .scope = "configuration",
-             .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
-                                resource, constraints),
-             .allow_create = true,
-             .client = health::to_client({"add", id})});
+      context,
+      {.kind = cib::ChangeKind::modify,
+       .scope = "configuration",
+       .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
+                          resource, constraints),
+       .allow_create = true,
+       .client = health::to_client({"add", id})});
   if (changed != exit_code::ok) return changed;
   if (const int code =
-          control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
+          control::wait_until(context, timeout, pause, [](const health::StatusView&) { return std::string(); });
       code != 0)
     return code;
-  const auto situation = control::gather_situation(*here.daemon);
-  if (!situation) return fail(here, add_tool, situation.error());
+  const auto situation = control::gather_situation(*context.daemon);
+  if (!situation) return fail(context, add_tool, situation.error());
   std::vector<std::string> nodes;
   for (const health::ResourceView& view : health::make_status(*situation).resources)
     for (const health::InstanceView& instance : view.instances)
       if ((view.id == id || view.parent == id) && instance.role == "Started" && !instance.failed)
         nodes.push_back(instance.node);
   if (!nodes.empty()) {
-    here.out += fmt::format("{} runs on {}.\n", id, join(nodes, ", "));
+    context.out += fmt::format("{} runs on {}.\n", id, join(nodes, ", "));
     return exit_code::ok;
   }
-  here.err += fmt::format("{}: {} was added, but does not run\n", add_tool, id);
+  context.err += fmt::format("{}: {} was added, but does not run\n", add_tool, id);
   for (const health::Failure& failure :
        health::failures_in(situation->configuration, situation->status, situation->now_s))
     if (failure.resource == id || id == failure.resource + "-clone")
-      here.err += fmt::format("  {}\n", health::recovery_of(*situation, failure).text);
-  here.err += fmt::format("'systole why {0}' says more. To undo: systole remove {0}\n", id);
+      context.err += fmt::format("  {}\n", health::recovery_of(*situation, failure).text);
+  context.err += fmt::format("'systole why {0}' says more. To undo: systole remove {0}\n", id);
   return exit_code::error;
 }
 
@@ -135,7 +136,8 @@ Result<std::vector<std::string>> constraints_of(const cib::Configuration& config
   for (const cib::Location& each : configuration.locations) check(each.id, each.sets, each.resource == id);
   for (const cib::Colocation& each : configuration.colocations)
     check(each.id, each.sets, each.resource == id || each.with == id);
-  for (const cib::Order& each : configuration.orders) check(each.id, each.sets, each.first == id || each.then == id);
+  for (const cib::OrderConstraint& each : configuration.orders)
+    check(each.id, each.sets, each.first == id || each.then == id);
   if (in_set.empty()) return ids;
   return Error{Errc::invalid,
                fmt::format("the constraint '{}' names {} together with other resources; change it with cibadmin first",
@@ -151,18 +153,18 @@ std::string objection(const cib::Resource& top, const std::string& name) {
   return fmt::format("{} is a database: run 'systole mysql leave' on each of its nodes instead", name);
 }
 
-int erase_ids(ToolContext& here, std::vector<std::string> ids) {
+int erase_ids(ToolContext& context, std::vector<std::string> ids) {
   if (ids.empty()) return exit_code::ok;
   for (std::string& each : ids) each = fmt::format("@id='{}'", each);
-  return change_resources(here, {.kind = cib::ChangeKind::erase,
-                                 .xpath = fmt::format("//configuration//*[{}]", join(ids, " or ")),
-                                 .all_matches = true});
+  return change_resources(context, {.kind = cib::ChangeKind::erase,
+                                    .xpath = fmt::format("//configuration//*[{}]", join(ids, " or ")),
+                                    .all_matches = true});
 }
 
 /// Returns the ids of the constraints by which other resources would stop with this one.
 std::vector<std::string> dependencies_on(const cib::Configuration& configuration, const ResourceId& id) {
   std::vector<std::string> ids;
-  for (const cib::Order& each : configuration.orders)
+  for (const cib::OrderConstraint& each : configuration.orders)
     if (each.first == id) ids.push_back(each.id);
   for (const cib::Colocation& each : configuration.colocations)
     if (each.with == id) ids.push_back(each.id);
@@ -171,10 +173,10 @@ std::vector<std::string> dependencies_on(const cib::Configuration& configuration
 
 /// Stops the resource by a ban with this id. A deleted resource would get only the default timeout, and while it stops,
 /// the cluster recovers no other (ADR 61).
-int stop_before_removal(ToolContext& here, const ResourceId& id, const std::string& ban, Duration timeout,
+int stop_before_removal(ToolContext& context, const ResourceId& id, const std::string& ban, Duration timeout,
                         const control::Pause& pause) {
   const int changed = change_resources(
-      here,
+      context,
       {.kind = cib::ChangeKind::modify,
        .scope = "constraints",
        .xml = fmt::format(R"(<constraints><rsc_location id="{0}" rsc="{1}"><rule id="{0}-rule" score="-INFINITY">)"
@@ -184,7 +186,7 @@ int stop_before_removal(ToolContext& here, const ResourceId& id, const std::stri
        .allow_create = true,
        .client = health::to_client({"remove", id.value})});
   if (changed != exit_code::ok) return changed;
-  return control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
+  return control::wait_until(context, timeout, pause, [](const health::StatusView&) { return std::string(); });
 }
 
 Result<std::string> parameters_xml(const std::string& id, const std::vector<std::string>& parameters) {
@@ -199,18 +201,18 @@ Result<std::string> parameters_xml(const std::string& id, const std::vector<std:
 }
 
 /// `standard` has the XML attributes that belong to the type.
-int add_primitive(ToolContext& here, const AddOptions& options, const std::string& standard, const std::string& type,
+int add_primitive(ToolContext& context, const AddOptions& options, const std::string& standard, const std::string& type,
                   const control::Pause& pause) {
-  const auto situation = control::gather_situation(*here.daemon);
-  if (!situation) return fail(here, add_tool, situation.error());
+  const auto situation = control::gather_situation(*context.daemon);
+  if (!situation) return fail(context, add_tool, situation.error());
   const auto id = free_id(situation->configuration, options.name, safe_id(type));
   const auto parameters = id ? parameters_xml(*id, options.parameters) : id;
-  if (!parameters) return fail(here, add_tool, parameters.error());
+  if (!parameters) return fail(context, add_tool, parameters.error());
   std::string constraints;
   const std::string top = options.everywhere ? *id + "-clone" : *id;
   if (!options.with.empty()) {
     const auto leader = find_leader(situation->configuration, options.with);
-    if (!leader) return fail(here, add_tool, leader.error());
+    if (!leader) return fail(context, add_tool, leader.error());
     constraints = following_xml(top, type, *leader);
   }
   std::vector<WantedPair> meta{failures_expire};
@@ -220,88 +222,88 @@ int add_primitive(ToolContext& here, const AddOptions& options, const std::strin
       pairs_xml("meta_attributes", *id + "-meta", meta) +
       operations_xml(*id, {{"start", "0", "100s"}, {"stop", "0", "100s"}, {"monitor", "10s", "60s"}}) + "</primitive>";
   if (options.everywhere) resource = fmt::format(R"(<clone id="{}">{}</clone>)", top, resource);
-  const int code = start(here, top, resource, constraints, options.timeout, pause);
-  if (const auto added = control::gather_situation(*here.daemon); added && health::waits_for_confirmation(*added))
+  const int code = start(context, top, resource, constraints, options.timeout, pause);
+  if (const auto added = control::gather_situation(*context.daemon); added && health::waits_for_confirmation(*added))
     for (const cib::Lasting& each : cib::lasting_resources(added->configuration))
       if (each.id.value == *id && each.moves)
-        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id,
-                                health::why_lasting_waits, health::how_to_end_lasting);
+        context.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id,
+                                   health::why_lasting_waits, health::how_to_end_lasting);
   return code;
 }
 
 }  // namespace
 
-int add_address(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
+int add_address(ToolContext& context, const AddOptions& options, const control::Pause& pause) {
   auto address = parse_wanted_address(options.what);
-  if (!address) return usage(here, add_tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
+  if (!address) return usage(context, add_tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
   address->nic = options.nic;
-  const auto situation = control::gather_situation(*here.daemon);
-  if (!situation) return fail(here, add_tool, situation.error());
+  const auto situation = control::gather_situation(*context.daemon);
+  if (!situation) return fail(context, add_tool, situation.error());
   const cib::Configuration& configuration = situation->configuration;
   if (const cib::Primitive* const owner = owner_of(configuration, address->ip))
-    return fail(here, add_tool,
+    return fail(context, add_tool,
                 {Errc::exists, fmt::format("{} has the address {} already", owner->id.value, address->ip)});
   const auto id = free_id(configuration, options.name, "ip-" + safe_id(address->ip));
-  if (!id) return fail(here, add_tool, id.error());
+  if (!id) return fail(context, add_tool, id.error());
   std::string constraints;
   const std::string& other = options.readers.empty() ? options.with : options.readers;
   if (!other.empty()) {
     const auto leader = find_leader(configuration, other);
-    if (!leader) return fail(here, add_tool, leader.error());
+    if (!leader) return fail(context, add_tool, leader.error());
     const cib::Primitive* const database = database_in(cib::find_top(configuration, ResourceId{leader->id}));
     if (!options.readers.empty() && database == nullptr)
-      return fail(here, add_tool, {Errc::invalid, fmt::format("{} is not a database of ocf:systole:mysql", other)});
+      return fail(context, add_tool, {Errc::invalid, fmt::format("{} is not a database of ocf:systole:mysql", other)});
     constraints =
         options.readers.empty()
             ? following_xml(*id, "IPaddr", *leader)
             : readers_xml(*id, *leader, cib::value_of(database->instance, "reader_attribute").value_or("readable"));
   }
-  return start(here, *id, address_xml(*id, *address), constraints, options.timeout, pause);
+  return start(context, *id, address_xml(*id, *address), constraints, options.timeout, pause);
 }
 
-int add_service(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
+int add_service(ToolContext& context, const AddOptions& options, const control::Pause& pause) {
   constexpr std::string_view suffix = ".service";
   const std::string unit =
       options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
   const bool systemd = systemd_runs();
-  const int code = add_primitive(here, options, systemd ? R"(class="systemd")" : R"(class="lsb")", unit, pause);
+  const int code = add_primitive(context, options, systemd ? R"(class="systemd")" : R"(class="lsb")", unit, pause);
   if (code == exit_code::ok && systemd)
-    here.out +=
+    context.out +=
         fmt::format("The cluster starts and stops it from now on. On each node run: systemctl disable {}\n", unit);
   return code;
 }
 
-int add_agent(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
+int add_agent(ToolContext& context, const AddOptions& options, const control::Pause& pause) {
   const std::vector<std::string> parts = split(options.what.substr(options.what.starts_with("ocf:") ? 4 : 0), ':');
   if (parts.size() != 2 || has(parts, ""))
-    return usage(here, add_tool, fmt::format("'{}' is not an agent, such as ocf:heartbeat:awsvip", options.what));
-  return add_primitive(here, options, fmt::format(R"(class="ocf" provider="{}")", escape_xml(parts[0])), parts[1],
+    return usage(context, add_tool, fmt::format("'{}' is not an agent, such as ocf:heartbeat:awsvip", options.what));
+  return add_primitive(context, options, fmt::format(R"(class="ocf" provider="{}")", escape_xml(parts[0])), parts[1],
                        pause);
 }
 
-int remove_resource(ToolContext& here, const std::string& name, Duration timeout, const control::Pause& pause) {
-  const auto situation = control::gather_situation(*here.daemon);
-  if (!situation) return fail(here, add_tool, situation.error());
+int remove_resource(ToolContext& context, const std::string& name, Duration timeout, const control::Pause& pause) {
+  const auto situation = control::gather_situation(*context.daemon);
+  if (!situation) return fail(context, add_tool, situation.error());
   const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{name});
-  if (top == nullptr) return fail(here, add_tool, {Errc::not_found, fmt::format("there is no resource '{}'", name)});
+  if (top == nullptr) return fail(context, add_tool, {Errc::not_found, fmt::format("there is no resource '{}'", name)});
   if (const std::string why_not = objection(*top, name); !why_not.empty())
-    return fail(here, add_tool, {Errc::invalid, why_not});
+    return fail(context, add_tool, {Errc::invalid, why_not});
   const ResourceId id = cib::id_of(*top);
   auto ids = constraints_of(situation->configuration, id);
-  if (!ids) return fail(here, add_tool, ids.error());
+  if (!ids) return fail(context, add_tool, ids.error());
   const std::string constraints = join(*ids, ", ");
   Duration stop_time{};
   for (const auto& [primitive, each] : cib::stop_timeouts(situation->configuration))
     if (cib::find_top(situation->configuration, primitive) == top) stop_time += each;
   const std::string ban = cib::removal_ban(id);
   ids->insert(ids->end(), {ban, id.value});
-  int code = erase_ids(here, dependencies_on(situation->configuration, id));
-  if (code == exit_code::ok) code = stop_before_removal(here, id, ban, timeout + stop_time, pause);
-  if (code == exit_code::ok) code = erase_ids(here, *ids);
+  int code = erase_ids(context, dependencies_on(situation->configuration, id));
+  if (code == exit_code::ok) code = stop_before_removal(context, id, ban, timeout + stop_time, pause);
+  if (code == exit_code::ok) code = erase_ids(context, *ids);
   if (code != exit_code::ok) return code;
-  here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
-                          constraints.empty() ? "" : "; its constraints went with it: ", constraints);
-  return control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
+  context.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
+                             constraints.empty() ? "" : "; its constraints went with it: ", constraints);
+  return control::wait_until(context, timeout, pause, [](const health::StatusView&) { return std::string(); });
 }
 
 }  // namespace systole::tools

@@ -21,11 +21,11 @@ struct AddOptions {
   bool guardian_can_stop = false;            // services and agents: what outlasts its processes does no harm
   Duration timeout = 120s;
 };
-int add_address(ToolContext& here, const AddOptions& options, const control::Pause& pause);
-int add_service(ToolContext& here, const AddOptions& options, const control::Pause& pause);
-int add_agent(ToolContext& here, const AddOptions& options, const control::Pause& pause);
+int add_address(ToolContext& context, const AddOptions& options, const control::Pause& pause);
+int add_service(ToolContext& context, const AddOptions& options, const control::Pause& pause);
+int add_agent(ToolContext& context, const AddOptions& options, const control::Pause& pause);
 
 /// Stops the resource and deletes it with the constraints that name it.
-int remove_resource(ToolContext& here, const std::string& name, Duration timeout, const control::Pause& pause);
+int remove_resource(ToolContext& context, const std::string& name, Duration timeout, const control::Pause& pause);
 
 }  // namespace systole::tools

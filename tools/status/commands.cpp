@@ -123,28 +123,28 @@ std::string invalid_since(const std::string& text) {
   return fmt::format("--since: '{}' is not a time. Examples: yesterday, 2h, 03:00, '2026-12-19 03:00'", text);
 }
 
-int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms) {
+int events(ToolContext& context, const EventsOptions& options, std::int64_t now_ms) {
   const auto since = parse_since(options.since, now_ms);
-  if (!since) return usage(here, "systole", invalid_since(options.since));
+  if (!since) return usage(context, "systole", invalid_since(options.since));
   wire::ipc::ChronicleReply chronicle;
-  if (const auto read = control::update_chronicle(*here.daemon, chronicle); !read)
-    return fail(here, "systole", read.error());
+  if (const auto read = control::update_chronicle(*context.daemon, chronicle); !read)
+    return fail(context, "systole", read.error());
   if (options.json) {
     std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < *since; });
-    here.out += printed(array(chronicle.entries, entry_json));
+    context.out += printed(array(chronicle.entries, entry_json));
     return exit_code::ok;
   }
-  const auto view = control::gather_status(*here.daemon);
-  if (!view) return fail(here, "systole", view.error());
+  const auto view = control::gather_status(*context.daemon);
+  if (!view) return fail(context, "systole", view.error());
   std::vector<health::Incident> incidents = health::incidents_of(chronicle.entries);
   std::erase_if(incidents, [&](const health::Incident& incident) {
     return incident.lines.empty() || incident.lines.back().at_ms < *since;
   });
   for (const health::Incident& incident : incidents)
-    here.out += health::incident_text(options.verbose ? incident : health::without_steps(incident)) + "\n";
+    context.out += health::incident_text(options.verbose ? incident : health::without_steps(incident)) + "\n";
   if (incidents.empty())
-    here.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
-  here.out += fmt::format("{}Now: {}", incidents.empty() ? "\n" : "", health::verdict_with_problems(*view));
+    context.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
+  context.out += fmt::format("{}Now: {}", incidents.empty() ? "\n" : "", health::verdict_with_problems(*view));
   return exit_code::ok;
 }
 
@@ -161,11 +161,11 @@ std::string links_text(const ipc::ClusterInfo& cluster) {
   return text + (findings.empty() ? fmt::format("All links of {} work.\n", cluster.self) : "");
 }
 
-int link_status(ToolContext& here, bool json) {
-  const auto reply = here.daemon->ask(ipc::QueryCluster{});
-  if (!reply) return fail(here, "systole", reply.error());
-  if (!reply->cluster) return fail(here, "systole", refusal(*reply));
-  here.out += json ? links_json(*reply->cluster) : links_text(*reply->cluster);
+int link_status(ToolContext& context, bool json) {
+  const auto reply = context.daemon->ask(ipc::QueryCluster{});
+  if (!reply) return fail(context, "systole", reply.error());
+  if (!reply->cluster) return fail(context, "systole", refusal(*reply));
+  context.out += json ? links_json(*reply->cluster) : links_text(*reply->cluster);
   return health::degraded_links(*reply->cluster).empty() ? exit_code::ok : exit_code::error;
 }
 

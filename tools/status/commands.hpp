@@ -24,21 +24,21 @@ struct EventsOptions {
   std::string since = "yesterday";
   bool json = false, verbose = false;
 };
-int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms);
+int events(ToolContext& context, const EventsOptions& options, std::int64_t now_ms);
 
 // `systole link status` shows each link to each peer, as crmd on the local node measures it.
 
 std::string links_text(const wire::ipc::ClusterInfo& cluster);
 
 /// Returns exit code 1 if a link has a problem.
-int link_status(ToolContext& here, bool json);
+int link_status(ToolContext& context, bool json);
 
 struct VerifyOptions {
   std::string config = "/etc/systole/cluster.conf", node, cib_file;
   std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
   std::string agents = "/usr/lib/ocf/resource.d", pacemaker_tools = "/usr/sbin";
 };
-int verify(ToolContext& here, const VerifyOptions& options);
+int verify(ToolContext& context, const VerifyOptions& options);
 /// Returns a sentence for each of Pacemaker's tools that an agent calls, and this machine lacks.
 std::vector<std::string> missing_tools(const cib::Configuration& configuration, const VerifyOptions& options);
 

@@ -31,17 +31,17 @@ namespace ipc = wire::ipc;
 
 class Report {
  public:
-  explicit Report(ToolContext& here) : here_(here) {}
-  void fine(std::string_view text) { here_.out += fmt::format("ok       {}\n", text); }
-  void warning(std::string_view text) { here_.out += fmt::format("warning  {}\n", text); }
+  explicit Report(ToolContext& context) : context_(context) {}
+  void fine(std::string_view text) { context_.out += fmt::format("ok       {}\n", text); }
+  void warning(std::string_view text) { context_.out += fmt::format("warning  {}\n", text); }
   void error(std::string_view text) {
-    here_.out += fmt::format("ERROR    {}\n", text);
+    context_.out += fmt::format("ERROR    {}\n", text);
     ++errors_;
   }
   int errors() const { return errors_; }
 
  private:
-  ToolContext& here_;
+  ToolContext& context_;
   int errors_ = 0;
 };
 
@@ -97,9 +97,9 @@ Result<std::string> cib_in_file(const std::string& path) {
   return std::move(whole->document);
 }
 
-Result<std::string> get_cib(ToolContext& here, const VerifyOptions& options) {
+Result<std::string> get_cib(ToolContext& context, const VerifyOptions& options) {
   if (!options.cib_file.empty()) return cib_in_file(options.cib_file);
-  auto reply = here.daemon->ask(ipc::QueryCib{});
+  auto reply = context.daemon->ask(ipc::QueryCib{});
   if (!reply) return reply.error();
   if (reply->exit_code != 0) return refusal(*reply);
   return std::move(reply->text);
@@ -214,11 +214,11 @@ std::vector<std::string> missing_tools(const cib::Configuration& configuration, 
   return problems;
 }
 
-int verify(ToolContext& here, const VerifyOptions& options) {
-  Report report(here);
+int verify(ToolContext& context, const VerifyOptions& options) {
+  Report report(context);
   if (const auto kernel = check_kernel(); !kernel) report.error(kernel.error().what);
   verify_cluster_conf(options, report);
-  const auto cib = get_cib(here, options);
+  const auto cib = get_cib(context, options);
   if (cib)
     verify_cib(*cib, options, report);
   else if (!options.cib_file.empty())
@@ -226,7 +226,7 @@ int verify(ToolContext& here, const VerifyOptions& options) {
   else
     report.warning(fmt::format("the CIB was not checked: {}", cib.error().what));
   if (report.errors() == 0) return 0;
-  here.err += fmt::format("systole: {} error(s) found\n", report.errors());
+  context.err += fmt::format("systole: {} error(s) found\n", report.errors());
   return exit_code::configuration;
 }
 

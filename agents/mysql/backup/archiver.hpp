@@ -8,7 +8,7 @@
 #include "agents/mysql/backup/store.hpp"
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/record.hpp"
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 
 namespace systole::mysql {
 

@@ -2,7 +2,7 @@
 // Copies rows from one server to another by SQL, without changing a value.
 #pragma once
 
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 
 namespace systole::mysql {
 

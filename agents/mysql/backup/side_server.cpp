@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/definitions.hpp"

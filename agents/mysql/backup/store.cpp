@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "agents/mysql/backup/encoding.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"

@@ -7,7 +7,7 @@
 #include "agents/mysql/backup/as_user.hpp"
 #include "agents/mysql/backup/row_copy.hpp"
 #include "agents/mysql/policy/comparison.hpp"
-#include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/sql/literal.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -6,8 +6,8 @@
 
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/checks.hpp"
-#include "agents/mysql/server/literal.hpp"
-#include "agents/mysql/server/process_list.hpp"
+#include "agents/mysql/sql/literal.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 #include "common/config/key_file.hpp"
 

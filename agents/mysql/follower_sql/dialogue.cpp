@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/backup/row_copy.hpp"
-#include "agents/mysql/server/literal.hpp"
-#include "agents/mysql/server/process_list.hpp"
+#include "agents/mysql/sql/literal.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "agents/mysql/follower/replay.hpp"
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 
 namespace systole::mysql {
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/backup/row_copy.hpp"
-#include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/sql/literal.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -9,7 +9,7 @@
 
 #include "agents/mysql/follower_sql/dump.hpp"
 #include "agents/mysql/follower_sql/tables.hpp"
-#include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/sql/literal.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

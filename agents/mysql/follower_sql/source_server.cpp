@@ -10,9 +10,9 @@
 #include <boost/algorithm/hex.hpp>
 
 #include "agents/mysql/backup/row_copy.hpp"
-#include "agents/mysql/server/literal.hpp"
-#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "agents/mysql/sql/literal.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -10,9 +10,9 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/backup/backups.hpp"
-#include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "agents/mysql/workers/worker.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
@@ -25,7 +25,7 @@ constexpr std::int64_t behind_max_s = 60, backup_retry_min_s = 30, backup_retry_
 
 /// Its lines are the setting, the earliest moment that could be restored, and when such a moment was last lost.
 std::string oldest_moment_file(const agents::Call& call) {
-  return fmt::format("{}/records/{}.backups", call.paths().kept, call.meta().resource());
+  return fmt::format("{}/records/{}.backups", call.paths().state_dir, call.meta().resource());
 }
 
 /// The server's user can send signals to tar, mariadb-backup and the side server.

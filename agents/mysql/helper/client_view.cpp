@@ -30,7 +30,7 @@ std::optional<ProcessUser> probing_user(const Settings& settings) {
 }  // namespace
 
 ClientView::ClientView(LocalInstance& local)
-    : here_(local),
+    : instance_(local),
       client_(probing_user(local.settings)),
       own_is_closed_(local.settings.canary && state_file(local.call).read_or_empty().port_is_closed) {
   if (local.settings.canary) return;
@@ -39,21 +39,21 @@ ClientView::ClientView(LocalInstance& local)
 }
 
 void ClientView::hear(std::map<std::string, Report> reports) {
-  reports.erase(here_.cluster.self());
+  reports.erase(instance_.cluster.self());
   others_ = std::move(reports);
   has_heard_ = true;
   if (std::ranges::any_of(others_, [](const auto& each) { return each.second.kind != Report::Kind::down; }))
-    note_own(here_.settings.canary && is_closed_to_clients({.reports = others_}, here_.cluster.self()));
+    note_own(instance_.settings.canary && is_closed_to_clients({.reports = others_}, instance_.cluster.self()));
 }
 
 void ClientView::step(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
-  if (!here_.settings.canary || !has_heard_ || !record.exists()) return report_changes();
-  if (here_.server.sampler().has_clients()) note_own(false);
-  const bool leads = record.primary == here_.cluster.self();
+  if (!instance_.settings.canary || !has_heard_ || !record.exists()) return report_changes();
+  if (instance_.server.sampler().has_clients()) note_own(false);
+  const bool leads = record.primary == instance_.cluster.self();
   // Two canaries could contradict each other.
   const auto other = std::ranges::find_if(others_, is_replica);
-  const bool has_better_replica = other != others_.end() && record.in_sync != here_.cluster.self() &&
-                                  (other->first < here_.cluster.self() ||
+  const bool has_better_replica = other != others_.end() && record.in_sync != instance_.cluster.self() &&
+                                  (other->first < instance_.cluster.self() ||
                                    (others_.contains(record.in_sync) && is_replica(*others_.find(record.in_sync))));
   const bool observes = leads ? other == others_.end() : seen.alive && !has_better_replica;
   if (canary_.has_value() != observes || epoch_ != record.epoch) {
@@ -88,7 +88,7 @@ void ClientView::run_canary(const SeenServer& seen, const Record& record, std::o
   if (!effects.attempt) return;
   if (now >= next_address_) {
     hosts_.clear();
-    const auto address = here_.manager.clients_address(now + 1s);
+    const auto address = instance_.manager.clients_address(now + 1s);
     next_address_ = now + (address ? address_valid : tool_timeout);
     if (address && std::exchange(address_, *address) != *address) effects.attempt->logs_in = true;
   }
@@ -100,17 +100,17 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
   Canary::Seen known{.result = client_.is_busy()
                                    ? client_.result()
                                    : AttemptResult{.why = "the address or the certificate of the primary is unknown"}};
-  if (record.primary == here_.cluster.self()) {
+  if (record.primary == instance_.cluster.self()) {
     known.has_contact = true;
     known.is_crowded = seen.at_max_connections;
     if (seen.answers) known.writes_arrive = std::exchange(received_, seen.logged) != seen.logged;
     known.blocked_since = disk_fails_since;
-    if (seen.longest_wait >= here_.settings.ack_timeout)
+    if (seen.longest_wait >= instance_.settings.ack_timeout)
       known.blocked_since = std::min(disk_fails_since.value_or(now), now - seen.longest_wait);
     return known;
   }
-  known.is_in_sync = seen.answers && seen.streams && seen.acknowledges && record.in_sync == here_.cluster.self();
-  known.has_contact = seen.answers && seen.streams && here_.server.sampler().has_just_heard();
+  known.is_in_sync = seen.answers && seen.streams && seen.acknowledges && record.in_sync == instance_.cluster.self();
+  known.has_contact = seen.answers && seen.streams && instance_.server.sampler().has_just_heard();
   if (seen.answers) known.writes_arrive = std::exchange(received_, seen.received) != seen.received;
   if (const auto primary = others_.find(record.primary); primary != others_.end()) {
     // Without replication, only the primary knows whether other clients reach it.
@@ -125,14 +125,14 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
 
 /// The server at the address must prove its identity as it does for replication.
 void ClientView::begin_attempt(const Attempt& attempt, const std::string& node, const std::string& address) {
-  const Settings& settings = here_.settings;
+  const Settings& settings = instance_.settings;
   std::string& host = hosts_[node];
   if (host.empty()) {
-    const auto server = here_.cluster.server_of(node);
+    const auto server = instance_.cluster.server_of(node);
     if (!server) return;
     host = server->host;
   }
-  if (!settings.peers.knows(host) && !here_.cluster.learn_tls(host)) return;
+  if (!settings.peers.knows(host) && !instance_.cluster.learn_tls(host)) return;
   sql::Endpoint endpoint = settings.peer(host, is_control_ ? settings.peer_port() : settings.replication_port);
   if (!address.empty()) endpoint.host = address;
   endpoint.tls.is_pinned = !address.empty() && !settings.tls.is_used() && endpoint.tls.verifies_host;
@@ -145,8 +145,8 @@ void ClientView::report_changes() {
     const Canary::Change& change = unreported_.front();
     const std::string text = change.works ? "seen from here, clients can write again"
                                           : "seen from here, clients cannot write: " + change.why;
-    if (!change.works) here_.call.log().warning("{}", text);
-    if (agents::report_service(here_.call,
+    if (!change.works) instance_.call.log().warning("{}", text);
+    if (agents::report_service(instance_.call,
                                {"canary", change.works ? outage_ended : outage_began, boot_time() - change.at, text}))
       unreported_.pop_front();
     else
@@ -157,18 +157,18 @@ void ClientView::report_changes() {
 void ClientView::note_served(Time at) {
   if (at - served_at_ < served_resolution) return;
   served_at_ = at;
-  change_state(here_.call, [&](State& state) {
+  change_state(instance_.call, [&](State& state) {
     state.served_ms = to_ms(at - Time{});
     state.served_epoch = epoch_;
   });
 }
 
 void ClientView::report_last_served() {
-  const State known = state_file(here_.call).read_or_empty();
+  const State known = state_file(instance_.call).read_or_empty();
   if (known.served_epoch == 0 || known.served_epoch == epoch_) return;
   const Duration ago = boot_time() - (Time{} + 1ms * known.served_ms);
-  if (agents::report_service(here_.call, {"canary", agents::ServiceChange::Kind::last_served, ago}))
-    change_state(here_.call, [](State& state) { state.served_epoch = 0; });
+  if (agents::report_service(instance_.call, {"canary", agents::ServiceChange::Kind::last_served, ago}))
+    change_state(instance_.call, [](State& state) { state.served_epoch = 0; });
 }
 
 void ClientView::watch_writes(const SeenServer& seen) {
@@ -190,12 +190,12 @@ bool ClientView::is_deserted() const {
 /// or, if there is none, it acknowledges writes. A primary that is cut off from its replicas also probes its own port.
 void ClientView::check_ports(const Record& record) {
   using enum AttemptResult::Kind;
-  const std::string self = here_.cluster.self();
+  const std::string self = instance_.cluster.self();
   if (const auto result = client_.result(); result && probed_ == self) {
     own_probe_fails_ = result->kind == no_connection;
   } else if (result) {
     const bool was_control = std::exchange(is_control_, false), fails = result->kind == no_connection;
-    if (fails && !was_control && here_.settings.peer_port() != here_.settings.replication_port) {
+    if (fails && !was_control && instance_.settings.peer_port() != instance_.settings.replication_port) {
       is_control_ = true;
       return begin_attempt({}, probed_, "");
     }
@@ -224,14 +224,14 @@ void ClientView::check_ports(const Record& record) {
 
 void ClientView::note_own(bool closed) {
   if (std::exchange(own_is_closed_, closed) != closed)
-    change_state(here_.call, [&](State& state) { state.port_is_closed = closed; });
+    change_state(instance_.call, [&](State& state) { state.port_is_closed = closed; });
 }
 
 std::string ClientView::closed_ports() const {
   std::vector<std::string> all;
   for (const auto& [node, count] : failures_)
     if (count >= failures_of_closed_port) all.push_back(node);
-  if (own_is_closed_) all.push_back(here_.cluster.self());
+  if (own_is_closed_) all.push_back(instance_.cluster.self());
   return join(all, ",");
 }
 

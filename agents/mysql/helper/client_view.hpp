@@ -9,13 +9,13 @@
 #include <string>
 
 #include "agents/mysql/helper/instance.hpp"
-#include "agents/mysql/jobs/client_probe.hpp"
+#include "agents/mysql/workers/client_probe.hpp"
 
 namespace systole::mysql {
 
 class ClientView {
  public:
-  /// `here` must outlive this object.
+  /// `instance` must outlive this object.
   explicit ClientView(LocalInstance& local);
 
   /// Takes what the nodes publish.
@@ -40,7 +40,7 @@ class ClientView {
   void check_ports(const Record& record);
   void note_own(bool closed);
 
-  LocalInstance& here_;
+  LocalInstance& instance_;
   ClientProbe client_;
   std::map<std::string, Report> others_;
   bool has_heard_ = false;

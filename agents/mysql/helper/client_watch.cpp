@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "agents/mysql/jobs/client_census.hpp"
+#include "agents/mysql/workers/client_census.hpp"
 #include "common/base/text.hpp"
 #include "common/wire/codec.hpp"
 

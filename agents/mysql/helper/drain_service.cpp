@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "agents/kit/sessions.hpp"
-#include "agents/mysql/server/process_list.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 #include "common/wire/codec.hpp"
 

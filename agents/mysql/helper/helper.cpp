@@ -9,6 +9,8 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/requests.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
+#include "agents/mysql/copy/donor.hpp"
 #include "agents/mysql/helper/backup_jobs.hpp"
 #include "agents/mysql/helper/drain_service.hpp"
 #include "agents/mysql/helper/observer.hpp"
@@ -18,13 +20,11 @@
 #include "agents/mysql/helper/source_watch.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/donor.hpp"
-#include "agents/mysql/jobs/warm_up.hpp"
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/manifest.hpp"
+#include "agents/mysql/workers/warm_up.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
@@ -94,7 +94,7 @@ class Helper {
       : instance_(instance),
         settings_(settings),
         process_(std::move(process)),
-        supervisor_(instance.ports(), std::move(identity), std::move(own)) {}
+        driver_(instance.ports(), std::move(identity), std::move(own)) {}
 
   int run() {
     while (state_ != InstanceState::stopped || boot_time() - since_ < dead_server_timeout) {
@@ -207,14 +207,14 @@ class Helper {
   }
 
   void keep_record_true(const SeenServer& seen) {
-    const Supervisor::Outcomes found = supervisor_.step(seen);
+    const SyncDriver::Outcomes found = driver_.step(seen);
     if (!found.complaint.empty()) log_.state.complaint = found.complaint;
     if (!found.undone.empty()) log_.report_undone(found.undone);
     if (found.cluster) observer_.note(*found.cluster);
     if (!sync_.promotion_facts().shared) return;  // the cluster's record is not known yet
     closed_for_ = closing_restore(sync_.reports(), sync_.leads(), instance_.manager.wall_seconds());
     if (const auto gives_way = closed_for_.empty() && !seen.waits_for_space ? observer_.gives_way() : true)
-      supervisor_.publish_score(seen.why_incomplete, *gives_way);
+      driver_.publish_score(seen.why_incomplete, *gives_way);
     log_.store(sync_);
   }
 
@@ -281,8 +281,8 @@ class Helper {
   // What a primary knows about its former partner does not apply to a copy of itself.
   const std::uint64_t copied_in_epoch_ = instance_.cluster.last_known().copies.epoch;
 
-  Supervisor supervisor_;
-  const SyncCoordinator& sync_ = supervisor_.sync();
+  SyncDriver driver_;
+  const SyncCoordinator& sync_ = driver_.sync();
   LocalRepairPort repair_port_{instance_, settings_};
   JobPolicy jobs_{instance_.ports(), repair_port_};
   LocalRequestPort request_port_{instance_};
@@ -300,7 +300,7 @@ class Helper {
   SessionWatch sessions_{settings_, instance_.server.sampler(), call_.log()};
   AddressWatch address_{instance_};
   WarmUp warm_up_{call_, settings_};
-  Observer observer_{instance_, settings_, process_, supervisor_, log_};
+  Observer observer_{instance_, settings_, process_, driver_, log_};
 
   Interval copies_{250ms}, comparison_{5s}, removal_{5s}, silence_{1min}, restore_{1s};
 };

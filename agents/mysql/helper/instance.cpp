@@ -2,8 +2,8 @@
 #include "agents/mysql/helper/instance.hpp"
 
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/helper/helper.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "common/base/text.hpp"

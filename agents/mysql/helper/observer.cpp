@@ -3,8 +3,8 @@
 
 #include <utility>
 
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/lifecycle/cluster.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"

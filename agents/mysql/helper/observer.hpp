@@ -10,22 +10,22 @@
 #include "agents/mysql/helper/client_watch.hpp"
 #include "agents/mysql/helper/publisher.hpp"
 #include "agents/mysql/helper/watches.hpp"
-#include "agents/mysql/jobs/check_watch.hpp"
-#include "agents/mysql/jobs/definition_flush.hpp"
-#include "agents/mysql/jobs/port_filter.hpp"
-#include "agents/mysql/jobs/profile_watch.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/unit.hpp"
+#include "agents/mysql/workers/check_watch.hpp"
+#include "agents/mysql/workers/definition_flush.hpp"
+#include "agents/mysql/workers/port_filter.hpp"
+#include "agents/mysql/workers/profile_watch.hpp"
 
 namespace systole::mysql {
 
 class Observer {
  public:
   /// All arguments must outlive this object. `settings` are those of the instance, and get changed accounts.
-  Observer(LocalInstance& instance, Settings& settings, const ServerProcess& process, Supervisor& supervisor,
+  Observer(LocalInstance& instance, Settings& settings, const ServerProcess& process, SyncDriver& driver,
            HelperLog& log)
-      : instance_(instance), settings_(settings), process_(process), supervisor_(supervisor), log_(log) {}
+      : instance_(instance), settings_(settings), process_(process), driver_(driver), log_(log) {}
 
   /// Returns the server's state, with the latest findings.
   SeenServer sample(bool is_alive, Duration timeout);
@@ -48,8 +48,8 @@ class Observer {
   Sampler& sampler_ = instance_.server.sampler();
   Settings& settings_;
   const ServerProcess& process_;
-  Supervisor& supervisor_;
-  const SyncCoordinator& sync_ = supervisor_.sync();
+  SyncDriver& driver_;
+  const SyncCoordinator& sync_ = driver_.sync();
   HelperLog& log_;
   const bool awaits_restart_ = instance_.cluster.has_old_parameters();
   const Result<bool> has_own_options_ = process_.has_options_of_agent();
@@ -65,7 +65,7 @@ class Observer {
   ReleaseWatch releases_{settings_, sampler_};
   ClientView clients_{instance_};
   ClientWatch census_{instance_, log_};
-  ReplicationProbe probe_{instance_, supervisor_};
+  ReplicationProbe probe_{instance_, driver_};
   FaultReporter faults_{instance_.manager, settings_, instance_.cluster.self(), call_.meta().resource()};
   Publisher publisher_{call_, sampler_};
 

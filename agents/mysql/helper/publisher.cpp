@@ -20,7 +20,7 @@ void Publisher::step(const SeenServer& seen, const Record& record, std::optional
   constexpr Duration metrics_interval = 5s, certificate_every = 30s, timeout = 1s;
   if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
   const Time now = boot_time();
-  for (const News::Event& event : news_.step(now, {seen, record.in_sync, std::move(fault)})) {
+  for (const EventReporter::Event& event : reporter_.step(now, {seen, record.in_sync, std::move(fault)})) {
     if (event.outage == Duration::zero())
       agents::report_event(call_, event.text, event.warns);
     else

@@ -7,12 +7,12 @@
 #include <string>
 #include <utility>
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/jobs/disk_check.hpp"
-#include "agents/mysql/policy/news.hpp"
+#include "agents/mysql/policy/event_reporter.hpp"
 #include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 
 namespace systole::mysql {
 
@@ -28,7 +28,7 @@ class Publisher {
  private:
   agents::Call& call_;
   Sampler& sampler_;
-  News news_;
+  EventReporter reporter_;
   std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
   Metrics metrics_;
   Time next_metrics_{}, next_certificate_{};

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/manifest.hpp"

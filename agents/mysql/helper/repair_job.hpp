@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "agents/mysql/copy/reseed.hpp"
 #include "agents/mysql/helper/instance.hpp"
-#include "agents/mysql/jobs/reseed.hpp"
 #include "agents/mysql/policy/repair.hpp"
 
 namespace systole::mysql {

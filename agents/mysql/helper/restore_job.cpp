@@ -10,9 +10,8 @@
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/backup/backups.hpp"
 #include "agents/mysql/backup/table_copy.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/helper/watches.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/record_access.hpp"
@@ -22,6 +21,7 @@
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/variables.hpp"
+#include "agents/mysql/workers/worker.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "common/os/folders.hpp"
@@ -34,7 +34,7 @@ constexpr std::size_t restore_attempts_max = 10;
 
 /// Its time of modification says when the job was last seen running.
 std::string restore_file(const agents::Call& call) {
-  return fmt::format("{}/records/{}.restore", call.paths().kept, call.meta().resource());
+  return fmt::format("{}/records/{}.restore", call.paths().state_dir, call.meta().resource());
 }
 
 class RestoreJob {

@@ -7,10 +7,10 @@
 #include <set>
 #include <utility>
 
-#include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/manifest.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 #include "common/base/text.hpp"
 #include "common/net/sockets.hpp"
 

@@ -4,8 +4,8 @@
 #include "agents/mysql/follower_sql/follower_port.hpp"
 #include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/follower_sql/tables.hpp"
-#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/sessions.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

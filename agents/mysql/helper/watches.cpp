@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "agents/kit/manager.hpp"
-#include "agents/mysql/jobs/preflight.hpp"
 #include "agents/mysql/lifecycle/server_tls.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
@@ -18,6 +17,7 @@
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/unsafe_settings.hpp"
+#include "agents/mysql/workers/preflight.hpp"
 #include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
 #include "common/os/files.hpp"
@@ -205,11 +205,11 @@ std::optional<Fault> ReplicationProbe::step(const SeenServer& seen, const Repair
   constexpr Duration reconnect_timeout = 7s;
   const Settings& settings = instance_.settings;
   ask_primary(seen, repair.is_under_way());
-  if (supervisor_.sync().state() == SyncState::sync) supervisor_.forget_question();
-  if (supervisor_.sync().leads()) return supervisor_.not_asked();
+  if (driver_.sync().state() == SyncState::sync) driver_.forget_question();
+  if (driver_.sync().leads()) return driver_.not_asked();
 
   std::optional<Fault> fault = instance_.server.sampler().fault();
-  if (!fault) fault = supervisor_.not_asked();
+  if (!fault) fault = driver_.not_asked();
   if (!fault && settings.credentials_fault)
     fault = settings.awaits_join ? Fault{.kind = Fault::Kind::awaits_join, .text = std::string(not_joined)}
                                  : Fault{.kind = Fault::Kind::login, .text = settings.credentials_fault->what};
@@ -224,27 +224,27 @@ void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
   // The in-sync replica can take over regardless of the reason, and must not lose time then.
   constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s, login_again = 5s;
   constexpr Duration login_valid = 15s;
-  const SyncCoordinator& sync = supervisor_.sync();
+  const SyncCoordinator& sync = driver_.sync();
   const std::string& primary = sync.record().primary;
   const bool follows = seen.answers && !seen.writable && !primary.empty() && primary != instance_.cluster.self();
   if (!follows || seen.streams) unheard_since_ = stalled_since_ = std::nullopt;
   if (sync.leads()) return;
-  if (!follows) return supervisor_.forget_question();
+  if (!follows) return driver_.forget_question();
   const Time now = boot_time();
   if (seen.streams) {
     // Only a primary that was alive a moment ago is asked, so that this does not delay a takeover.
     if (now >= next_login_ && instance_.server.sampler().has_just_heard()) {
-      const Duration pause = supervisor_.ask(primary) ? login_valid : login_again;
+      const Duration pause = driver_.ask(primary) ? login_valid : login_again;
       next_login_ = boot_time() + pause;
     }
-    const auto& fault = supervisor_.not_asked();
-    if (fault && fault->kind != Fault::Kind::login) supervisor_.forget_question();
+    const auto& fault = driver_.not_asked();
+    if (fault && fault->kind != Fault::Kind::login) driver_.forget_question();
     return;
   }
   if (!unheard_since_) unheard_since_ = now;
   const Duration timeout = sync.state() == SyncState::in_sync ? unheard_in_sync : unheard_before_question;
   if (now - *unheard_since_ < timeout || now < next_question_) return;
-  const bool answers = supervisor_.ask(primary).has_value();
+  const bool answers = driver_.ask(primary).has_value();
   stalled_since_ = answers && !is_rejoining ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
   next_question_ = boot_time() + question_again;
 }

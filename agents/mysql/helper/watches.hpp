@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "agents/mysql/helper/instance.hpp"
-#include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/policy/password.hpp"
 #include "agents/mysql/policy/requests.hpp"
-#include "agents/mysql/protocol/supervisor.hpp"
+#include "agents/mysql/protocol/sync_driver.hpp"
+#include "agents/mysql/workers/worker.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -115,7 +115,7 @@ class ServerGuard {
 /// shows whether the next reconnect would succeed.
 class ReplicationProbe {
  public:
-  ReplicationProbe(LocalInstance& instance, Supervisor& supervisor) : instance_(instance), supervisor_(supervisor) {}
+  ReplicationProbe(LocalInstance& instance, SyncDriver& driver) : instance_(instance), driver_(driver) {}
   /// Returns the fault of this server, or of the one that is to be brought in sync.
   std::optional<Fault> step(const SeenServer& seen, const RepairProgress& repair);
 
@@ -123,7 +123,7 @@ class ReplicationProbe {
   void ask_primary(const SeenServer& seen, bool is_rejoining);
 
   LocalInstance& instance_;
-  Supervisor& supervisor_;
+  SyncDriver& driver_;
   std::optional<Time> unheard_since_;
   std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing
   Time next_question_{}, next_login_{};

@@ -14,15 +14,15 @@
 #include <utility>
 
 #include "agents/mysql/jobs/runner.hpp"
-#include "agents/mysql/jobs/statement_log.hpp"
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/definitions.hpp"
 #include "agents/mysql/server/manifest.hpp"
-#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "agents/mysql/workers/statement_log.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

@@ -18,7 +18,7 @@
 #include <thread>
 
 #include "agents/mysql/jobs/runner.hpp"
-#include "agents/mysql/jobs/worker.hpp"
+#include "agents/mysql/workers/worker.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
 #include "common/os/files.hpp"

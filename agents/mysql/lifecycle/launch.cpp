@@ -7,9 +7,8 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
 #include "agents/mysql/lifecycle/server_tls.hpp"
 #include "agents/mysql/lifecycle/sql_server.hpp"
@@ -28,6 +27,7 @@
 #include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -326,7 +326,7 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
     auto server = LocalServer::connect(settings_, Deadline(deadline));  // the check may change its session's settings
     if (!server) return server.error();
     SessionGuard guard(settings_, call_.log(), "the start");
-    const Precedence precedence(*server, settings_, guard, rejoin_grace);
+    const BlockerKiller precedence(*server, settings_, guard, rejoin_grace);
     return flavor_.check_recovery(*server, settings_, is_replica, Deadline(deadline), call_.log());
   }();
   if (!unproven) {

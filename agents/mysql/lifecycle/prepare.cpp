@@ -9,14 +9,14 @@
 #include <cerrno>
 
 #include "agents/kit/rights.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

@@ -5,9 +5,9 @@
 
 #include <utility>
 
+#include "agents/mysql/copy/reseed.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
-#include "agents/mysql/jobs/reseed.hpp"
 #include "agents/mysql/policy/copy_limits.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
@@ -106,7 +106,7 @@ Result<History> SqlServer::follow(const Lock&, const std::string& node, const Ma
   cluster_.remember([](LastKnown& known) { known.login.clear(); });
   const auto position = with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
-    const Precedence precedence(server, settings_, guard, rejoin_grace);
+    const BlockerKiller precedence(server, settings_, guard, rejoin_grace);
     const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
     return with_log_cursor(server, settings_, end, [&] {
       return mysql::follow(server, settings_, {*primary, route, cluster_.archives()}, acknowledges, end, call_.log());
@@ -134,7 +134,7 @@ bool SqlServer::catch_up(const History& position, Time deadline) {
 Result<History> SqlServer::drain(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the received transactions");
-    std::optional<Precedence> precedence;
+    std::optional<BlockerKiller> precedence;
     if (!precedence_) precedence.emplace(server, settings_, guard, rejoin_grace);
     if (program_.drain != nullptr) return program_.drain(server, settings_, end);
     const auto own = cluster_.own_copy();

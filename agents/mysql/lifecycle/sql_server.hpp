@@ -138,7 +138,7 @@ class SqlServer : public Server {
   Sampler sampler_{settings_};
   SessionGuard barrier_guard_{settings_, call_.log(), "the way of a replica into sync"};
   std::optional<SessionGuard> guard_;
-  std::optional<Precedence> precedence_;
+  std::optional<BlockerKiller> precedence_;
   std::map<std::string, Result<std::string>> hosts_;  // by node, since locate()
   Time next_lazy_attempt_{};
   bool disk_hung_ = false;

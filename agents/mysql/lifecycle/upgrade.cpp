@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/manifest.hpp"

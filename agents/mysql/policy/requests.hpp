@@ -80,7 +80,7 @@ class RequestPolicy {
   /// Both must outlive this object.
   RequestPolicy(const Instance& instance, RequestPort& port) : instance_(instance), port_(port) {}
 
-  /// Call this before each step of the Supervisor, with the last reports. It sets the sample's Tasks::request and its
+  /// Call this before each step of the SyncDriver, with the last reports. It sets the sample's Tasks::request and its
   /// answer.
   void step(SeenServer& seen, const std::map<std::string, Report>& reports);
   /// Has the current request read again, because a job may have stored one.

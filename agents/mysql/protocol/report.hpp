@@ -69,15 +69,15 @@ struct Metrics {
   bool operator==(const Metrics&) const = default;
 };
 
-/// What a replica publishes only if there are several, so that the primary can choose (choice.hpp).
-struct Merits {
+/// What a replica publishes only if there are several, so that the primary can choose (replica_ranking.hpp).
+struct ReplicaRank {
   std::optional<int> preference = {};  // its score in the location constraints; nullopt: unknown
   unsigned answer_ms = 0;              // how long it needs to log in to the primary and ask it; 0: unknown
-  bool operator==(const Merits&) const = default;
+  bool operator==(const ReplicaRank&) const = default;
 };
 
 /// A node's part in what administrators have asked for.
-struct Tasks {
+struct RequestProgress {
   std::optional<AdminRequest> request = {};  // the open one that this node carries out
   std::string answers = {};                  // AdminRequest::by of the last one in which this node had a step
   std::string refusal = {};                  // why it has not taken that step; "": it has
@@ -85,15 +85,15 @@ struct Tasks {
   bool keeps_old_password = false;           // the account accepts, or a receiver uses, the one before
   bool awaits_restart = false;               // the server was started with other parameters than the present ones
   std::string old_folder = {};               // for a restore: where this database will be kept when it is replaced
-  bool operator==(const Tasks&) const = default;
+  bool operator==(const RequestProgress&) const = default;
 };
 
 /// Shows whether a helper still stands behind a report, without comparing the clocks of two nodes; see drop_outdated().
-struct Age {
+struct Freshness {
   std::int64_t stamp_s = 0;  // the time on the report's own node, in coarse steps; 0: none
   std::string overdue =
       {};  // "NODE@STAMP", separated by commas: reports of other nodes that have not changed for too long
-  bool operator==(const Age&) const = default;
+  bool operator==(const Freshness&) const = default;
 };
 
 /// What a node reports to the others about its database.
@@ -133,13 +133,13 @@ struct Report {
   std::optional<Fault> fault = {};  // of this server, or of the one that is to be brought in sync
   Metrics metrics = {};
   int pid = 0;  // of its server, which shows a restart
-  Tasks tasks = {};
-  Age age = {};
+  RequestProgress tasks = {};
+  Freshness age = {};
   bool is_below_mark = false;   // the record relies on its database, which has less than it had; see high_water.hpp
   bool is_deserted = false;     // primary: no replica receives from it, and clients seem not to reach it either
   bool repairs_itself = false;  // replica: its helper deals with `fault` and `why_incomplete`
   bool stands_still = false;    // replica in sync: its receiver is stopped, and it applies nothing
-  Merits merits = {};
+  ReplicaRank merits = {};
   std::string prefers = {};  // primary: the replica for which the one in sync should leave sync
   bool operator==(const Report&) const = default;
 };

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agents/mysql/protocol/choice.hpp"
+#include "agents/mysql/protocol/replica_ranking.hpp"
 #include "agents/mysql/protocol/sync_roles.hpp"
 #include "common/base/coverage_marks.hpp"
 #include "common/base/text.hpp"

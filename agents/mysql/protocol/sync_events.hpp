@@ -66,9 +66,9 @@ struct SeenServer {
   std::optional<Fault> fault = {};
   Metrics metrics = {};
   int pid = 0;
-  Tasks tasks = {};
-  Age age = {};
-  Merits merits = {};
+  RequestProgress tasks = {};
+  Freshness age = {};
+  ReplicaRank merits = {};
 };
 
 /// The state of the cluster when it was last read.

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "agents/mysql/protocol/admin_request.hpp"
-#include "agents/mysql/server/dialect.hpp"
-#include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/sql/dialect.hpp"
+#include "agents/mysql/sql/literal.hpp"
 
 namespace systole::mysql {
 

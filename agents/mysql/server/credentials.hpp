@@ -15,8 +15,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
 

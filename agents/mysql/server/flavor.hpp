@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What MariaDB and MySQL do in different ways. Differences in wording alone are in server/dialect.hpp. The reasons for
+// What MariaDB and MySQL do in different ways. Differences in wording alone are in sql/dialect.hpp. The reasons for
 // MySQL's ways are in ADR 60.
 #pragma once
 

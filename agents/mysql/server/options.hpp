@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 
 namespace systole::mysql {
 

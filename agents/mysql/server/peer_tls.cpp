@@ -71,8 +71,8 @@ std::optional<TlsOffer> parse_tls_offer(std::string_view text) {
 PeerTls::PeerTls(const agents::Paths& paths, std::string_view resource)
     : folder_(fmt::format("{}/systole-mysql-{}.tls", paths.state, resource)),
       attribute_(fmt::format("{}-certificate", resource)),
-      own_file_(fmt::format("{}/mysql-{}.pem", paths.kept, resource)),
-      kept_file_(fmt::format("{}/mysql-{}.peers", paths.kept, resource)) {}
+      own_file_(fmt::format("{}/mysql-{}.pem", paths.state_dir, resource)),
+      kept_file_(fmt::format("{}/mysql-{}.peers", paths.state_dir, resource)) {}
 
 Result<std::map<std::string, TlsOffer>> PeerTls::offers(const agents::Attributes& attributes, Time deadline) const {
   std::map<std::string, TlsOffer> known;

@@ -14,7 +14,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
 #include "common/os/child.hpp"
 

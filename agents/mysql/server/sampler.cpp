@@ -8,9 +8,9 @@
 #include <utility>
 #include "agents/mysql/binlog/log_events.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
-#include "agents/mysql/server/literal.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/sql/literal.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -133,7 +133,7 @@ Result<LocalServer*> Sampler::connect(Deadline deadline) {
                                                             : LocalServer::connect(settings_, deadline);
   if (!opened) return opened.error();
   if (!server_) return &server_.emplace(std::move(*opened));
-  server_->connection() = std::move(opened->connection());  // a Precedence may refer to the LocalServer
+  server_->connection() = std::move(opened->connection());  // a BlockerKiller may refer to the LocalServer
   return &*server_;
 }
 
@@ -577,7 +577,7 @@ Result<History> Sampler::commit_barrier(const Record& record, SessionGuard& guar
   LocalServer* const own = opened ? &*opened : &*server_;
   constexpr const char* like_new = "SET SESSION sql_log_bin=1 /*M! , server_id=@@global.server_id */";
   if (const auto set = opened ? Result<void>() : own->run(like_new, deadline); !set) return set.error();
-  const Precedence precedence(*own, settings_, guard, barrier_grace);
+  const BlockerKiller precedence(*own, settings_, guard, barrier_grace);
   // The deadline may come before the timeout ends. The next attempt then knows what this one has waited for.
   const int timeout_s = guard.blockers().waits_for_prepared() ? 0 : row_timeout_s;
   if (const auto written = log_transaction(*own, record, timeout_s, deadline); !written) return written.error();

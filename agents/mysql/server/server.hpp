@@ -7,10 +7,10 @@
 #include "agents/mysql/protocol/facts.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/server/checks.hpp"
-#include "agents/mysql/server/connection.hpp"
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/proxy_route.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/sql/connection.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "agents/kit/values.hpp"
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {

@@ -7,7 +7,7 @@
 #include <ctime>
 #include <map>
 
-#include "agents/mysql/server/process_list.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -198,7 +198,7 @@ Result<void> refuse_on_replica(LocalServer& server, const std::vector<std::strin
                        deadline);
 }
 
-Precedence::Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)
+BlockerKiller::BlockerKiller(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)
     : server_(server),
       settings_(settings),
       guard_(guard),
@@ -208,14 +208,14 @@ Precedence::Precedence(LocalServer& server, const Settings& settings, SessionGua
   server_.meanwhile([this] { check_sessions(); });
 }
 
-Precedence::~Precedence() {
+BlockerKiller::~BlockerKiller() {
   server_.meanwhile({});
   if (second_) guard_.admit_all(*second_, Deadline::in(check_timeout));
 }
 
 /// If clients have taken all connections, the first one of the agent has taken the reserved one. A limit that is higher
 /// by one makes another reserved connection, and none for the clients.
-void Precedence::connect() {
+void BlockerKiller::connect() {
   auto opened = LocalServer::connect(settings_, Deadline::in(check_timeout), false);
   const auto change_limit = [&](int by) {
     return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
@@ -228,7 +228,7 @@ void Precedence::connect() {
   if (opened) second_.emplace(std::move(*opened));
 }
 
-void Precedence::check_sessions() {
+void BlockerKiller::check_sessions() {
   if (boot_time() < next_check_) return;
   const Deadline deadline = Deadline::in(check_timeout);
   if (!second_)

@@ -53,12 +53,12 @@ class SessionGuard {
 
 /// While this object exists, no session can hold up the applier or a statement on `server` for longer than `grace`. It
 /// watches through a second connection. All references must outlive it.
-class Precedence {
+class BlockerKiller {
  public:
-  Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace);
-  ~Precedence();
-  Precedence(const Precedence&) = delete;
-  Precedence& operator=(const Precedence&) = delete;
+  BlockerKiller(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace);
+  ~BlockerKiller();
+  BlockerKiller(const BlockerKiller&) = delete;
+  BlockerKiller& operator=(const BlockerKiller&) = delete;
 
  private:
   void connect();

@@ -12,10 +12,10 @@
 #include "agents/mysql/policy/copy_limits.hpp"
 #include "agents/mysql/protocol/admin_request.hpp"
 #include "agents/mysql/protocol/promotion_rules.hpp"
-#include "agents/mysql/server/connection.hpp"
-#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "agents/mysql/server/process.hpp"
+#include "agents/mysql/sql/connection.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 
 namespace systole::mysql {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 
 namespace systole::mysql {
 

@@ -9,13 +9,13 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "agents/mysql/server/literal.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/profile.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/server/unsafe_settings.hpp"
+#include "agents/mysql/sql/literal.hpp"
 #include "common/base/glob.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"

@@ -18,7 +18,7 @@ std::string read_mark(const std::string& folder) {
 }  // namespace
 
 std::string archives_folder(const agents::Paths& paths) {
-  return paths.kept + "/rejoin";
+  return paths.state_dir + "/rejoin";
 }
 
 Result<std::set<std::string>> archives_in(const std::string& folder, const std::string& resource) {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "agents/kit/manager.hpp"
-#include "agents/mysql/protocol/choice.hpp"
+#include "agents/mysql/protocol/replica_ranking.hpp"
 #include "cib/model/agent_ban.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"

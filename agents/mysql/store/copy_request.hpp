@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // How a node asks another one for a copy of its database. The joiner publishes a request as a private node attribute,
-// and the donor publishes its answer in another one. They do not reveal the key of the transfer, see KeyHalf.
+// and the donor publishes its answer in another one. They do not reveal the key of the transfer, see EphemeralKey.
 #pragma once
 
 #include <optional>

@@ -14,7 +14,7 @@
 namespace systole::mysql {
 
 OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
-    : path_(fmt::format("{}/records/{}", paths.kept, resource)),
+    : path_(fmt::format("{}/records/{}", paths.state_dir, resource)),
       override_path_(path_ + ".forced"),
       state_(paths, resource) {}
 

@@ -136,7 +136,7 @@ std::string hosts_name(const Options& options) {
 }
 
 std::string hosts_file(const Call& call, const Options& options) {
-  return fmt::format("{}/{}", call.paths().kept, hosts_name(options));
+  return fmt::format("{}/{}", call.paths().state_dir, hosts_name(options));
 }
 
 /// Returns "" if this node has no list, or after a warning.

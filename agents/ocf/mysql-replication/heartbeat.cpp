@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "agents/kit/resident.hpp"
-#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <time.h>
 
-#include "agents/mysql/server/process_list.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

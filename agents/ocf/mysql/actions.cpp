@@ -2,17 +2,17 @@
 // The actions start, stop, promote, demote and notify. For a promotable database they run the controller's operations
 // (agents/mysql/protocol). A single server has no role, and is only started and ended.
 
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/helper/instance.hpp"
 #include "agents/mysql/helper/long_start.hpp"
 #include "agents/mysql/helper/watches.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/lifecycle/apply_variables.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/unsafe_settings.hpp"
 #include "agents/mysql/store/state_file.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

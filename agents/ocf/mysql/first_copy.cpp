@@ -6,9 +6,8 @@
 
 #include <cstdio>
 
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/joiner.hpp"
-#include "agents/mysql/jobs/port_filter.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
+#include "agents/mysql/copy/joiner.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/private_server.hpp"
@@ -16,6 +15,7 @@
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 #include "agents/mysql/store/state_file.hpp"
+#include "agents/mysql/workers/port_filter.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

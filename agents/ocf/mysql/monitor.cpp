@@ -4,10 +4,10 @@
 #include "agents/mysql/policy/monitor.hpp"
 #include <fmt/format.h>
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/helper/helper.hpp"
 #include "agents/mysql/helper/instance.hpp"
 #include "agents/mysql/helper/long_start.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/lifecycle/cluster.hpp"
 #include "agents/mysql/lifecycle/server_tls.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"

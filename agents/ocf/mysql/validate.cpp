@@ -8,8 +8,8 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/helper/long_start.hpp"
-#include "agents/mysql/jobs/copy_places.hpp"
 #include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/options.hpp"

@@ -14,14 +14,14 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-bool has_option(const ToolContext& here, char letter) {
-  return std::ranges::any_of(here.words, [&](const std::string& word) {
+bool has_option(const ToolContext& context, char letter) {
+  return std::ranges::any_of(context.words, [&](const std::string& word) {
     return word.size() > 1 && word[0] == '-' && word[1] != '-' && word.find(letter) != std::string::npos;
   });
 }
 
-Result<ipc::ClusterInfo> cluster(ToolContext& here) {
-  const auto reply = here.daemon->ask(ipc::QueryCluster{});
+Result<ipc::ClusterInfo> cluster(ToolContext& context) {
+  const auto reply = context.daemon->ask(ipc::QueryCluster{});
   if (!reply) return reply.error();
   if (!reply->cluster) return refusal(*reply);
   ipc::ClusterInfo found = *reply->cluster;
@@ -125,19 +125,19 @@ std::string parameters_in(cib::Option::Scope scope) {
   return all;
 }
 
-int answer(ToolContext& here, std::string_view daemon, const std::string& parameters) {
-  const std::string word = here.words.size() == 1 ? here.words.front() : std::string{};
+int answer(ToolContext& context, std::string_view daemon, const std::string& parameters) {
+  const std::string word = context.words.size() == 1 ? context.words.front() : std::string{};
   if (word == "version" || word == "--version") {
-    here.out += "CRM Version: 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
+    context.out += "CRM Version: 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
     return 0;
   }
   if (word != "metadata") {
-    here.err += fmt::format(
+    context.err += fmt::format(
         "{}: this is Systole, which has no such daemon; only 'metadata' and 'version' work. See 'systole status'\n",
         daemon);
     return exit_code::usage;
   }
-  here.out += fmt::format(
+  context.out += fmt::format(
       "<?xml version=\"1.0\"?>\n<resource-agent name=\"{0}\" version=\"2.1.5\">\n  <version>1.1</version>\n"
       "  <longdesc lang=\"en\">Options of Systole's cluster manager</longdesc>\n"
       "  <shortdesc lang=\"en\">Options of Systole</shortdesc>\n  <parameters>\n{1}  "
@@ -148,45 +148,46 @@ int answer(ToolContext& here, std::string_view daemon, const std::string& parame
 
 }  // namespace
 
-int corosync_cmapctl(ToolContext& here) {
+int corosync_cmapctl(ToolContext& context) {
   constexpr std::string_view tool = "corosync-cmapctl";
-  if (has_option(here, 's') || has_option(here, 'd') || has_option(here, 't'))
-    return usage(here, tool, "this is Systole: values can only be read. Edit cluster.conf, and run 'systole reload'");
-  const auto known = cluster(here);
-  if (!known) return fail(here, tool, known.error());
-  const std::string prefix = here.words.empty() || here.words.back().starts_with('-') ? "" : here.words.back();
-  const std::string before = here.out;
+  if (has_option(context, 's') || has_option(context, 'd') || has_option(context, 't'))
+    return usage(context, tool,
+                 "this is Systole: values can only be read. Edit cluster.conf, and run 'systole reload'");
+  const auto known = cluster(context);
+  if (!known) return fail(context, tool, known.error());
+  const std::string prefix = context.words.empty() || context.words.back().starts_with('-') ? "" : context.words.back();
+  const std::string before = context.out;
   for (const std::string& line : map_of(*known))
-    if (line.starts_with(prefix)) here.out += line + "\n";
-  return here.out == before ? exit_code::error : 0;
+    if (line.starts_with(prefix)) context.out += line + "\n";
+  return context.out == before ? exit_code::error : 0;
 }
 
-int corosync_quorumtool(ToolContext& here) {
+int corosync_quorumtool(ToolContext& context) {
   constexpr std::string_view tool = "corosync-quorumtool";
-  if (has_option(here, 'e') || has_option(here, 'n') || has_option(here, 'v')) {
-    here.err += fmt::format("{}: Systole counts votes by its mode: see 'man systole-cluster.conf'\n", tool);
+  if (has_option(context, 'e') || has_option(context, 'n') || has_option(context, 'v')) {
+    context.err += fmt::format("{}: Systole counts votes by its mode: see 'man systole-cluster.conf'\n", tool);
     return exit_code::error;
   }
-  const auto known = cluster(here);
-  if (!known) return fail(here, tool, known.error());
-  here.out += has_option(here, 'l') ? "\n" + membership(*known, false) : quorum(*known);
+  const auto known = cluster(context);
+  if (!known) return fail(context, tool, known.error());
+  context.out += has_option(context, 'l') ? "\n" + membership(*known, false) : quorum(*known);
   return 0;
 }
 
-int corosync_cfgtool(ToolContext& here) {
+int corosync_cfgtool(ToolContext& context) {
   constexpr std::string_view tool = "corosync-cfgtool";
-  if (has_option(here, 'R')) {
-    const auto reply = here.daemon->ask(ipc::Reload{});
-    if (!reply) return fail(here, tool, reply.error());
-    if (reply->exit_code != 0) return fail(here, tool, refusal(*reply));
-    here.out += reply->text + "\n";
+  if (has_option(context, 'R')) {
+    const auto reply = context.daemon->ask(ipc::Reload{});
+    if (!reply) return fail(context, tool, reply.error());
+    if (reply->exit_code != 0) return fail(context, tool, refusal(*reply));
+    context.out += reply->text + "\n";
     return 0;
   }
-  if (!has_option(here, 's') && !has_option(here, 'n'))
-    return usage(here, tool, "only -s, -n and -R work with Systole");
-  const auto known = cluster(here);
-  if (!known) return fail(here, tool, known.error());
-  here.out += links(*known);
+  if (!has_option(context, 's') && !has_option(context, 'n'))
+    return usage(context, tool, "only -s, -n and -R work with Systole");
+  const auto known = cluster(context);
+  if (!known) return fail(context, tool, known.error());
+  context.out += links(*known);
   return 0;
 }
 
@@ -194,20 +195,20 @@ int corosync_cfgtool(ToolContext& here) {
 // set an option.
 
 // Front ends merge the options of all daemons, so one prints those of the cluster.
-int pacemaker_based(ToolContext& here) {
-  return answer(here, "pacemaker-based", "");
+int pacemaker_based(ToolContext& context) {
+  return answer(context, "pacemaker-based", "");
 }
 
-int pacemaker_controld(ToolContext& here) {
-  return answer(here, "pacemaker-controld", "");
+int pacemaker_controld(ToolContext& context) {
+  return answer(context, "pacemaker-controld", "");
 }
 
-int pacemaker_schedulerd(ToolContext& here) {
-  return answer(here, "pacemaker-schedulerd", parameters_in(cib::Option::Scope::cluster));
+int pacemaker_schedulerd(ToolContext& context) {
+  return answer(context, "pacemaker-schedulerd", parameters_in(cib::Option::Scope::cluster));
 }
 
-int pacemaker_fenced(ToolContext& here) {
-  return answer(here, "pacemaker-fenced", parameters_in(cib::Option::Scope::device));
+int pacemaker_fenced(ToolContext& context) {
+  return answer(context, "pacemaker-fenced", parameters_in(cib::Option::Scope::device));
 }
 
 }  // namespace systole::tools

@@ -7,16 +7,16 @@
 namespace systole::tools {
 
 /// The daemons answer only `metadata`, with the options that can be set, and `version`.
-int pacemaker_based(ToolContext& here);
-int pacemaker_controld(ToolContext& here);
-int pacemaker_fenced(ToolContext& here);
-int pacemaker_schedulerd(ToolContext& here);
+int pacemaker_based(ToolContext& context);
+int pacemaker_controld(ToolContext& context);
+int pacemaker_fenced(ToolContext& context);
+int pacemaker_schedulerd(ToolContext& context);
 
 /// -s: the state of the links; -R: read cluster.conf again.
-int corosync_cfgtool(ToolContext& here);
+int corosync_cfgtool(ToolContext& context);
 /// Prints the nodes and the cluster's name in the form of Corosync's keys, those that begin with the last argument.
-int corosync_cmapctl(ToolContext& here);
+int corosync_cmapctl(ToolContext& context);
 /// -s: quorum and nodes, also without an option; -l: only the nodes.
-int corosync_quorumtool(ToolContext& here);
+int corosync_quorumtool(ToolContext& context);
 
 }  // namespace systole::tools

@@ -125,13 +125,13 @@ std::string help_text(std::string_view usage, const std::vector<Option>& options
   return text;
 }
 
-int with_arguments(ToolContext& here, std::string_view tool, std::string_view summary,
+int with_arguments(ToolContext& context, std::string_view tool, std::string_view summary,
                    const std::vector<Option>& options, int (*tool_main)(ToolContext&, const Arguments&)) {
-  const auto arguments = Arguments::parse(options, here.words);
-  if (!arguments) return usage(here, tool, arguments.error().what);
-  if (arguments->last_of("?$!") == 0) return tool_main(here, *arguments);
-  here.out += arguments->has('?') ? help_text(fmt::format("{}: {}", tool, summary), options)
-                                  : "Pacemaker 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
+  const auto arguments = Arguments::parse(options, context.words);
+  if (!arguments) return usage(context, tool, arguments.error().what);
+  if (arguments->last_of("?$!") == 0) return tool_main(context, *arguments);
+  context.out += arguments->has('?') ? help_text(fmt::format("{}: {}", tool, summary), options)
+                                     : "Pacemaker 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
   return 0;
 }
 

@@ -48,16 +48,16 @@ class Arguments {
 std::string help_text(std::string_view usage, const std::vector<Option>& options);
 
 /// Parses the tool's command line, answers --help and --version, and otherwise calls `tool_main`.
-int with_arguments(ToolContext& here, std::string_view tool, std::string_view summary,
+int with_arguments(ToolContext& context, std::string_view tool, std::string_view summary,
                    const std::vector<Option>& options, int (*tool_main)(ToolContext&, const Arguments&));
 
 /// This tool is in a library of its own, because it needs libxml2.
-int cibadmin(ToolContext& here);
-int crm_attribute(ToolContext& here);
-int crm_master(ToolContext& here);
-int attrd_updater(ToolContext& here);
-int crm_node(ToolContext& here);
+int cibadmin(ToolContext& context);
+int crm_attribute(ToolContext& context);
+int crm_master(ToolContext& context);
+int attrd_updater(ToolContext& context);
+int crm_node(ToolContext& context);
 /// This tool only prints the version. Without it, shell agents take the host's name for that of the node.
-int pacemakerd(ToolContext& here);
+int pacemakerd(ToolContext& context);
 
 }  // namespace systole::tools

@@ -39,9 +39,9 @@ const std::vector<Option>& updater_options() {
   return options;
 }
 
-int updater_answer(ToolContext& here, const Result<ipc::Reply>& reply) {
-  if (!reply) return fail(here, updater_tool, reply.error());
-  if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", updater_tool, reply->text);
+int updater_answer(ToolContext& context, const Result<ipc::Reply>& reply) {
+  if (!reply) return fail(context, updater_tool, reply.error());
+  if (reply->exit_code != 0) context.err += fmt::format("{}: {}\n", updater_tool, reply->text);
   return reply->exit_code;
 }
 
@@ -57,56 +57,56 @@ std::string in_quotes(std::string_view text) {
   return safe;
 }
 
-int query(ToolContext& here, const std::string& name, const std::string& node, bool all) {
-  const auto reply = here.daemon->ask(ipc::QueryAttribute{name, node, all});
+int query(ToolContext& context, const std::string& name, const std::string& node, bool all) {
+  const auto reply = context.daemon->ask(ipc::QueryAttribute{name, node, all});
   if (reply && reply->exit_code == exit_code::no_such) {
-    here.err += fmt::format("Could not query value of {}: attribute does not exist\n", name);
+    context.err += fmt::format("Could not query value of {}: attribute does not exist\n", name);
     return exit_no_value;
   }
-  const int code = updater_answer(here, reply);
+  const int code = updater_answer(context, reply);
   if (code != 0) return code;
   for (const ipc::AttributeValue& value : reply->attributes)
-    here.out += fmt::format("name=\"{}\" host=\"{}\" value=\"{}\"\n", in_quotes(value.name), in_quotes(value.node),
-                            in_quotes(value.value));
+    context.out += fmt::format("name=\"{}\" host=\"{}\" value=\"{}\"\n", in_quotes(value.name), in_quotes(value.node),
+                               in_quotes(value.value));
   return 0;
 }
 
-int update(ToolContext& here, const Arguments& arguments, ipc::SetAttribute set) {
+int update(ToolContext& context, const Arguments& arguments, ipc::SetAttribute set) {
   const char action = arguments.last_of("UvBYD");
   if (action == 'B' || action == 'Y') {
     const auto delay = arguments.value('d');
-    if (!delay) return usage(here, updater_tool, fmt::format("-{} needs a dampening (-d)", action));
+    if (!delay) return usage(context, updater_tool, fmt::format("-{} needs a dampening (-d)", action));
     set.dampening = parse_duration(*delay);
-    if (!set.dampening) return usage(here, updater_tool, fmt::format("'{}' is not a valid duration", *delay));
+    if (!set.dampening) return usage(context, updater_tool, fmt::format("'{}' is not a valid duration", *delay));
   }
   if (action == 'Y') {
-    const auto present = here.daemon->ask(ipc::QueryAttribute{set.name, set.node});
-    if (const int code = updater_answer(here, present); code != 0) return code;
+    const auto present = context.daemon->ask(ipc::QueryAttribute{set.name, set.node});
+    if (const int code = updater_answer(context, present); code != 0) return code;
     if (!present->attributes.empty()) set.value = present->attributes.front().value;
   } else if (action != 'D') {
     set.value = arguments.value(action);
   }
-  return updater_answer(here, here.daemon->ask(set));
+  return updater_answer(context, context.daemon->ask(set));
 }
 
-int run_attrd_updater(ToolContext& here, const Arguments& arguments) {
+int run_attrd_updater(ToolContext& context, const Arguments& arguments) {
   if (arguments.has('R')) return 0;
   ipc::SetAttribute set;
   set.name = arguments.value('n').value_or("");
-  if (set.name.empty()) return usage(here, updater_tool, "the name of the attribute is missing (-n)");
+  if (set.name.empty()) return usage(context, updater_tool, "the name of the attribute is missing (-n)");
   set.node = arguments.value('N').value_or("");
-  if (set.node.empty() || set.node == "localhost") set.node = node_of_environment(here);
+  if (set.node.empty() || set.node == "localhost") set.node = node_of_environment(context);
   set.is_private = arguments.has('p');
-  if (arguments.has('Q')) return query(here, set.name, set.node, arguments.has('A'));
+  if (arguments.has('Q')) return query(context, set.name, set.node, arguments.has('A'));
   if (arguments.last_of("UvBYD") == 0)
-    return usage(here, updater_tool, "an action is missing: -U VALUE, -B VALUE -d TIME, -D or -Q");
-  return update(here, arguments, std::move(set));
+    return usage(context, updater_tool, "an action is missing: -U VALUE, -B VALUE -d TIME, -D or -Q");
+  return update(context, arguments, std::move(set));
 }
 
 }  // namespace
 
-int attrd_updater(ToolContext& here) {
-  return with_arguments(here, updater_tool, "show, set and delete transient node attributes", updater_options(),
+int attrd_updater(ToolContext& context) {
+  return with_arguments(context, updater_tool, "show, set and delete transient node attributes", updater_options(),
                         run_attrd_updater);
 }
 

@@ -79,33 +79,33 @@ std::string_view words_for(int code) {
   }
 }
 
-int failed(ToolContext& here, const ipc::Reply& reply) {
-  here.err += fmt::format("Call failed: {}\n", words_for(reply.exit_code));
-  if (!reply.text.empty()) here.err += fmt::format("{}: {}\n", cibadmin_tool, reply.text);
+int failed(ToolContext& context, const ipc::Reply& reply) {
+  context.err += fmt::format("Call failed: {}\n", words_for(reply.exit_code));
+  if (!reply.text.empty()) context.err += fmt::format("{}: {}\n", cibadmin_tool, reply.text);
   return reply.exit_code;
 }
 
-int run(ToolContext& here, const ipc::Request& request, std::string* answer = nullptr) {
-  const auto reply = here.daemon->ask(request);
-  if (!reply) return fail(here, cibadmin_tool, reply.error());
-  if (reply->exit_code != 0) return failed(here, *reply);
-  std::string& out = answer != nullptr ? *answer : here.out;
+int run(ToolContext& context, const ipc::Request& request, std::string* answer = nullptr) {
+  const auto reply = context.daemon->ask(request);
+  if (!reply) return fail(context, cibadmin_tool, reply.error());
+  if (reply->exit_code != 0) return failed(context, *reply);
+  std::string& out = answer != nullptr ? *answer : context.out;
   out += reply->text;
   if (!out.empty() && out.back() != '\n') out += '\n';
   return 0;
 }
 
-int query(ToolContext& here, const Arguments& arguments) {
+int query(ToolContext& context, const Arguments& arguments) {
   ipc::QueryCib query;
   query.scope = arguments.value('o').value_or("");
   query.xpath = arguments.value('A').value_or("");
   query.no_children = arguments.has('n');
-  if (!arguments.has('e') || query.xpath.empty()) return run(here, query);
+  if (!arguments.has('e') || query.xpath.empty()) return run(context, query);
   std::string whole;
-  if (const int code = run(here, ipc::QueryCib{}, &whole); code != 0) return code;
+  if (const int code = run(context, ipc::QueryCib{}, &whole); code != 0) return code;
   const auto paths = cib::query_paths(whole, query.xpath);
-  if (!paths) return failed(here, {exit_code_of(paths.error()), paths.error().what});
-  for (const std::string& path : *paths) here.out += path + "\n";
+  if (!paths) return failed(context, {exit_code_of(paths.error()), paths.error().what});
+  for (const std::string& path : *paths) context.out += path + "\n";
   return 0;
 }
 
@@ -143,7 +143,7 @@ cib::ChangeKind change_of(char action) {
   }
 }
 
-int change(ToolContext& here, const Arguments& arguments, char action) {
+int change(ToolContext& context, const Arguments& arguments, char action) {
   ipc::ChangeCib change;
   cib::Change& request = change.request;
   request.kind = change_of(action);
@@ -154,15 +154,15 @@ int change(ToolContext& here, const Arguments& arguments, char action) {
   request.all_matches = action == 'd';
   request.client = cibadmin_tool;
   if ((action == 'E' || action == 'u' || action == 'd') && !request.force) {
-    here.err += fmt::format("{}: --{} needs --force: the supplied command is considered dangerous\n", cibadmin_tool,
-                            action == 'E'   ? "erase"
-                            : action == 'u' ? "upgrade"
-                                            : "delete-all");
+    context.err += fmt::format("{}: --{} needs --force: the supplied command is considered dangerous\n", cibadmin_tool,
+                               action == 'E'   ? "erase"
+                               : action == 'u' ? "upgrade"
+                                               : "delete-all");
     return exit_code::needs_force;
   }
   auto xml = given_xml(arguments);
   if (!xml) {
-    here.err += fmt::format("{}: {}\n", cibadmin_tool, xml.error().what);
+    context.err += fmt::format("{}: {}\n", cibadmin_tool, xml.error().what);
     return exit_code::no_input;
   }
   request.xml = std::move(*xml);
@@ -173,31 +173,31 @@ int change(ToolContext& here, const Arguments& arguments, char action) {
   const bool by_xpath = (action == 'D' || action == 'd') && !request.xpath.empty();
   const bool alone = action == 'B' || action == 'u' || by_xpath;
   if (request.xml.empty() && !alone)
-    return usage(here, cibadmin_tool, "XML is missing: -p (standard input), -x FILE or -X TEXT");
-  return run(here, change);
+    return usage(context, cibadmin_tool, "XML is missing: -p (standard input), -x FILE or -X TEXT");
+  return run(context, change);
 }
 
-int query_or_change(ToolContext& here, const Arguments& arguments) {
+int query_or_change(ToolContext& context, const Arguments& arguments) {
   if (!arguments.rest().empty())
-    return usage(here, cibadmin_tool, fmt::format("unexpected argument '{}'", arguments.rest().front()));
+    return usage(context, cibadmin_tool, fmt::format("unexpected argument '{}'", arguments.rest().front()));
   const char action = arguments.last_of(actions);
-  if (action == 0) return usage(here, cibadmin_tool, "a command is missing: -Q, -R, -C, -M, -D, -P …");
+  if (action == 0) return usage(context, cibadmin_tool, "a command is missing: -Q, -R, -C, -M, -D, -P …");
   if (action == 'a') {
-    here.out += cib::empty_document("");
+    context.out += cib::empty_document("");
     return 0;
   }
-  return action == 'Q' ? query(here, arguments) : change(here, arguments, action);
+  return action == 'Q' ? query(context, arguments) : change(context, arguments, action);
 }
 
-int run_cibadmin(ToolContext& here) {
-  return with_arguments(here, cibadmin_tool, "read and change the cluster's configuration (CIB)", cibadmin_options(),
+int run_cibadmin(ToolContext& context) {
+  return with_arguments(context, cibadmin_tool, "read and change the cluster's configuration (CIB)", cibadmin_options(),
                         query_or_change);
 }
 
 }  // namespace
 
-int cibadmin(ToolContext& here) {
-  return on_cib_file<run_cibadmin>(here);
+int cibadmin(ToolContext& context) {
+  return on_cib_file<run_cibadmin>(context);
 }
 
 }  // namespace systole::tools

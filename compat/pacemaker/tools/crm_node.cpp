@@ -48,80 +48,82 @@ std::string list_partition(const ipc::ClusterInfo& cluster) {
   return text + "\n";
 }
 
-int print_name_for_id(ToolContext& here, const ipc::ClusterInfo& cluster, const std::string& id) {
+int print_name_for_id(ToolContext& context, const ipc::ClusterInfo& cluster, const std::string& id) {
   const auto wanted = parse_int<std::uint32_t>(id);
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (wanted && node.id == *wanted) {
-      here.out += node.name + "\n";
+      context.out += node.name + "\n";
       return 0;
     }
-  here.err += fmt::format("{}: there is no node with number '{}'\n", node_tool, id);
+  context.err += fmt::format("{}: there is no node with number '{}'\n", node_tool, id);
   return exit_code::no_host;
 }
 
 /// As in Pacemaker, removing a node that the configuration does not have succeeds.
-int remove_node(ToolContext& here, const ipc::ClusterInfo& cluster, const std::string& name) {
+int remove_node(ToolContext& context, const ipc::ClusterInfo& cluster, const std::string& name) {
   if (std::ranges::find(cluster.nodes, name, &ipc::NodeInfo::name) != cluster.nodes.end()) {
-    here.err += fmt::format(
+    context.err += fmt::format(
         "{}: {} still belongs to the cluster: delete it in cluster.conf on every node and run 'systole reload' there "
         "first\n",
         node_tool, name);
     return exit_code::error;
   }
   const auto literal = xpath_literal(name);
-  if (!literal) return usage(here, node_tool, fmt::format("'{}' is not a valid node name", name));
+  if (!literal) return usage(context, node_tool, fmt::format("'{}' is not a valid node name", name));
   const std::string xpath = fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal);
-  const auto reply = here.daemon->ask(
+  const auto reply = context.daemon->ask(
       ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = xpath, .client = std::string(node_tool)}});
-  if (!reply) return fail(here, node_tool, reply.error());
-  return reply->exit_code == 0 || reply->exit_code == exit_code::no_such ? 0 : fail(here, node_tool, refusal(*reply));
+  if (!reply) return fail(context, node_tool, reply.error());
+  return reply->exit_code == 0 || reply->exit_code == exit_code::no_such ? 0
+                                                                         : fail(context, node_tool, refusal(*reply));
 }
 
-int run_crm_node(ToolContext& here, const Arguments& arguments) {
+int run_crm_node(ToolContext& context, const Arguments& arguments) {
   const char action = arguments.last_of("nilpqNR");
-  if (action == 0) return usage(here, node_tool, "a command is missing: -n, -i, -l, -p or -q");
+  if (action == 0) return usage(context, node_tool, "a command is missing: -n, -i, -l, -p or -q");
   if (action == 'R' && !arguments.has('f'))
-    return usage(here, node_tool, "--remove needs --force: the supplied command is considered dangerous");
+    return usage(context, node_tool, "--remove needs --force: the supplied command is considered dangerous");
   if (action == 'n') {
     // An agent that runs for a bundle or remote node needs the name of that node, not of this host.
-    if (const std::string node = node_of_environment(here); !node.empty()) {
-      here.out += node + "\n";
+    if (const std::string node = node_of_environment(context); !node.empty()) {
+      context.out += node + "\n";
       return 0;
     }
   }
-  const auto reply = here.daemon->ask(ipc::QueryCluster{});
-  if (!reply) return fail(here, node_tool, reply.error());
-  if (!reply->cluster) return fail(here, node_tool, refusal(*reply));
+  const auto reply = context.daemon->ask(ipc::QueryCluster{});
+  if (!reply) return fail(context, node_tool, reply.error());
+  if (!reply->cluster) return fail(context, node_tool, refusal(*reply));
   ipc::ClusterInfo cluster = *reply->cluster;
   std::ranges::sort(cluster.nodes, {}, &ipc::NodeInfo::name);
   switch (action) {
     case 'n':
-      here.out += cluster.self + "\n";
+      context.out += cluster.self + "\n";
       return 0;
     case 'l':
-      here.out += list_nodes(cluster);
+      context.out += list_nodes(cluster);
       return 0;
     case 'p':
-      here.out += list_partition(cluster);
+      context.out += list_partition(cluster);
       return 0;
     case 'q':
-      here.out += cluster.quorate ? "1\n" : "0\n";
+      context.out += cluster.quorate ? "1\n" : "0\n";
       return cluster.quorate ? 0 : exit_code::no_quorum;
     case 'R':
-      return remove_node(here, cluster, arguments.value('R').value_or(""));
+      return remove_node(context, cluster, arguments.value('R').value_or(""));
     case 'N':
-      return print_name_for_id(here, cluster, arguments.value('N').value_or(""));
+      return print_name_for_id(context, cluster, arguments.value('N').value_or(""));
   }
   for (const ipc::NodeInfo& node : cluster.nodes)
-    if (node.name == cluster.self) here.out += fmt::format("{}\n", node.id);
+    if (node.name == cluster.self) context.out += fmt::format("{}\n", node.id);
   return 0;
 }
 
 }  // namespace
 
-int crm_node(ToolContext& here) {
-  return with_arguments(here, node_tool, "show the nodes, which of them are online, and whether the cluster has quorum",
-                        node_options(), run_crm_node);
+int crm_node(ToolContext& context) {
+  return with_arguments(context, node_tool,
+                        "show the nodes, which of them are online, and whether the cluster has quorum", node_options(),
+                        run_crm_node);
 }
 
 }  // namespace systole::tools

@@ -6,14 +6,14 @@
 
 namespace systole::tools {
 
-int pacemakerd(ToolContext& here) {
+int pacemakerd(ToolContext& context) {
   static const std::vector<Option> options{
       {'$', {"version"}, Takes::nothing, "print the version"},
       {'?', {"help", "help-all"}, Takes::nothing, "print this help"},
   };
-  return with_arguments(here, "pacemakerd", "print the version of Pacemaker that agents can expect", options,
-                        [](ToolContext& context, const Arguments&) {
-                          return usage(context, "pacemakerd",
+  return with_arguments(context, "pacemakerd", "print the version of Pacemaker that agents can expect", options,
+                        [](ToolContext& inner, const Arguments&) {
+                          return usage(inner, "pacemakerd",
                                        "this is Systole, so only --version works. Use 'systemctl start systole'");
                         });
 }

@@ -20,11 +20,11 @@
 #include <string_view>
 #include <thread>
 
-#include "agents/mysql/jobs/copy_places.hpp"
-#include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/jobs/donor.hpp"
-#include "agents/mysql/jobs/login_relay.hpp"
-#include "agents/mysql/jobs/reseed.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/copy/donor.hpp"
+#include "agents/mysql/copy/login_relay.hpp"
+#include "agents/mysql/copy/reseed.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
@@ -46,7 +46,7 @@ std::string fresh_folder(Rig& rig, const std::string& name) {
 }
 
 net::PresharedKey new_key() {
-  return copy_key("secret", KeyHalf::draw().value().shown());
+  return copy_key("secret", EphemeralKey::generate().value().shown());
 }
 
 Fd listen_at(const std::string& path) {
@@ -237,7 +237,7 @@ ArchivePlace archives_on(Rig& rig) {
 pid_t intrude(const CopyRequest& request, const std::string& password) {
   const pid_t child = ::fork();
   if (child != 0) return child;
-  const auto key = KeyHalf::draw().value().with(request.half, password);
+  const auto key = EphemeralKey::generate().value().derive(request.half, password);
   ::_exit(connect_for_copy(request.host, request.port, key.value(), Deadline::in(30s)) ? 1 : 0);
 }
 
@@ -258,10 +258,11 @@ Result<void> reseed(
     if (donor != 0) return {};
     const auto publish_answer = [&](const std::string& half) { return write_file(answer, half); };
     if (!series.empty()) {  // a donor with another version
-      const auto half = KeyHalf::draw();
+      const auto half = EphemeralKey::generate();
       const bool answered = publish_answer(answer_text(request->half, half->shown())).has_value();
-      auto channel = connect_for_copy(request->host, request->port,
-                                      half->with(request->half, there.replication.password).value(), Deadline::in(5s));
+      auto channel =
+          connect_for_copy(request->host, request->port,
+                           half->derive(request->half, there.replication.password).value(), Deadline::in(5s));
       ::_exit(answered && channel && send_copy(*channel, there, {.bytes = 1, .series = series}, scratch) ? 0 : 1);
     }
     Log silent;

@@ -15,9 +15,9 @@
 
 #include <cstdlib>
 #include "agents/mysql/lifecycle/sql_server.hpp"
-#include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/rejoin.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/base/handles.hpp"
 #include "common/os/child.hpp"

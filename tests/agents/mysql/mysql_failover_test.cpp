@@ -12,7 +12,7 @@
 #include <fstream>
 
 #include "agents/mysql/protocol/report.hpp"
-#include "agents/mysql/server/literal.hpp"
+#include "agents/mysql/sql/literal.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"

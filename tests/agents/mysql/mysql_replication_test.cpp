@@ -9,9 +9,9 @@
 #include <csignal>
 #include <fstream>
 
-#include "agents/mysql/jobs/preflight.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/store/state_file.hpp"
+#include "agents/mysql/workers/preflight.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"

@@ -14,10 +14,10 @@
 #include <fstream>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/jobs/disk_check.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/protocol/failover_readiness.hpp"
 #include "agents/mysql/server/sampler.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include <cstdlib>
-#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"

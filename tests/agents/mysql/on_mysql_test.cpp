@@ -12,7 +12,7 @@
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/private_server.hpp"
-#include "agents/mysql/server/process_list.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "agents/mysql/protocol/record.hpp"
-#include "agents/mysql/server/connection.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/sql/connection.hpp"
 
 namespace systole::mysql {
 

@@ -85,7 +85,7 @@ Result<void> write_cib(const std::optional<std::string>& path, const World& worl
 
 class Run {
  public:
-  Run(ToolContext& here, const Arguments& arguments) : here_(here), arguments_(arguments) {}
+  Run(ToolContext& context, const Arguments& arguments) : context_(context), arguments_(arguments) {}
 
   Result<void> all();
 
@@ -93,7 +93,7 @@ class Run {
   bool quiet() const { return arguments_.has('Q'); }
   bool live() const { return arguments_.last_of("xpL") == 'L'; }
   void say(const std::string& text) {
-    if (!quiet()) here_.out += text;
+    if (!quiet()) context_.out += text;
   }
   Result<std::string> read_cib() const;
   Result<void> set_up(World& world);
@@ -104,16 +104,16 @@ class Run {
   void show_plan(const World& world, const scheduler::Planned& planned);
   Result<void> play(World& world, const scheduler::Transition& transition);
 
-  ToolContext& here_;
+  ToolContext& context_;
   const Arguments& arguments_;
   std::string time_line_;  // states which time is used; "" if it is the present time
 };
 
 Result<std::string> Run::read_cib() const {
   if (!live()) return read_whole(arguments_.value('x').value_or("-"));
-  const auto file = here_.environment("CIB_file");
+  const auto file = context_.environment("CIB_file");
   if (file) return read_whole(*file);
-  const auto reply = here_.daemon->ask(wire::ipc::QueryCib{});
+  const auto reply = context_.daemon->ask(wire::ipc::QueryCib{});
   if (!reply) return reply.error();
   if (reply->exit_code != 0) return refusal(*reply);
   return reply->text;
@@ -193,16 +193,16 @@ void Run::show_state(scheduler::PlanSnapshot snapshot, std::string_view title) {
 void Run::show_plan(const World& world, const scheduler::Planned& planned) {
   if (arguments_.has('U')) {
     say(arguments_.has('s') ? "\nAllocation Scores and Utilization Information:\n" : "\nUtilization Information:\n");
-    here_.out += show_utilization(planned.snapshot, *world.view().configuration, arguments_.has('s'));
+    context_.out += show_utilization(planned.snapshot, *world.view().configuration, arguments_.has('s'));
   } else if (arguments_.has('s')) {
     say("\nAllocation Scores:\n");
-    here_.out += show_scores(planned.snapshot);
+    context_.out += show_scores(planned.snapshot);
   }
   if (arguments_.has('W')) {
     say("\nReasons:\n");
     for (const scheduler::Decision& decision : planned.transition.decisions)
-      here_.out += fmt::format("  * {}: {}\n", decision.resource.value, decision.sentence);
-    for (const std::string& problem : planned.transition.problems) here_.out += fmt::format("  ! {}\n", problem);
+      context_.out += fmt::format("  * {}: {}\n", decision.resource.value, decision.sentence);
+    for (const std::string& problem : planned.transition.problems) context_.out += fmt::format("  ! {}\n", problem);
   }
   say("\nTransition Summary:\n" + show_changes(planned.snapshot));
 }
@@ -232,10 +232,10 @@ Result<void> Run::all() {
   if (!cib) return cib.error();
   auto world = World::of(std::move(*cib), now_s());
   if (!world) return world.error();
-  if (live() && !here_.environment("CIB_file")) world->as_crmd();
+  if (live() && !context_.environment("CIB_file")) world->as_crmd();
   if (const auto ready = set_up(*world); !ready) return ready.error();
   for (const std::string& part : world->view().configuration->unsupported)
-    here_.err += fmt::format("{}: not in this plan: {}\n", tool, part);
+    context_.err += fmt::format("{}: not in this plan: {}\n", tool, part);
   if (world->unchecked())
     say("Schema validation of configuration is disabled "
         "(enabling is encouraged and prevents common misconfigurations)\n");
@@ -253,7 +253,7 @@ Result<void> Run::all() {
 }
 
 /// Measures the CPU time of the scheduler alone.
-Result<void> profile(ToolContext& here, const Arguments& arguments) {
+Result<void> profile(ToolContext& context, const Arguments& arguments) {
   const std::string directory = *arguments.value('P');
   const int repeat = std::max(1, parse_int<int>(arguments.value('N').value_or("1")).value_or(1));
   std::error_code problem;
@@ -263,7 +263,7 @@ Result<void> profile(ToolContext& here, const Arguments& arguments) {
       paths.push_back(entry.path().string());
   if (problem) return Error{Errc::io, fmt::format("cannot read directory '{}': {}", directory, problem.message())};
   std::ranges::sort(paths);
-  here.out += "Timings:\n";
+  context.out += "Timings:\n";
   for (const std::string& path : paths) {
     auto cib = read_whole(path);
     if (!cib) return cib.error();
@@ -271,31 +271,31 @@ Result<void> profile(ToolContext& here, const Arguments& arguments) {
     if (!world) return Error{world.error().code, fmt::format("{}: {}", path, world.error().what)};
     const std::clock_t begin = std::clock();
     for (int i = 0; i < repeat; ++i) scheduler::schedule(world->view());
-    here.out += fmt::format("  * Testing {} ... {:.4f} secs\n", path, double(std::clock() - begin) / CLOCKS_PER_SEC);
+    context.out += fmt::format("  * Testing {} ... {:.4f} secs\n", path, double(std::clock() - begin) / CLOCKS_PER_SEC);
   }
   return {};
 }
 
 }  // namespace
 
-int crm_simulate(ToolContext& here) {
-  const auto arguments = Arguments::parse(options(), here.words);
-  if (!arguments) return usage(here, tool, arguments.error().what);
+int crm_simulate(ToolContext& context) {
+  const auto arguments = Arguments::parse(options(), context.words);
+  if (!arguments) return usage(context, tool, arguments.error().what);
   if (arguments->has('?')) {
-    here.out += help_text("Usage: crm_simulate [OPTIONS]: what the cluster would do with a CIB", options());
+    context.out += help_text("Usage: crm_simulate [OPTIONS]: what the cluster would do with a CIB", options());
     return exit_code::ok;
   }
   if (arguments->has('$')) {
-    here.out += fmt::format("crm_simulate of Systole {}\n", SYSTOLE_VERSION);
+    context.out += fmt::format("crm_simulate of Systole {}\n", SYSTOLE_VERSION);
     return exit_code::ok;
   }
   if (!arguments->rest().empty())
-    return usage(here, tool, fmt::format("unexpected argument '{}'", arguments->rest().front()));
+    return usage(context, tool, fmt::format("unexpected argument '{}'", arguments->rest().front()));
   if (arguments->has('X') && !arguments->has('x'))
-    return usage(here, tool, "-X writes to the file of -x, which is missing");
-  const auto done = arguments->has('P') ? profile(here, *arguments) : Run(here, *arguments).all();
-  if (arguments->has('s') || arguments->has('U')) here.out = without_headings(here.out);
-  return done ? exit_code::ok : fail(here, tool, done.error());
+    return usage(context, tool, "-X writes to the file of -x, which is missing");
+  const auto done = arguments->has('P') ? profile(context, *arguments) : Run(context, *arguments).all();
+  if (arguments->has('s') || arguments->has('U')) context.out = without_headings(context.out);
+  return done ? exit_code::ok : fail(context, tool, done.error());
 }
 
 }  // namespace systole::tools

@@ -6,6 +6,6 @@
 
 namespace systole::tools {
 
-int crm_simulate(ToolContext& here);
+int crm_simulate(ToolContext& context);
 
 }  // namespace systole::tools

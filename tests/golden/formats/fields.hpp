@@ -197,8 +197,8 @@ FIELDS(mysql::CheckReport, keyless, no_collation, unchecked, other_settings, uni
 FIELDS(mysql::Version, major, minor, patch, product)
 FIELDS(mysql::Release, running, replaced, installed, old_tables, is_installing)
 FIELDS(mysql::Fault, kind, text)
-FIELDS(mysql::Tasks, request, answers, refusal, password.number, password.file, keeps_old_password, awaits_restart,
-       old_folder)
+FIELDS(mysql::RequestProgress, request, answers, refusal, password.number, password.file, keeps_old_password,
+       awaits_restart, old_folder)
 FIELDS(mysql::Report, kind, streams, behind_s, failover_s, is_too_slow, receiving, progress, stalled, invites,
        wants_copy, why_incomplete, compared, omitted, archives, disk_nearly_full, at_max_connections, locked, blocked,
        closed_ports, held_up_by, events_off, epoch, sequence, identity, sync_unproven, outsiders, uncovered, checks,

@@ -293,7 +293,7 @@ TEST_F(Formats, messages_between_database_agents_are_stable) {
 TEST_F(Formats, stored_state_of_a_database_is_stable) {
   using namespace mysql;
   load("database_state.txt");
-  const agents::Paths paths{.state = fs::absolute("run"), .rundir = {}, .kept = fs::current_path()};
+  const agents::Paths paths{.state = fs::absolute("run"), .rundir = {}, .state_dir = fs::current_path()};
   const OwnCopy own(paths, "db");
   check_file<Record>(
       "records/db", [&](const Record& each) { return own.keep(each); }, [&] { return own.read(); });

@@ -298,7 +298,7 @@ class Reader {
 
   bool order_sets(const Words& line) {
     if (line.size() < 4) return false;
-    cib::Order order;
+    cib::OrderConstraint order;
     order.id = line[1];
     if (line[2] == "optional") order.kind = cib::OrderKind::optional;
     const std::size_t at = line[2] == "set" ? 2 : 3;
@@ -320,7 +320,7 @@ class Reader {
 
   bool order(const Words& line) {
     if (line.size() < 4) return false;
-    cib::Order order;
+    cib::OrderConstraint order;
     order.id = line[1];
     std::size_t at = 2;
     if (line[at] == "optional") order.kind = cib::OrderKind::optional;

@@ -2,9 +2,9 @@
 // Replaces the connection for a copy, and the tools at its ends. Donor and joiner meet in the joiner's Machine.
 #include <fmt/format.h>
 
-#include "agents/mysql/jobs/copy_channel.hpp"
-#include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/jobs/port_filter.hpp"
+#include "agents/mysql/copy/copy_channel.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/workers/port_filter.hpp"
 #include "tests/sim/agent/world.hpp"
 
 namespace systole::net {
@@ -23,15 +23,15 @@ namespace systole::mysql {
 using sim_database::current;
 using sim_database::Machine;
 
-void KeyHalf::Free::operator()(evp_pkey_st*) const noexcept {}
+void EphemeralKey::Free::operator()(evp_pkey_st*) const noexcept {}
 
-Result<KeyHalf> KeyHalf::draw() {
-  KeyHalf half;
+Result<EphemeralKey> EphemeralKey::generate() {
+  EphemeralKey half;
   half.shown_ = std::to_string(current->world().dice_.below(1'000'000'000));
   return half;
 }
 
-Result<net::PresharedKey> KeyHalf::with(std::string_view other, std::string_view secret) const {
+Result<net::PresharedKey> EphemeralKey::derive(std::string_view other, std::string_view secret) const {
   const std::string theirs(other);
   return net::PresharedKey{fmt::format("{} {} {}", std::min(shown_, theirs), std::max(shown_, theirs), secret)};
 }

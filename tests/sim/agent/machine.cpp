@@ -70,7 +70,7 @@ void Machine::write_changes() {
   if (identity_ != database.identity) create_database();
   if (own_ != node_.own) {  // it was lost
     own_ = node_.own;
-    std::filesystem::remove_all(paths_.kept + "/records");
+    std::filesystem::remove_all(paths_.state_dir + "/records");
   }
   if (confirmed_ != node_.operator_confirmed) {
     confirmed_ = node_.operator_confirmed;

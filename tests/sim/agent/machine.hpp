@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "agents/kit/values.hpp"
-#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "tests/sim/database/world.hpp"
 

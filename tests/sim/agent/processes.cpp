@@ -6,9 +6,9 @@
 #include <csignal>
 
 #include "agents/kit/resident.hpp"
-#include "agents/mysql/jobs/worker.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/process.hpp"
+#include "agents/mysql/workers/worker.hpp"
 #include "common/base/text.hpp"
 #include "common/os/capabilities.hpp"
 #include "common/os/files.hpp"

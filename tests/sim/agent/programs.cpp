@@ -2,7 +2,7 @@
 // Replaces the code that runs other programs. The cluster's tools send their requests to the simulated daemon.
 #include <fmt/format.h>
 
-#include "agents/mysql/jobs/login_relay.hpp"
+#include "agents/mysql/copy/login_relay.hpp"
 #include "common/base/text.hpp"
 #include "common/client/daemon_link.hpp"
 #include "common/os/child.hpp"

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "tests/sim/agent/world.hpp"
 
 namespace systole::sim_database {

@@ -6,7 +6,7 @@
 #include "agents/mysql/policy/job_policy.hpp"
 #include "agents/mysql/policy/monitor.hpp"
 #include "agents/mysql/protocol/lock.hpp"
-#include "agents/mysql/protocol/supervisor.hpp"
+#include "agents/mysql/protocol/sync_driver.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/port_process.hpp"
 
@@ -59,7 +59,7 @@ PortProcess::PortProcess(World& world, int n, std::string name)
 
 void PortProcess::supervise() {
   const std::uint64_t life = database().life;
-  mysql::Supervisor supervisor(ports_, database().identity, here().own);
+  mysql::SyncDriver driver(ports_, database().identity, here().own);
   mysql::JobPolicy jobs(ports_, *this);
   mysql::RequestPolicy requests(ports_, *this);
   mysql::PasswordPolicy passwords(ports_, *this);
@@ -74,13 +74,13 @@ void PortProcess::supervise() {
     seen.pid = static_cast<int>(life) + 1;
     seen.release = world_.release_on(n_);
     seen.tasks.awaits_restart = database().parameters != world_.parameters_;
-    requests.step(seen, supervisor.sync().reports());
-    passwords.step(seen, supervisor.sync().reports());
-    supervisor.step(seen);
-    supervisor.publish_score(seen.why_incomplete, false);
+    requests.step(seen, driver.sync().reports());
+    passwords.step(seen, driver.sync().reports());
+    driver.step(seen);
+    driver.publish_score(seen.why_incomplete, false);
     jobs.supervise(state_of(seen));
-    if (seen.answers && !seen.writable) jobs.repair_if_due(supervisor.sync().record());
-    if (supervisor.sync().state() == mysql::SyncState::stalled) world_.count("samples: stalled");
+    if (seen.answers && !seen.writable) jobs.repair_if_due(driver.sync().record());
+    if (driver.sync().state() == mysql::SyncState::stalled) world_.count("samples: stalled");
   }
 }
 

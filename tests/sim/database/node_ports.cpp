@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "agents/mysql/protocol/choice.hpp"
+#include "agents/mysql/protocol/replica_ranking.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "tests/sim/database/port_process.hpp"

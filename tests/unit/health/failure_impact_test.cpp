@@ -43,7 +43,7 @@ struct EndingTest : testing::Test, Shop {
     options.force = force;
     options.wait = wait;
     options.timeout = 2s;
-    return standby(here, options, [](Duration) {});
+    return standby(context, options, [](Duration) {});
   }
 };
 
@@ -52,19 +52,19 @@ TEST_F(EndingTest, standby_of_the_primary_is_refused_without_a_successor) {
   notify("n2", "replica 3.7 streams behind=20");
   const std::string before = daemon.document;
   EXPECT_EQ(to_standby("n1"), 107);
-  EXPECT_TRUE(has_facts(here.err, {"db", "n2", "20 s"}));
+  EXPECT_TRUE(has_facts(context.err, {"db", "n2", "20 s"}));
   EXPECT_EQ(daemon.document, before);
-  EXPECT_EQ(to_standby("n2"), 0) << "a replica may always go\n" << here.err;
+  EXPECT_EQ(to_standby("n2"), 0) << "a replica may always go\n" << context.err;
 }
 
 TEST_F(EndingTest, switchover_to_a_lagging_replica_needs_force) {
   record("n2");
   notify("n2", "replica 3.7 streams behind=20");
   EXPECT_EQ(to_standby("n1"), 107);
-  EXPECT_TRUE(has_facts(here.err, {"n2", "20 s", "would wait"}));
-  EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_TRUE(has_facts(context.err, {"n2", "20 s", "would wait"}));
+  EXPECT_EQ(move_resource(context, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
   EXPECT_TRUE(check_destination(daemon, "db", "n2")) << "'mysql switch --yes' skips the check of the lag";
-  EXPECT_EQ(to_standby("n1", true), 0) << here.err;
+  EXPECT_EQ(to_standby("n1", true), 0) << context.err;
 }
 
 TEST_F(EndingTest, switchover_to_a_newer_series_needs_force) {
@@ -72,14 +72,14 @@ TEST_F(EndingTest, switchover_to_a_newer_series_needs_force) {
   notify("n1", "primary 3.7 runs=10.11.1");
   notify("n2", "replica 3.7 streams runs=11.8.1");
   EXPECT_EQ(to_standby("n1"), 107);
-  EXPECT_TRUE(has_facts(here.err, {"n1", "could not follow"}));
+  EXPECT_TRUE(has_facts(context.err, {"n1", "could not follow"}));
 }
 
 TEST_F(EndingTest, standby_of_the_primary_excludes_a_move) {
   record("n2");
-  EXPECT_EQ(to_standby("n1"), 0) << here.err;
-  EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
-  EXPECT_TRUE(has_facts(here.err, {"under way", "standby by"}));
+  EXPECT_EQ(to_standby("n1"), 0) << context.err;
+  EXPECT_EQ(move_resource(context, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_TRUE(has_facts(context.err, {"under way", "standby by"}));
   EXPECT_EQ(daemon.document.find("cli-prefer"), std::string::npos);
 }
 
@@ -88,7 +88,7 @@ TEST_F(EndingTest, two_overlapping_standbys_never_end_the_database) {
   notify("n1",
          to_string(mysql::Report{.kind = mysql::Report::Kind::primary, .tasks = {.request = mysql::AdminRequest{}}}));
   EXPECT_EQ(to_standby("n2"), 107);
-  EXPECT_TRUE(has_facts(here.err, {"under way"}));
+  EXPECT_TRUE(has_facts(context.err, {"under way"}));
   record("n2");
   daemon.on_attribute = [this] {
     take_request();
@@ -104,15 +104,15 @@ TEST_F(EndingTest, a_move_is_checked_again_after_its_request) {
     take_request();
     daemon.status.nodes[NodeName{"n2"}].transient["standby"] = "on";
   };
-  EXPECT_EQ(move_resource(here, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_EQ(move_resource(context, {.resource = "db", .node = "n2"}, [](Duration) {}), 107);
   EXPECT_EQ(daemon.document.find("cli-prefer"), std::string::npos);
 }
 
 TEST_F(EndingTest, a_move_of_the_address_is_a_request) {
   record("n2");
   notify("n2", "replica 3.7 streams behind=20");
-  EXPECT_EQ(move_resource(here, {.resource = "vip", .node = "n2"}, [](Duration) {}), 107);
-  EXPECT_TRUE(has_facts(here.err, {"would wait"}));
+  EXPECT_EQ(move_resource(context, {.resource = "vip", .node = "n2"}, [](Duration) {}), 107);
+  EXPECT_TRUE(has_facts(context.err, {"would wait"}));
 }
 
 TEST_F(EndingTest, a_ban_from_a_move_rules_a_switchover_out) {
@@ -127,28 +127,28 @@ TEST_F(EndingTest, a_ban_from_a_move_rules_a_switchover_out) {
 
 TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
   record("-");
-  EXPECT_EQ(to_standby("n1", true), 0) << here.err;
+  EXPECT_EQ(to_standby("n1", true), 0) << context.err;
   EXPECT_NE(daemon.document.find("standby"), std::string::npos);
   done("n1", "db", "demote");
-  EXPECT_NE(wait_until_ready(here, 2s, [](Duration) {}), 0);
+  EXPECT_NE(wait_until_ready(context, 2s, [](Duration) {}), 0);
 }
 
 TEST_F(EndingTest, standby_that_waits_fails_when_the_service_ended) {
   record("n2");
   daemon.on_change = [this] { done("n1", "db", "demote"); };
   EXPECT_EQ(to_standby("n1", false, true), 124);
-  EXPECT_TRUE(has_facts(here.err, {"db", "no primary"}));
+  EXPECT_TRUE(has_facts(context.err, {"db", "no primary"}));
 }
 
 TEST_F(EndingTest, banning_the_last_available_node_needs_force) {
   lose("n2");
   MoveOptions away;
   away.resource = "vip";
-  EXPECT_EQ(move_resource(here, away, [](Duration) {}), 107);
-  EXPECT_TRUE(has_facts(here.err, {"vip", "n2"}));
+  EXPECT_EQ(move_resource(context, away, [](Duration) {}), 107);
+  EXPECT_TRUE(has_facts(context.err, {"vip", "n2"}));
   EXPECT_EQ(daemon.document.find("cli-ban"), std::string::npos);
   away.force = true;
-  EXPECT_EQ(move_resource(here, away, [](Duration) {}), 0) << here.err;
+  EXPECT_EQ(move_resource(context, away, [](Duration) {}), 0) << context.err;
 }
 
 TEST_F(EndingTest, waiting_continues_while_a_replica_is_on_its_way) {
@@ -157,12 +157,12 @@ TEST_F(EndingTest, waiting_continues_while_a_replica_is_on_its_way) {
   const Pause then_in_sync = [&](Duration) {
     if (++checks == 20) record("n2");
   };
-  EXPECT_EQ(wait_until_ready(here, 10s, then_in_sync), 0) << here.err;
+  EXPECT_EQ(wait_until_ready(context, 10s, then_in_sync), 0) << context.err;
   EXPECT_GE(checks, 20);
   record("-");
   report_fault("n2", "applier error 1062");
-  EXPECT_EQ(wait_until_ready(here, 10s, [](Duration) {}), 1) << "a person is needed";
-  EXPECT_NE(here.err.find("systole mysql reseed db"), std::string::npos) << here.err;
+  EXPECT_EQ(wait_until_ready(context, 10s, [](Duration) {}), 1) << "a person is needed";
+  EXPECT_NE(context.err.find("systole mysql reseed db"), std::string::npos) << context.err;
 }
 
 TEST_F(EndingTest, waiting_says_what_it_waits_for) {
@@ -170,7 +170,7 @@ TEST_F(EndingTest, waiting_says_what_it_waits_for) {
   daemon.cluster.leader.clear();
   std::string reported;
   EXPECT_EQ(wait_until_ready(
-                here, 60s, [](Duration) {}, [&](const std::string& line) { reported += line; }),
+                context, 60s, [](Duration) {}, [&](const std::string& line) { reported += line; }),
             124);
   EXPECT_TRUE(has_facts(reported, {"leader", "n1", "n2"}));
   EXPECT_EQ(std::ranges::count(reported, '\n'), 1) << "it is said once: " << reported;
@@ -178,20 +178,20 @@ TEST_F(EndingTest, waiting_says_what_it_waits_for) {
 
 TEST_F(EndingTest, a_crash_noticed_by_demote_is_reported_as_a_crash) {
   cannot("demote", 7, "n2", "db", "the database server is not running");
-  EXPECT_EQ(why(here, "db-clone"), 0) << here.err;
-  EXPECT_NE(here.out.find("db stopped running on n2"), std::string::npos) << here.out;
+  EXPECT_EQ(why(context, "db-clone"), 0) << context.err;
+  EXPECT_NE(context.out.find("db stopped running on n2"), std::string::npos) << context.out;
 }
 
 TEST_F(EndingTest, why_tells_what_the_agent_said_when_it_failed) {
   cannot_start("n2", "db", "access denied for root");
-  EXPECT_EQ(why(here, "db-clone"), 0) << here.err;
-  EXPECT_NE(here.out.find("db could not be started on n2 on 2026-01-01 at 12:00:00: access denied for root\n"
-                          "  what to do: fix what made db fail on n2, then run 'systole cleanup db'\n"),
+  EXPECT_EQ(why(context, "db-clone"), 0) << context.err;
+  EXPECT_NE(context.out.find("db could not be started on n2 on 2026-01-01 at 12:00:00: access denied for root\n"
+                             "  what to do: fix what made db fail on n2, then run 'systole cleanup db'\n"),
             std::string::npos)
-      << here.out;
-  here.out.clear();
-  EXPECT_EQ(why(here, "vip"), 0);
-  EXPECT_EQ(here.out.find("access denied"), std::string::npos);
+      << context.out;
+  context.out.clear();
+  EXPECT_EQ(why(context, "vip"), 0);
+  EXPECT_EQ(context.out.find("access denied"), std::string::npos);
 }
 
 TEST_F(EndingTest, the_last_quorum_is_not_redundancy) {

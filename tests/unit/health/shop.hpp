@@ -42,7 +42,7 @@ struct Shop {
     done("n1", "vip", "start");
     score("n1") = "1000";
     score("n2") = "100";
-    here.daemon = &daemon;
+    context.daemon = &daemon;
     daemon.on_attribute = [this] { take_request(); };
   }
 
@@ -164,7 +164,7 @@ struct Shop {
 
   static constexpr std::int64_t noon_s = 1'767'268'800;  // 2026-01-01 12:00:00 UTC
   FakeDaemon daemon;
-  ToolContext here;
+  ToolContext context;
   int calls = 0;
 };
 

@@ -59,8 +59,8 @@ TEST_F(StatusTest, says_beforehand_that_a_mount_would_not_be_taken_over) {
   daemon.cluster.nodes.push_back({3, "w", true, true, true, {}});
   EXPECT_TRUE(
       tests::has_facts(status_text(view(), false), {"vip cannot fail over", "confirm-lost", "guardian-can-stop"}));
-  verify(here, {"/nonexistent/cluster.conf", "", ""});
-  EXPECT_TRUE(tests::has_facts(here.out, {"vip: the guardian cannot stop it"}));
+  verify(context, {"/nonexistent/cluster.conf", "", ""});
+  EXPECT_TRUE(tests::has_facts(context.out, {"vip: the guardian cannot stop it"}));
 }
 
 TEST_F(StatusTest, advises_a_cleanup_for_a_standby_after_a_failure) {
@@ -150,13 +150,13 @@ TEST_F(StatusTest, link_status_shows_measurements_and_exits_1_on_trouble) {
   link.expected = 80;
   link.round_trip = wire::ipc::RoundTripInfo{200, 350, 1200};
   link.flaps = 3;
-  EXPECT_EQ(link_status(here, false), 0);
+  EXPECT_EQ(link_status(context, false), 0);
   for (const char* const part : {"192.0.2.2", " up ", "1m3s", "1.2 %", "0.20 / 0.35 / 1.20", " 3\n", "All links of "})
-    EXPECT_NE(here.out.find(part), std::string::npos) << part << "\n" << here.out;
-  here.out.clear();
+    EXPECT_NE(context.out.find(part), std::string::npos) << part << "\n" << context.out;
+  context.out.clear();
   link.problem = "never heard";
-  EXPECT_EQ(link_status(here, true), 1);
-  const Json peer = Json::parse(here.out)["peers"][0], seen = peer["links"][0];
+  EXPECT_EQ(link_status(context, true), 1);
+  const Json peer = Json::parse(context.out)["peers"][0], seen = peer["links"][0];
   EXPECT_EQ(peer["name"], "n2");
   EXPECT_EQ(seen["loss_percent"], 1.3);
   EXPECT_EQ(seen["round_trip"]["avg_us"], 350);
@@ -179,13 +179,13 @@ TEST_F(StatusTest, a_move_writes_crm_resources_constraint_and_explains_undoing_i
   MoveOptions move;
   move.resource = "db";
   move.node = "n2";
-  EXPECT_EQ(move_resource(here, move, no_pause), 0) << here.err;
+  EXPECT_EQ(move_resource(context, move, no_pause), 0) << context.err;
   EXPECT_NE(
       daemon.document.find(
           R"(<rsc_location id="cli-prefer-db-clone" rsc="db-clone" role="Promoted" node="n2" score="INFINITY"/>)"),
       std::string::npos)
       << daemon.document;
-  EXPECT_NE(here.out.find("systole move db-clone --clear"), std::string::npos);
+  EXPECT_NE(context.out.find("systole move db-clone --clear"), std::string::npos);
 }
 
 TEST_F(StatusTest, a_move_may_have_an_end) {
@@ -193,7 +193,7 @@ TEST_F(StatusTest, a_move_may_have_an_end) {
   move.resource = "db";
   move.node = "n2";
   move.lasts = 60s;
-  EXPECT_EQ(move_resource(here, move, no_pause), 0) << here.err;
+  EXPECT_EQ(move_resource(context, move, no_pause), 0) << context.err;
   const std::int64_t now_s = std::time(nullptr);
   const cib::Configuration configuration = cib::parse_configuration(daemon.document).value();
   const auto promotes_n2 = [&](std::int64_t at_s) {
@@ -215,7 +215,7 @@ TEST_F(StatusTest, a_move_that_holds_is_shown_until_it_is_cleared) {
   MoveOptions move;
   move.resource = "vip";
   move.node = "n2";
-  EXPECT_EQ(move_resource(here, move, no_pause), 0);
+  EXPECT_EQ(move_resource(context, move, no_pause), 0);
   EXPECT_EQ(view().moves, std::vector<std::string>{"vip is kept on n2. To forget it: systole move vip --clear"});
 }
 
@@ -223,16 +223,16 @@ TEST_F(StatusTest, a_move_away_bans_the_node_and_replaces_older_moves) {
   MoveOptions move;
   move.resource = "vip";
   move.node = "n2";
-  EXPECT_EQ(move_resource(here, move, no_pause), 0);
+  EXPECT_EQ(move_resource(context, move, no_pause), 0);
   move.node = "";
-  EXPECT_EQ(move_resource(here, move, no_pause), 0) << here.err;
+  EXPECT_EQ(move_resource(context, move, no_pause), 0) << context.err;
   EXPECT_NE(daemon.document.find(
                 R"(<rsc_location id="cli-ban-vip-on-n1" rsc="vip" role="Started" node="n1" score="-INFINITY"/>)"),
             std::string::npos)
       << daemon.document;
   EXPECT_EQ(daemon.document.find("cli-prefer-vip"), std::string::npos);
   move.clear = true;
-  EXPECT_EQ(move_resource(here, move, no_pause), 0);
+  EXPECT_EQ(move_resource(context, move, no_pause), 0);
   EXPECT_EQ(daemon.document.find("rsc_location"), std::string::npos) << daemon.document;
 }
 
@@ -240,10 +240,10 @@ TEST_F(StatusTest, a_move_of_what_is_not_there_changes_nothing) {
   const std::string before = daemon.document;
   MoveOptions move;
   move.resource = "nothing";
-  EXPECT_EQ(move_resource(here, move, no_pause), 105);
+  EXPECT_EQ(move_resource(context, move, no_pause), 105);
   move.resource = "vip";
   move.node = "n9";
-  EXPECT_EQ(move_resource(here, move, no_pause), 105);
+  EXPECT_EQ(move_resource(context, move, no_pause), 105);
   EXPECT_EQ(daemon.document, before);
 }
 
@@ -252,36 +252,36 @@ TEST_F(StatusTest, a_waiting_move_fails_if_the_resource_does_not_arrive) {
   move.resource = "vip";
   move.node = "n2";
   move.wait = true;
-  EXPECT_EQ(move_resource(here, move, no_pause), 1);
-  EXPECT_NE(here.err.find("systole why vip"), std::string::npos) << here.err;
+  EXPECT_EQ(move_resource(context, move, no_pause), 1);
+  EXPECT_NE(context.err.find("systole why vip"), std::string::npos) << context.err;
 }
 
 TEST_F(StatusTest, waiting_ends_with_124_and_says_what_is_under_way) {
   daemon.cluster.settled = false;
   daemon.cluster.under_way = {"start vip on n1 (3.0 s)"};
-  EXPECT_EQ(wait_until_ready(here, 5s, no_pause), 124);
-  EXPECT_NE(here.err.find("start vip on n1"), std::string::npos);
+  EXPECT_EQ(wait_until_ready(context, 5s, no_pause), 124);
+  EXPECT_NE(context.err.find("start vip on n1"), std::string::npos);
   daemon.cluster.settled = true;
-  EXPECT_EQ(wait_until_ready(here, 5s, no_pause), 0);
+  EXPECT_EQ(wait_until_ready(context, 5s, no_pause), 0);
 }
 
 TEST_F(StatusTest, standby_is_a_permanent_attribute_and_goes_again) {
   StandbyOptions options;
   options.node = "n2";
-  EXPECT_EQ(standby(here, options, no_pause), 0) << here.err;
+  EXPECT_EQ(standby(context, options, no_pause), 0) << context.err;
   EXPECT_NE(daemon.document.find(R"(id="nodes-2-standby" name="standby" value="on")"), std::string::npos)
       << daemon.document;
   EXPECT_EQ(view().exit_code(), 1) << "one node fewer is redundancy that is gone";
   options.off = true;
-  EXPECT_EQ(standby(here, options, no_pause), 0);
+  EXPECT_EQ(standby(context, options, no_pause), 0);
   EXPECT_EQ(daemon.document.find(R"(name="standby")"), std::string::npos);
 }
 
 TEST_F(StatusTest, maintenance_is_a_property_of_the_cluster_and_goes_again) {
-  EXPECT_EQ(maintenance(here, false), 0) << here.err;
+  EXPECT_EQ(maintenance(context, false), 0) << context.err;
   EXPECT_NE(daemon.document.find(R"(name="maintenance-mode" value="true")"), std::string::npos) << daemon.document;
   EXPECT_TRUE(view().maintenance);
-  EXPECT_EQ(maintenance(here, true), 0) << here.err;
+  EXPECT_EQ(maintenance(context, true), 0) << context.err;
   EXPECT_FALSE(view().maintenance);
 }
 

@@ -170,7 +170,7 @@ Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadli
   if (!variables->read_only)
     return Error{Errc::not_connected, "this server is writable, so it may be a primary and is not made a replica"};
   SessionGuard guard(settings_, log_, "the rejoin");
-  const Precedence precedence(*server, settings_, guard, rejoin_grace);
+  const BlockerKiller precedence(*server, settings_, guard, rejoin_grace);
   // A killed rejoin process may have left a session in the server, which must end first. Any account can take this
   // lock, and is then ended, too.
   const auto alone = server->ask(fmt::format("SELECT GET_LOCK('{}', 60)", rejoin_lock), deadline);

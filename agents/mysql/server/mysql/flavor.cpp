@@ -351,7 +351,7 @@ class MysqlFlavor final : public Flavor {
     if (!variables->read_only)
       return Error{Errc::not_connected, "this server is writable, so it may be a primary and is not made a replica"};
     SessionGuard guard(settings, log, "the rejoin");
-    const Precedence precedence(*server, settings, guard, rejoin_grace);
+    const BlockerKiller precedence(*server, settings, guard, rejoin_grace);
     if (const auto sealed = server->run(Phrase::set_read_only, deadline); !sealed) return sealed.error();
     if (const auto stopped = stop_replication(*server, settings, deadline, log); !stopped) return stopped.error();
     const RejoinMark mark(settings);

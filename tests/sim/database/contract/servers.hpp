@@ -6,7 +6,7 @@
 #include <string>
 
 #include "agents/mysql/protocol/ports.hpp"
-#include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 
 namespace systole::contract {
 

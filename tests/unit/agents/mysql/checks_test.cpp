@@ -11,11 +11,11 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/jobs/check_watch.hpp"
 #include "agents/mysql/server/account.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/unit.hpp"
+#include "agents/mysql/workers/check_watch.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "tests/golden/facts.hpp"

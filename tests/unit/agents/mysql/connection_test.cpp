@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A connection observes its deadline, whenever the server falls silent.
-#include "agents/mysql/server/connection.hpp"
+#include "agents/mysql/sql/connection.hpp"
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Replaces a database, and kills the process that does it at each step.
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 
 #include <gtest/gtest.h>
 #include <pwd.h>
@@ -16,7 +16,7 @@
 #include <fstream>
 #include <functional>
 
-#include "agents/mysql/jobs/copy_stream.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"

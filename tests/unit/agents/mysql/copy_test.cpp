@@ -9,9 +9,9 @@
 #include <latch>
 #include <thread>
 
-#include "agents/mysql/jobs/copy_channel.hpp"
-#include "agents/mysql/jobs/copy_stream.hpp"
-#include "agents/mysql/jobs/joiner.hpp"
+#include "agents/mysql/copy/copy_channel.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/copy/joiner.hpp"
 #include "agents/mysql/store/copy_request.hpp"
 
 namespace systole::mysql {
@@ -59,23 +59,24 @@ TEST(MysqlCopy, key_is_stable) {
   const net::PresharedKey key = copy_key("secret", "1");
   EXPECT_EQ(fmt::format("{} {:02x} {}", key.identity, fmt::join(key.bytes, ""), key.has_challenge),
             "systole-copy 323c8c99543da83353290c4e5a179f7837dcbd119e66883cf02edd8d068a4126 false");
-  const KeyHalf own = KeyHalf::draw().value();
+  const EphemeralKey own = EphemeralKey::generate().value();
   const std::string base = "09" + std::string(62, '0');
   std::string shared;
   for (std::size_t at = 0; at < own.shown().size(); at += 2)
     shared += static_cast<char>(std::stoi(own.shown().substr(at, 2), nullptr, 16));
-  EXPECT_EQ(own.with(base, "secret").value(),
+  EXPECT_EQ(own.derive(base, "secret").value(),
             copy_key(shared + "secret", std::min(base, own.shown()) + std::max(base, own.shown())));
 }
 
 TEST(MysqlCopy, key_cannot_be_made_of_what_both_sides_publish) {
-  const KeyHalf asking = KeyHalf::draw().value(), giving = KeyHalf::draw().value(), stranger = KeyHalf::draw().value();
+  const EphemeralKey asking = EphemeralKey::generate().value(), giving = EphemeralKey::generate().value(),
+                     stranger = EphemeralKey::generate().value();
   const auto bytes = [](const Result<net::PresharedKey>& key) { return key.value().bytes; };
-  EXPECT_EQ(bytes(asking.with(giving.shown(), "password")), bytes(giving.with(asking.shown(), "password")));
-  EXPECT_NE(bytes(asking.with(giving.shown(), "password")), bytes(stranger.with(asking.shown(), "password")));
-  EXPECT_NE(bytes(asking.with(giving.shown(), "password")), bytes(giving.with(asking.shown(), "another")));
+  EXPECT_EQ(bytes(asking.derive(giving.shown(), "password")), bytes(giving.derive(asking.shown(), "password")));
+  EXPECT_NE(bytes(asking.derive(giving.shown(), "password")), bytes(stranger.derive(asking.shown(), "password")));
+  EXPECT_NE(bytes(asking.derive(giving.shown(), "password")), bytes(giving.derive(asking.shown(), "another")));
   for (const std::string& half : {std::string(), std::string("ab"), std::string(64, 'x'), std::string(64, '0')})
-    EXPECT_FALSE(asking.with(half, "password")) << half;
+    EXPECT_FALSE(asking.derive(half, "password")) << half;
   EXPECT_EQ(half_in_answer(answer_text("a", "b"), "a"), "b");
   EXPECT_FALSE(half_in_answer(answer_text("a", "b"), "c"));
 }
@@ -89,7 +90,7 @@ TEST(Joiner, two_copies_at_once_share_one_port) {
   std::latch connected(2), waits(1);
   std::atomic<int> requests = 0;
   const auto copy = [&](const std::string& name) {
-    const KeyHalf half = KeyHalf::draw().value();
+    const EphemeralKey half = EphemeralKey::generate().value();
     std::string answer;
     std::latch forked(2);  // the receiving process must not inherit a lock of OpenSSL from the donor's thread
     std::jthread donor;
@@ -101,7 +102,7 @@ TEST(Joiner, two_copies_at_once_share_one_port) {
       answer = answer_text(request->half, half.shown());
       donor = std::jthread([&, request] {
         forked.wait();
-        const net::PresharedKey key = half.with(request->half, here.replication.password).value();
+        const net::PresharedKey key = half.derive(request->half, here.replication.password).value();
         auto channel = connect_for_copy(request->host, request->port, key, Deadline::in(60s));
         connected.arrive_and_wait();
         const std::string head = to_text(CopyHead{.series = name});

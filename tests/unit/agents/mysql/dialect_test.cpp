@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how a server is recognized. Its statements are tested on the real servers.
-#include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/sql/dialect.hpp"
 
 #include <gtest/gtest.h>
 

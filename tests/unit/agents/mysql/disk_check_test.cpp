@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests that a full disk is noticed although the server does not report it, and that free space is noticed again.
-#include "agents/mysql/jobs/disk_check.hpp"
+#include "agents/mysql/workers/disk_check.hpp"
 #include "common/os/clock.hpp"
 
 #include <fcntl.h>

@@ -249,7 +249,7 @@ TEST_F(AdminRequests, for_a_copy_end_with_the_replicas_answer) {
   request.node = "n2";
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::copying));
   EXPECT_EQ(step_while_healthy(), Stage::copying);
-  Tasks& tasks = facts.database.reports.at("n2").tasks;
+  RequestProgress& tasks = facts.database.reports.at("n2").tasks;
   tasks.answers = "root@n2:6";
   EXPECT_EQ(next_step(request, facts).stage, Stage::copying) << "that was another request";
   tasks.answers = request.by;
@@ -289,7 +289,7 @@ TEST_F(AdminRequests, never_replace_the_primary_by_a_copy) {
 TEST_F(AdminRequests, for_a_password_end_when_the_old_one_is_invalid) {
   request.kind = AdminRequest::Kind::password;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::renewing));
-  Tasks &primary = facts.database.reports.at("n1").tasks, &replica = facts.database.reports.at("n2").tasks;
+  RequestProgress &primary = facts.database.reports.at("n1").tasks, &replica = facts.database.reports.at("n2").tasks;
   primary = {.password = parse_password_round(request.subject).value(), .keeps_old_password = true};
   EXPECT_EQ(next_step(request, facts).stage, Stage::renewing);
   replica.password = primary.password;

@@ -9,11 +9,11 @@
 #include <array>
 #include <map>
 
-#include "agents/mysql/jobs/definition_flush.hpp"
 #include "agents/mysql/policy/judge.hpp"
 #include "agents/mysql/protocol/sync_coordinator.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/workers/definition_flush.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {

@@ -122,16 +122,16 @@ struct Ran {
 
 inline Ran run(Program program, FakeDaemon& daemon, std::vector<std::string> words,
                std::map<std::string, std::string> env = {}) {
-  ToolContext here;
-  here.words = std::move(words);
-  here.daemon = &daemon;
-  here.environment = [env = std::move(env)](std::string_view name) -> std::optional<std::string> {
+  ToolContext context;
+  context.words = std::move(words);
+  context.daemon = &daemon;
+  context.environment = [env = std::move(env)](std::string_view name) -> std::optional<std::string> {
     const auto found = env.find(std::string(name));
     if (found == env.end()) return {};
     return found->second;
   };
-  const int code = program(here);
-  return {code, here.out, here.err};
+  const int code = program(context);
+  return {code, context.out, context.err};
 }
 
 }  // namespace systole::tools::test

@@ -12,28 +12,28 @@ namespace {
 
 using namespace control;
 std::string listed(Shop& shop) {
-  shop.here.out.clear();
-  EXPECT_EQ(list_recipients(shop.here), 0);
-  return shop.here.out;
+  shop.context.out.clear();
+  EXPECT_EQ(list_recipients(shop.context), 0);
+  return shop.context.out;
 }
 
 TEST(AlertCommands, add_and_remove_recipients) {
   Shop shop;
   EXPECT_TRUE(listed(shop).starts_with("No recipient"));
-  EXPECT_EQ(remove_recipient(shop.here, "ann@example.org"), exit_code::no_such);
-  EXPECT_EQ(add_recipient(shop.here, {"ann@example.org", "smtp://mail:25", "db@example.org"}), 0);
-  EXPECT_EQ(add_recipient(shop.here, {"https://chat.example.org/hook?a=1&b=2", "", ""}), 0);
-  EXPECT_EQ(add_recipient(shop.here, {"ann@example.org", "smtp://other:25", ""}), 0) << "again, with another server";
+  EXPECT_EQ(remove_recipient(shop.context, "ann@example.org"), exit_code::no_such);
+  EXPECT_EQ(add_recipient(shop.context, {"ann@example.org", "smtp://mail:25", "db@example.org"}), 0);
+  EXPECT_EQ(add_recipient(shop.context, {"https://chat.example.org/hook?a=1&b=2", "", ""}), 0);
+  EXPECT_EQ(add_recipient(shop.context, {"ann@example.org", "smtp://other:25", ""}), 0) << "again, with another server";
   EXPECT_EQ(listed(shop), "ann@example.org\nhttps://chat.example.org/hook?a=1&b=2\n");
-  EXPECT_EQ(remove_recipient(shop.here, "ann@example.org"), 0);
-  EXPECT_EQ(remove_recipient(shop.here, "https://chat.example.org/hook?a=1&b=2"), 0);
+  EXPECT_EQ(remove_recipient(shop.context, "ann@example.org"), 0);
+  EXPECT_EQ(remove_recipient(shop.context, "https://chat.example.org/hook?a=1&b=2"), 0);
   EXPECT_TRUE(listed(shop).starts_with("No recipient"));
   EXPECT_EQ(shop.daemon.document.find("<alert "), std::string::npos) << "crmd would run systole-alerts for nothing";
 }
 
 TEST(AlertCommands, refuse_what_is_not_a_recipient) {
   Shop shop;
-  EXPECT_EQ(add_recipient(shop.here, {"ann", "", ""}), exit_code::usage);
+  EXPECT_EQ(add_recipient(shop.context, {"ann", "", ""}), exit_code::usage);
   EXPECT_TRUE(listed(shop).starts_with("No recipient"));
 }
 
@@ -56,7 +56,7 @@ TEST(Alerts, inherit_the_settings_of_the_alert) {
 TEST(AlertCommands, keep_the_secret_of_a_webhook_out_of_its_id) {
   Shop shop;
   for (const char* const url : {"https://ann:secret@chat:8443/secret", "https://chat/secret2"})
-    EXPECT_EQ(add_recipient(shop.here, {url, "", ""}), 0);
+    EXPECT_EQ(add_recipient(shop.context, {url, "", ""}), 0);
   const auto recipients = configured_alerts(shop.daemon).value().at(0).recipients;
   EXPECT_EQ(recipients.at(0).id, "notify-chat");
   EXPECT_EQ(recipients.at(1).id, "notify-chat-2");

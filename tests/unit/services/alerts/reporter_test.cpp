@@ -16,7 +16,7 @@ class ReporterTest : public testing::Test {
  protected:
   ReporterTest() {
     shop_.daemon.cluster.leader = shop_.daemon.cluster.self;
-    EXPECT_EQ(add_recipient(shop_.here, {.recipient = "ann@example.org", .smtp = {}, .from = {}}), 0);
+    EXPECT_EQ(add_recipient(shop_.context, {.recipient = "ann@example.org", .smtp = {}, .from = {}}), 0);
     changed();
   }
 

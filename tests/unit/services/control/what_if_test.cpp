@@ -22,10 +22,10 @@ using tests::has_facts;
 std::string simulated(const std::string& content, std::vector<Step> steps = {}) {
   const std::string file = testing::TempDir() + "what_if." + std::to_string(::getpid());
   std::ofstream(file) << content;
-  ToolContext here;
-  what_if(here, {.cib_file = file, .steps = std::move(steps)});
+  ToolContext context;
+  what_if(context, {.cib_file = file, .steps = std::move(steps)});
   ::unlink(file.c_str());
-  return here.out + here.err;
+  return context.out + context.err;
 }
 
 TEST(Simulate, repeats_a_stored_decision) {

@@ -268,21 +268,21 @@ TEST(Join, a_file_created_concurrently_is_not_replaced) {
 
 TEST(Keygen, replaces_a_temporary_file_from_before_a_power_loss) {
   const Folder folder;
-  ToolContext here;
-  EXPECT_EQ(keygen(here, folder / "authkey", KeyStep::first), 0) << here.err;
+  ToolContext context;
+  EXPECT_EQ(keygen(context, folder / "authkey", KeyStep::first), 0) << context.err;
   std::ofstream(folder / "authkey." + std::to_string(::getpid()) + ".new") << "half";
-  EXPECT_EQ(keygen(here, folder / "authkey", KeyStep::add), 0) << here.err;
+  EXPECT_EQ(keygen(context, folder / "authkey", KeyStep::add), 0) << context.err;
   EXPECT_EQ(folder.files(), 1u);
 }
 
 TEST(Keygen, appends_a_key_and_keeps_the_file_mode) {
   const Folder folder;
-  ToolContext here;
+  ToolContext context;
   const std::string path = folder / "authkey";
-  EXPECT_NE(keygen(here, path, KeyStep::add), 0) << "there is nothing to add to";
-  EXPECT_EQ(keygen(here, path, KeyStep::first), 0) << here.err;
+  EXPECT_NE(keygen(context, path, KeyStep::add), 0) << "there is nothing to add to";
+  EXPECT_EQ(keygen(context, path, KeyStep::first), 0) << context.err;
   const auto one = config::read_key_file(path).value();
-  EXPECT_EQ(keygen(here, path, KeyStep::add), 0) << here.err;
+  EXPECT_EQ(keygen(context, path, KeyStep::add), 0) << context.err;
   const auto two = config::read_key_file(path).value();
   ASSERT_EQ(two.size(), 2u);
   EXPECT_EQ(two[0], one[0]);

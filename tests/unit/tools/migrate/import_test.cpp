@@ -40,7 +40,7 @@ class ImportTest : public testing::Test {
     options_.paths.config = folder_ / "cluster.conf";
     options_.addresses = {host_name() + "=192.0.2.1", "other=192.0.2.2"};
     options_.yes = true;
-    here_.daemon = &daemon_;
+    context_.daemon = &daemon_;
   }
   ~ImportTest() override { fs::remove_all(folder_); }
 
@@ -49,12 +49,12 @@ class ImportTest : public testing::Test {
   const fs::path folder_ = fs::temp_directory_path() / ("systole-import-" + std::to_string(::getpid()));
   BusyDaemon daemon_;
   ImportOptions options_;
-  ToolContext here_;
+  ToolContext context_;
 };
 
 TEST_F(ImportTest, merges_again_what_changed_in_the_meantime) {
   daemon_.changes = 3;
-  EXPECT_EQ(import_heartbeat(here_, options_), 0) << here_.out << here_.err;
+  EXPECT_EQ(import_heartbeat(context_, options_), 0) << context_.out << context_.err;
   EXPECT_NE(daemon_.document.find("ip-192.0.2.9"), std::string::npos);
   EXPECT_NE(daemon_.document.find("value=\"1\""), std::string::npos) << "the others' last change is still there";
 }
@@ -67,17 +67,17 @@ TEST_F(ImportTest, adds_storage_to_an_unfenced_cluster_only_on_request) {
   write("resource.d/drbddisk", "#!/bin/sh\n# status\n");
   fs::permissions(folder_ / "resource.d/drbddisk", fs::perms::owner_all);
   write("haresources", host_name() + " drbddisk::r0\n");
-  EXPECT_EQ(import_heartbeat(here_, options_), 78) << here_.out << here_.err;
-  EXPECT_NE(here_.err.find("--without-fencing"), std::string::npos) << here_.err;
+  EXPECT_EQ(import_heartbeat(context_, options_), 78) << context_.out << context_.err;
+  EXPECT_NE(context_.err.find("--without-fencing"), std::string::npos) << context_.err;
   EXPECT_EQ(daemon_.document.find("drbddisk"), std::string::npos);
   options_.without_fencing = true;
-  EXPECT_EQ(import_heartbeat(here_, options_), 0) << here_.err;
+  EXPECT_EQ(import_heartbeat(context_, options_), 0) << context_.err;
   EXPECT_NE(daemon_.document.find("drbddisk"), std::string::npos);
 }
 
 TEST_F(ImportTest, fails_if_the_cib_keeps_changing) {
   daemon_.changes = 1000;
-  EXPECT_NE(import_heartbeat(here_, options_), 0);
+  EXPECT_NE(import_heartbeat(context_, options_), 0);
   EXPECT_EQ(daemon_.document.find("ip-192.0.2.9"), std::string::npos);
 }
 

@@ -22,40 +22,40 @@ struct Said {
 };
 
 /// Runs a command in the scene.
-Said say(const Scenario& scenario, const std::function<int(ToolContext& here)>& command) {
+Said say(const Scenario& scenario, const std::function<int(ToolContext& context)>& command) {
   Shop shop;
   scenario.happens(shop);
-  const int code = command(shop.here);
-  return {code, shop.here.out + shop.here.err};
+  const int code = command(shop.context);
+  return {code, shop.context.out + shop.context.err};
 }
 
 void at_once(Duration) {}
 
 Said standby_of_primary(const Scenario& scenario) {
-  return say(scenario, [](ToolContext& here) {
+  return say(scenario, [](ToolContext& context) {
     StandbyOptions options;
     options.node = "n1";
-    return standby(here, options, at_once);
+    return standby(context, options, at_once);
   });
 }
 
 /// `systole mysql switch` does the same after its own checks.
 Said move_to_replica(const Scenario& scenario) {
-  return say(scenario, [](ToolContext& here) {
+  return say(scenario, [](ToolContext& context) {
     MoveOptions options;
     options.resource = "db-clone";
     options.node = "n2";
-    return move_resource(here, options, at_once);
+    return move_resource(context, options, at_once);
   });
 }
 
 Said wait_for_redundancy(const Scenario& scenario) {
-  return say(scenario, [](ToolContext& here) { return wait_until_ready(here, 2s, at_once); });
+  return say(scenario, [](ToolContext& context) { return wait_until_ready(context, 2s, at_once); });
 }
 
 /// What `systole mysql` sees on n1.
 MysqlView mysql_view(const Shop& shop, const Situation& situation) {
-  MysqlView view{.resource = "db", .self = "n1", .cut_off = read_cut_off(shop.here).value()};
+  MysqlView view{.resource = "db", .self = "n1", .cut_off = read_cut_off(shop.context).value()};
   if (const auto found = situation.databases.find("db"); found != situation.databases.end()) {
     view.record = view.own = found->second.record;
     view.shared = view.record;
@@ -136,8 +136,9 @@ TEST(Move, that_waits_fails_on_a_new_outage) {
     options.node = "n2";
     options.wait = true;
     options.timeout = 2s;
-    EXPECT_EQ(move_resource(shop.here, options, at_once), address_follows ? 0 : 124) << shop.here.out << shop.here.err;
-    EXPECT_EQ(shop.here.err.find("vip") == std::string::npos, address_follows) << shop.here.err;
+    EXPECT_EQ(move_resource(shop.context, options, at_once), address_follows ? 0 : 124)
+        << shop.context.out << shop.context.err;
+    EXPECT_EQ(shop.context.err.find("vip") == std::string::npos, address_follows) << shop.context.err;
   }
 }
 

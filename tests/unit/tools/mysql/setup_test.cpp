@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/jobs/copy_places.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/variables.hpp"

@@ -66,10 +66,11 @@ TEST(MysqlSwitch, waits_briefly_for_obstacles_to_clear) {
   starting.reports.erase("n1");
   MysqlOptions options;
   options.to = "n1";
-  ToolContext here;
+  ToolContext context;
   int checks = 0;
-  EXPECT_EQ(switch_over(here, options, starting, [&] { return ++checks < 3 ? starting : healthy(); }), 0) << here.err;
-  EXPECT_TRUE(has_facts(here.out, {"n1", "already"}));
+  EXPECT_EQ(switch_over(context, options, starting, [&] { return ++checks < 3 ? starting : healthy(); }), 0)
+      << context.err;
+  EXPECT_TRUE(has_facts(context.out, {"n1", "already"}));
 }
 
 TEST(MysqlSwitch, is_done_when_the_target_has_any_replica_in_sync) {
@@ -90,17 +91,17 @@ TEST(MysqlSwitch, is_refused_without_the_clusters_record) {
 
 TEST(MysqlStatus, of_an_isolated_node_claims_nothing_about_other_nodes) {
   test::FakeDaemon daemon;
-  ToolContext here;
-  here.daemon = &daemon;
-  EXPECT_FALSE(read_cut_off(here).value());
+  ToolContext context;
+  context.daemon = &daemon;
+  EXPECT_FALSE(read_cut_off(context).value());
   daemon.cluster.nodes.front().joined = false;
-  EXPECT_TRUE(read_cut_off(here).value()) << "the leader has expelled it";
+  EXPECT_TRUE(read_cut_off(context).value()) << "the leader has expelled it";
   daemon.cluster.nodes.front().joined = true;
   daemon.cluster.nodes.front().witness = true;
   daemon.cluster.nodes.front().joined = false;
-  EXPECT_FALSE(read_cut_off(here).value()) << "a witness gets no work from the leader";
+  EXPECT_FALSE(read_cut_off(context).value()) << "a witness gets no work from the leader";
   daemon.cluster.leader.clear();
-  EXPECT_TRUE(read_cut_off(here).value());
+  EXPECT_TRUE(read_cut_off(context).value());
 
   MysqlView view = healthy();
   EXPECT_EQ(mysql_status_code(view), 0);
@@ -112,13 +113,13 @@ TEST(MysqlStatus, of_an_isolated_node_claims_nothing_about_other_nodes) {
 
 TEST(MysqlCommands, on_a_witness_name_the_nodes_with_databases) {
   test::FakeDaemon daemon;
-  ToolContext here;
-  EXPECT_EQ(refusal_of_witness(here), "") << "the cluster manager is Pacemaker, or does not run";
-  here.daemon = &daemon;
-  EXPECT_EQ(refusal_of_witness(here), "");
+  ToolContext context;
+  EXPECT_EQ(refusal_of_witness(context), "") << "the cluster manager is Pacemaker, or does not run";
+  context.daemon = &daemon;
+  EXPECT_EQ(refusal_of_witness(context), "");
   daemon.cluster.nodes.push_back({3, "mon", true, false, true, {}});
   daemon.cluster.self = "mon";
-  EXPECT_TRUE(has_facts(refusal_of_witness(here), {"mon", "n1 or n2"}));
+  EXPECT_TRUE(has_facts(refusal_of_witness(context), {"mon", "n1 or n2"}));
 }
 
 TEST(MysqlStatus, does_not_take_unreadable_maintenance_mode_for_off) {

@@ -299,24 +299,25 @@ TEST_F(EventsSince, accepts_days_times_and_durations) {
 TEST_F(EventsSince, selects_what_is_printed) {
   FakeDaemon daemon;
   daemon.chronicle = a_night();
-  ToolContext here;
-  here.daemon = &daemon;
+  ToolContext context;
+  context.daemon = &daemon;
   const auto print = [&](const EventsOptions& options) {
-    here.out.clear();
-    return events(here, options, night_ms + 4'000'000);
+    context.out.clear();
+    return events(context, options, night_ms + 4'000'000);
   };
   EXPECT_EQ(print({}), 0);
-  EXPECT_EQ(here.out.find("n1 joined"), std::string::npos) << here.out;
+  EXPECT_EQ(context.out.find("n1 joined"), std::string::npos) << context.out;
   EXPECT_EQ(print({.verbose = true}), 0);
-  EXPECT_TRUE(here.out.starts_with("Sat 2026-12-19 03:12:05  n1 was lost; ")) << here.out;
-  EXPECT_NE(here.out.find("\n    04:12:05  n1 joined\n"), std::string::npos) << here.out;
+  EXPECT_TRUE(context.out.starts_with("Sat 2026-12-19 03:12:05  n1 was lost; ")) << context.out;
+  EXPECT_NE(context.out.find("\n    04:12:05  n1 joined\n"), std::string::npos) << context.out;
   EXPECT_EQ(print({.since = "30min"}), 0);
-  EXPECT_TRUE(here.out.starts_with("Sat 2026-12-19 04:12:04  n1 booted after a power failure or reset\n")) << here.out;
+  EXPECT_TRUE(context.out.starts_with("Sat 2026-12-19 04:12:04  n1 booted after a power failure or reset\n"))
+      << context.out;
   EXPECT_EQ(print({.since = "1s"}), 0);
-  EXPECT_TRUE(here.out.starts_with("Nothing has happened since ")) << here.out;
+  EXPECT_TRUE(context.out.starts_with("Nothing has happened since ")) << context.out;
   EXPECT_EQ(print({.since = "30min", .json = true}), 0);
-  EXPECT_NE(here.out.find(R"("event": "joined")"), std::string::npos);
-  EXPECT_EQ(here.out.find(R"("event": "lost")"), std::string::npos);
+  EXPECT_NE(context.out.find(R"("event": "joined")"), std::string::npos);
+  EXPECT_EQ(context.out.find(R"("event": "lost")"), std::string::npos);
   EXPECT_EQ(print({.since = "soon"}), exit_code::usage);
 }
 

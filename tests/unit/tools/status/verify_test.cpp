@@ -31,12 +31,12 @@ std::string warnings(const std::string& operations, bool promotable = true) {
           R"("/></meta_attributes><primitive id="db" class="ocf" provider="systole" type="mysql"><operations>)" +
           operations + "</operations></primitive></clone></resources>",
       "resources");
-  ToolContext here;
-  here.daemon = &daemon;
-  verify(here, {"/nonexistent/cluster.conf", "", ""});
+  ToolContext context;
+  context.daemon = &daemon;
+  verify(context, {"/nonexistent/cluster.conf", "", ""});
   std::string found;
-  for (std::size_t at = 0, end = 0; (end = here.out.find('\n', at)) != std::string::npos; at = end + 1)
-    if (const std::string line = here.out.substr(at, end - at); line.find("monitor") != std::string::npos)
+  for (std::size_t at = 0, end = 0; (end = context.out.find('\n', at)) != std::string::npos; at = end + 1)
+    if (const std::string line = context.out.substr(at, end - at); line.find("monitor") != std::string::npos)
       found += line + "\n";
   return found;
 }
@@ -63,10 +63,10 @@ TEST(Verify, names_the_package_of_a_missing_tool) {
   daemon.change(R"(<resources><primitive id="cache" class="ocf" provider="heartbeat" type="redis"/></resources>)",
                 "resources");
   for (const std::string tools : {"/usr/sbin", "/nonexistent"}) {
-    ToolContext here;
-    here.daemon = &daemon;
-    verify(here, {.config = "/nonexistent/cluster.conf", .node = "", .cib_file = "", .pacemaker_tools = tools});
-    EXPECT_EQ(here.out.find("pacemaker-cli-utils") != std::string::npos, tools != "/usr/sbin") << here.out;
+    ToolContext context;
+    context.daemon = &daemon;
+    verify(context, {.config = "/nonexistent/cluster.conf", .node = "", .cib_file = "", .pacemaker_tools = tools});
+    EXPECT_EQ(context.out.find("pacemaker-cli-utils") != std::string::npos, tools != "/usr/sbin") << context.out;
   }
 }
 
@@ -82,12 +82,12 @@ TEST(Verify, warns_of_a_unit_that_the_boot_starts_as_well) {
   daemon.change(R"(<resources><primitive id="web" class="systemd" type="nginx"/>
                    <primitive id="other" class="systemd" type="haproxy"/></resources>)",
                 "resources");
-  ToolContext here;
-  here.daemon = &daemon;
-  verify(here, {"/nonexistent/cluster.conf", "", "", units});
+  ToolContext context;
+  context.daemon = &daemon;
+  verify(context, {"/nonexistent/cluster.conf", "", "", units});
   std::filesystem::remove_all(units);
-  EXPECT_TRUE(has_facts(here.out, {"web", "systemctl disable nginx.service"}));
-  EXPECT_EQ(here.out.find("haproxy.service"), std::string::npos);
+  EXPECT_TRUE(has_facts(context.out, {"web", "systemctl disable nginx.service"}));
+  EXPECT_EQ(context.out.find("haproxy.service"), std::string::npos);
 }
 
 TEST(Verify, warns_of_two_monitors_with_one_interval_whatever_their_roles) {
@@ -102,20 +102,21 @@ TEST(Verify, names_properties_without_effect) {
                    <nvpair id="p" name="remove-after-stop" value="true"/>
                    <nvpair id="q" name="no-quorum-polcy" value="ignore"/></cluster_property_set></crm_config>)",
                 "crm_config");
-  ToolContext here;
-  here.daemon = &daemon;
-  verify(here, {"/nonexistent/cluster.conf", "", ""});
-  EXPECT_TRUE(has_facts(here.out, {"remove-after-stop=true", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
+  ToolContext context;
+  context.daemon = &daemon;
+  verify(context, {"/nonexistent/cluster.conf", "", ""});
+  EXPECT_TRUE(has_facts(context.out, {"remove-after-stop=true", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
 }
 
 TEST(Verify, finds_nothing_wrong_with_the_examples_that_users_copy) {
   for (const auto& [name, resources] :
        {std::pair("database-and-address.xml", 2), std::pair("readers.xml", 4), std::pair("watched.xml", 4)}) {
-    ToolContext here;
-    verify(here, {"/nonexistent/cluster.conf", "", tests::source_folder() + "/docs/examples/" + name});
-    EXPECT_NE(here.out.find(name + (": " + std::to_string(resources)) + " resource(s), 2 node(s)"), std::string::npos)
-        << here.out;
-    EXPECT_EQ(here.out.find("warning"), std::string::npos) << here.out;
+    ToolContext context;
+    verify(context, {"/nonexistent/cluster.conf", "", tests::source_folder() + "/docs/examples/" + name});
+    EXPECT_NE(context.out.find(name + (": " + std::to_string(resources)) + " resource(s), 2 node(s)"),
+              std::string::npos)
+        << context.out;
+    EXPECT_EQ(context.out.find("warning"), std::string::npos) << context.out;
   }
 }
 
