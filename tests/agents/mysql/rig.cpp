@@ -411,24 +411,21 @@ void Rig::switch_over(const std::string& primary, const std::string& replica) {
 
 void Rig::check_datadir_older_than_log(const std::string& primary, const std::string& replica) {
   const std::string both = primary + " " + replica, datadir = folder(primary) + "/data", saved = datadir + ".saved";
-  const auto restart_around = [&](const std::string& script) {
+  const auto restart_around = [&](const std::string& script, bool is_promotable = false) {
     for (const char* const action : {"demote", "stop"}) EXPECT_EQ(call(primary, action).code, 0) << action;
     EXPECT_EQ(run_program(Command{.argv = {"sh", "-ec", script, datadir, saved}}, boot_time() + wait_timeout)->code, 0);
-    const std::size_t logged = log(primary).size();
     EXPECT_EQ(call(primary, "start").code, 0);
-    const std::string score = attribute(primary, "master-db");
-    const bool continues = log(primary).find("in the background", logged) != std::string::npos;
+    // A start that continues in the background withdraws the score until the helper runs.
+    const auto has_score = [&] { return attribute(primary, "master-db") != "-INFINITY"; };
+    EXPECT_EQ(is_promotable ? eventually(has_score) : has_score(), is_promotable) << "the manager goes by the score";
     const Answer promoted = call(primary, "promote", promotion(primary, both));
     if (promoted.code == 0) call(replica, "notify", after_promotion(primary, both));
-    EXPECT_TRUE(promoted.code == 0 || score == "-INFINITY") << "the manager would try in vain";
-    // A start that continues in the background withdraws the score until the helper runs.
-    EXPECT_TRUE(promoted.code != 0 || score != "-INFINITY" || continues) << "the manager would not try";
     return promoted.code;
   };
   const std::string stamp = folder(primary) + "/run/bin.stamp";
   ASSERT_TRUE(has_in_sync(replica));
   ASSERT_TRUE(eventually([&] { return std::filesystem::exists(stamp); }));
-  ASSERT_EQ(restart_around("cp -a $0 $1; rm -r $0; cp -a $1 $0"), 0) << log(primary);
+  ASSERT_EQ(restart_around("cp -a $0 $1; rm -r $0; cp -a $1 $0", true), 0) << log(primary);
   run_in_session(primary, {"CREATE DATABASE newer"});
   ASSERT_TRUE(eventually(
       [&] { return read_file(stamp).value() > words(read_file(saved + "/systole_stamp").value()).back() + "\n"; }));

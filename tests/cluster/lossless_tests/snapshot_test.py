@@ -118,13 +118,20 @@ class OnMariadb(unittest.TestCase):
         self.assert_both_have_all_rows()
 
     def test_what_force_gives_up_is_archived_and_reported(self):
-        """The returning database needs a copy for an earlier reason, too."""
+        self.restore(self.primary, ("mysql",))
+        self.assert_refused(self.primary, f"switch {self.replica} on")
+        self.assert_force_reports_one_lost_write()
+
+    def test_an_earlier_reason_for_a_copy_hides_no_loss(self):
         self.restore(self.primary, ("mysql",))
         self.assert_refused(self.primary, f"switch {self.replica} on")
         path = self.rig.disk(self.replica, "var/lib/mysql/systole_manifest")
         manifest = json.loads(path.read_text())
         manifest["marks"]["incomplete"] = "it has crashed with MyISAM tables"
         path.write_text(json.dumps(manifest))
+        self.assert_force_reports_one_lost_write()
+
+    def assert_force_reports_one_lost_write(self):
         self.said(self.primary, "systole mysql force --yes")
         self.rows -= 1
         self.wait(self.pair.primary, "the promotion")
