@@ -378,7 +378,7 @@ void describe_queries(CLI::App& app, Command& command) {
   events->add_flag("--verbose", command.events.verbose, "also show each step that the cluster took");
   events->add_flag("--json", command.events.json, "print every single event as JSON");
   app.add_subcommand("top", "watch the cluster live, with keys for why, move and standby");
-  auto* const report = app.add_subcommand("report", "pack logs, decisions and configuration, without secrets");
+  auto* const report = app.add_subcommand("report", "pack logs, decisions and configuration for a bug report");
   report->add_option("file", command.report.file, "the archive to create (default: systole-report-NODE-TIME.tar.gz)");
   report->add_option("--since", command.report.since, "as for 'systole events'")->capture_default_str();
   auto* const link = app.add_subcommand("link", "show the links to the other nodes");

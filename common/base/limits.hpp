@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// All limits of Systole. Exceeding one is an Error that contains the limit, never a crash.
+// The limits that several parts share. Exceeding one is an Error that contains the limit, never a crash.
 #pragma once
 
 #include <cstddef>

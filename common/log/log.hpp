@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The log has one line for each decision. Only main() and the daemon's shell have a Log: libraries return Errors, and
-// the core returns effects. Control characters in external text are replaced, so that it cannot forge lines.
+// The log has one line for each decision. Pure code has no Log: it returns Errors and effects. Control characters in
+// external text are replaced, so that it cannot forge lines.
 #pragma once
 
 #include <fmt/format.h>

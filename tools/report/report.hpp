@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole report` packs what is needed to understand an incident into one archive: events, status, configuration, the
-// inputs of the latest decisions, and this node's logs, without secrets. It also works while crmd is not running.
+// inputs of the latest decisions, and this node's logs, without the configuration's secrets. It also works while crmd
+// is not running.
 #pragma once
 
 #include <string>
