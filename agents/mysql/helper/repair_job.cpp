@@ -83,12 +83,13 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
   return reseed_.emplace(settings_, source, instance_.cluster.archives(), call.log()).fetch(Deadline::in(step_timeout));
 }
 
-Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& record, bool disposable) {
-  // Without its record, a database counts as current if it does not start, or has had no writes of the cluster.
+Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& own, bool disposable) {
+  const auto shared = instance_.manager.record(boot_time() + tool_timeout);
+  if (!shared) return shared.error();
+  const Record& record = newer(*shared, own);
   const auto stored = instance_.server.stored_record(boot_time() + settings_.sql_timeout);
-  const bool is_current = stored ? !stored->exists() : stored.error().code == Errc::not_connected;
-  const Record seen = is_current ? record : stored ? *stored : Record{};
-  return reseed_.value().make_ready(lock, record, seen, disposable, Deadline::in(step_timeout));
+  return reseed_.value().make_ready(lock, record, last_seen_by_database(stored, own, record), disposable,
+                                    Deadline::in(step_timeout));
 }
 
 }  // namespace systole::mysql

@@ -23,7 +23,7 @@ class LocalRepairPort final : public RepairPort {
   Result<void> check_room() override;
   Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                           const std::function<void()>& begins) override;
-  Result<void> adopt_copy(const Lock& lock, const Record& record, bool disposable) override;
+  Result<void> adopt_copy(const Lock& lock, const Record& own, bool disposable) override;
 
  private:
   LocalInstance& instance_;

@@ -78,6 +78,15 @@ std::string meaning_of_giving_up(const Overview& view, const std::string& other)
           : fmt::format(" {} If you continue, they are lost.", why_it_may_lack_writes(view, view.self)));
 }
 
+/// The database may also have what the primary has dropped on purpose.
+std::string known_difference(const Overview& view) {
+  const Report* const own = view.report_of(view.self);
+  if (own == nullptr || own->why_incomplete.empty()) return {};
+  return fmt::format(" The database on {} is known to differ, and becomes the valid one as it is: {}.{}", view.self,
+                     own->why_incomplete,
+                     view.record.rewinds > view.record.forced ? " A restore that it has missed is undone." : "");
+}
+
 }  // namespace
 
 Result<std::string> meaning_of_force(const Overview& view, bool restored) {
@@ -117,12 +126,12 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",
                                             other)};
-  if (!other.empty()) return meaning_of_giving_up(view, other);
+  if (!other.empty()) return meaning_of_giving_up(view, other) + known_difference(view);
   if (record.exists() && record.primary != view.self)
     return fmt::format(
         "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "
-        "is lost.",
-        view.self, record.primary);
+        "is lost.{2}",
+        view.self, record.primary, known_difference(view));
   // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
   if (view.own.exists() && !view.says(view.self, Report::Kind::primary))
     return fmt::format(

@@ -46,8 +46,8 @@ class RepairPort {
   virtual Result<void> fetch_copy(const std::string& donor, const Progress& progress,
                                   const std::function<void()>& begins) = 0;
   /// Archives what the donor does not have, and has the next start use the fetched copy. No session can write from then
-  /// on, until this process ends. For `disposable`, see is_disposable().
-  virtual Result<void> adopt_copy(const Lock& lock, const Record& record, bool disposable) = 0;
+  /// on, until this process ends. `own` is this node's record. For `disposable`, see is_disposable().
+  virtual Result<void> adopt_copy(const Lock& lock, const Record& own, bool disposable) = 0;
 };
 
 /// Returns when the server follows, when it has been ended for its new copy, or when this job can do nothing more. The

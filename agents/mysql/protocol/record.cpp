@@ -131,10 +131,15 @@ bool shows_lost_writes(const Record& record, const Record& seen) {
   return seen.rewinds >= record.rewinds || (seen.rewinds + 1 == record.rewinds && record.forced == record.rewinds);
 }
 
+Record last_seen_by_database(const Result<Record>& stored, const Record& own, const Record& record) {
+  if (stored) return stored->exists() ? *stored : record;  // without the row, it has had no writes of the cluster
+  return stored.error().code == Errc::not_connected ? own : Record{};
+}
+
 std::string why_rewound(const Record& record) {
-  return record.forced == record.rewinds
-             ? "the primary was promoted although it had lost a part of its history"
-             : "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)";
+  return record.forced == record.rewinds ? "the primary was promoted although it had lost a part of its history"
+                                         : "the history of the primary went backwards (a restore, RESET MASTER, a dump "
+                                           "with GTIDs, or a crash outside InnoDB)";
 }
 
 bool missed_rewind(const Record& own, const Record& record, const std::string& node) {
@@ -146,7 +151,10 @@ Record deposed_alone(const Record& deposed, const Record& before, const Record& 
     return record.exists() && record.in_sync.empty() && record.primary != after.primary &&
            record.primary != after.in_sync;
   };
-  return is_left_out(deposed) ? deposed : is_left_out(before) ? before : Record{};
+  // Only a restore gives the role to another node with a rewind that was not forced. It drops writes on purpose.
+  const bool is_restore = after.epoch == before.epoch + 1 && after.sequence == 0 && after.rewinds > before.rewinds &&
+                          after.forced != after.rewinds;
+  return is_left_out(deposed) ? deposed : is_left_out(before) && !is_restore ? before : Record{};
 }
 
 bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,

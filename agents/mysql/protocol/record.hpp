@@ -14,6 +14,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/result.hpp"
+
 namespace systole::mysql {
 
 /// The set of cluster properties with the record of each resource.
@@ -73,6 +75,9 @@ Record with_forced_rewind(Record promoted, const Record& before);
 /// Returns whether the transactions that the primary's GTIDs lack, of a database that has last stored `seen`, are lost
 /// writes. After RESET MASTER the primary still has them, and a restore drops them on purpose.
 bool shows_lost_writes(const Record& record, const Record& seen);
+/// Returns that `seen`. `stored` is the row in the database, and `own` this node's copy of `record`. The copy advances
+/// only while the server runs, so it stands in for a database that does not start.
+Record last_seen_by_database(const Result<Record>& stored, const Record& own, const Record& record);
 /// Says for people why a database from before the last rewind needs a new copy.
 std::string why_rewound(const Record& record);
 /// Returns whether the database of a node whose own copy is `own` belongs to a history that `record` has given up.

@@ -140,6 +140,20 @@ class OnMariadb(unittest.TestCase):
         self.wait(lambda: "systole mysql archives" in self.said(self.primary, "systole status"), "a report of the loss")
         self.assertEqual(self.said(self.replica, "systole mysql archives").count("1 transaction"), 1)
 
+    def test_a_loss_is_reported_although_its_database_is_damaged(self):
+        self.restore(self.primary, ("mysql",))
+        self.assert_refused(self.primary, f"switch {self.replica} on")
+        self.said(self.primary, "systole mysql force --yes")
+        self.rows -= 1
+        self.wait(self.pair.primary, "the promotion")
+        with self.rig.disk(self.replica, "var/lib/mysql/ibdata1").open("r+b") as file:
+            file.write(b"\xa5" * (1 << 20))
+        self.rig.poweron(self.replica)
+        self.wait(lambda: "reseed" in self.said(self.primary, "systole status"), "the advice")
+        self.said(self.primary, f"systole mysql reseed --node {self.replica}")
+        self.assert_both_have_all_rows()
+        self.wait(lambda: "WRITES MAY BE LOST" in self.said(self.primary, "systole status"), "a report of the loss")
+
     def test_a_loss_is_reported_although_no_log_shows_it(self):
         self.restore(self.primary, ("mysql",))
         self.assert_refused(self.primary, f"switch {self.replica} on")

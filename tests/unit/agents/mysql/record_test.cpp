@@ -77,6 +77,25 @@ TEST(Record, says_which_rewind_was_forced) {
   EXPECT_EQ(with_rewind(forced).forced, 2U);
 }
 
+TEST(Record, of_a_restore_overrules_no_primary) {
+  const Record alone{.epoch = 3, .sequence = 2, .primary = "n2"}, promoted = after_promotion_of("n1", alone);
+  EXPECT_EQ(deposed_alone({}, alone, {.epoch = 4, .primary = "n1", .rewinds = 1}), Record{});
+  for (const Record& after : {promoted, with_forced_rewind(promoted, alone), with_rewind(promoted),
+                              after_promotion_of("n1", with_rewind(promoted))})
+    EXPECT_EQ(deposed_alone({}, alone, after), alone) << to_string(after);
+}
+
+TEST(Record, of_a_node_stands_in_for_its_stopped_database) {
+  const Record before{.epoch = 3, .primary = "n2", .in_sync = "n1"};
+  const Record forced = with_forced_rewind(after_promotion_of("n2", before), before);
+  const Error stopped{Errc::not_connected, "no server"};
+  EXPECT_EQ(last_seen_by_database(stopped, before, forced), before) << "it has missed the forced promotion";
+  EXPECT_EQ(last_seen_by_database(stopped, forced, forced), forced) << "it was damaged later";
+  EXPECT_EQ(last_seen_by_database(before, forced, forced), before);
+  EXPECT_EQ(last_seen_by_database(Record{}, before, forced), forced);
+  EXPECT_EQ(last_seen_by_database(Error{Errc::timeout, "no answer"}, forced, forced), Record{});
+}
+
 TEST(Report, reads_what_it_writes_and_nothing_else) {
   const Report report{
       .kind = Report::Kind::primary, .streams = false, .stalled = true, .invites = "n2", .epoch = 7, .sequence = 12};

@@ -34,6 +34,13 @@ TEST(MysqlForce, says_that_this_node_may_lack_writes) {
   EXPECT_TRUE(has(reported("e=3 q=1 p=n2 s=-", "e=2 q=0 p=n1 s=n2"), "n1 MAY LACK"));
 }
 
+TEST(MysqlForce, says_that_it_undoes_a_restore) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=4 q=0 p=n2 s=- r=1")};
+  view.shared = view.own = view.record;
+  view.reports["n1"] = {.kind = mysql::Report::Kind::replica, .why_incomplete = mysql::why_rewound(view.record)};
+  EXPECT_TRUE(has(meaning_of_force(view).value(), "restore that it has missed is undone"));
+}
+
 TEST(MysqlForce, does_not_say_that_of_the_running_primary) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
   view.shared = view.own = view.record;
