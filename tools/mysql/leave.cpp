@@ -170,12 +170,6 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   return leaving;
 }
 
-/// Returns the bind-address if it admits only clients on this machine, or else "".
-std::string loopback_address_in(const std::vector<std::string>& options) {
-  const std::string address = mysql::option_value(options, "bind-address").value_or("");
-  return address == "localhost" || address.starts_with("127.") ? address : "";
-}
-
 std::vector<std::string> plan_of(const Leaving& leaving) {
   std::vector<std::string> plan;
   if (leaving.last)
@@ -207,7 +201,7 @@ std::vector<std::string> plan_of(const Leaving& leaving) {
           : fmt::format("{} manages the server again, as before the cluster; the data stays as it is now", services));
   std::vector<std::string> own_options = leaving.server.options;
   std::erase(own_options, "--bind-address=*");  // from the drop-in file
-  if (const std::string address = loopback_address_in(own_options); !address.empty())
+  if (const std::string address = mysql::loopback_address_in(own_options); !address.empty())
     plan.push_back(
         fmt::format("only clients on this machine can connect then, because of 'bind-address = {}'", address));
   return plan;
@@ -341,7 +335,7 @@ Result<void> act(const Leaving& leaving, Log& log) {
   say(services.empty() ? "\nThe server is stopped and no longer belongs to the cluster.\n"
                        : fmt::format("\nThe server is managed by {} again.\n", services));
   const OwnServer after = check_server(leaving.names.credentials_file());  // without the drop-in file
-  if (const std::string listens = loopback_address_in(after.options); !listens.empty())
+  if (const std::string listens = mysql::loopback_address_in(after.options); !listens.empty())
     say(
         fmt::format("It now accepts only clients on this machine. For others, change the line 'bind-address = {}' to "
                     "'bind-address = *' in the server's configuration (find it with: grep -r bind-address /etc/mysql "

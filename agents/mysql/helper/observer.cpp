@@ -36,6 +36,7 @@ SeenServer Observer::sample(bool is_alive, Duration timeout) {
   seen.pid = process_.pid();
   seen.checks.unit = unit_;
   profiles_.step(seen);
+  seen.checks.start_fault = configuration_.step();
   if (const std::string why = definitions_.lasting_failure(); !why.empty() && seen.checks.unchecked.empty())
     seen.checks.unchecked =
         words_for_report("a power loss can damage new definitions, because they are not flushed: " + why);
@@ -100,8 +101,11 @@ void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, 
     port_filter_.step(peers, !seen.writable && fault && fault->kind == Fault::Kind::network);
   }
   if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
-  faults_.step(
-      {.replication = std::move(fault), .log = sampler_.log(), .record = sync_.record(), .leads = sync_.leads()});
+  faults_.step({.replication = std::move(fault),
+                .refusal = sampler_.refusal(),
+                .log = sampler_.log(),
+                .record = sync_.record(),
+                .leads = sync_.leads()});
   log_.state.disk_hangs = faults_.disk_hangs();
   publisher_.step(seen, sync_.record(), faults_.shown());
 }

@@ -120,6 +120,21 @@ std::string certificate_for(Call& call, const Settings& settings, const std::vec
   return {};
 }
 
+/// The setup opens the server to the network by a file in its configuration, which a tool that manages that folder may
+/// remove. A server that was set up by hand may be behind a tunnel, and stays as it is.
+void reopen_to_network(Call& call, const std::vector<std::string>& configured, Cluster& cluster,
+                       ServerOptions& options) {
+  const bool is_local = !loopback_address_in(configured).empty();
+  if (!options.replicates || !call.params().given("credentials") ||
+      (!is_local && !is_switched_on(configured, "skip-networking")))
+    return;
+  if (const auto own = cluster.own_address(); own && is_loopback_host(*own)) return;
+  call.log().warning("the server's configuration shuts the other nodes out, so the agent overrides {}",
+                     is_local ? "bind-address" : "skip-networking");
+  options.additional.emplace_back("--skip-networking=0");
+  if (is_local) options.additional.emplace_back("--bind-address=*");
+}
+
 std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {
   if (is_switched_on(configured, "performance-schema")) return true;
   return is_switched_off(configured, "performance-schema") ? std::optional(false) : std::nullopt;
@@ -313,6 +328,7 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
     call_.log().warning("the disk has no room for the configured size of the redo log: starting with {}", limit);
     options.additional.push_back(limit);
   }
+  reopen_to_network(call_, configured, cluster_, options);
   const auto primary = [&] { return cluster_.server_of(launch.primary); };
   std::string script;
   const Preparation what{settings_, options, configured, primary, cluster_.archives(), script};

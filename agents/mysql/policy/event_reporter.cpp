@@ -34,6 +34,8 @@ Sentences sentences_for(const Fault& fault) {
       return {"cannot write to its disk: " + fault.text, "it can write to its disk again"};
     case Fault::Kind::manifest:
       return {"cannot read its manifest: " + fault.text, "it can read its manifest again"};
+    case Fault::Kind::sample:
+      return {"cannot be monitored: " + fault.text, "it can be monitored again"};
     case Fault::Kind::stalled:
     case Fault::Kind::rejoin:
     case Fault::Kind::other:

@@ -270,7 +270,9 @@ class RequestSteps {
   }
 
   std::string why_start_would_fail(const std::string& node) const {
-    const Release& release = database_.reports.at(node).release;
+    const Report& report = database_.reports.at(node);
+    if (!report.checks.start_fault.empty()) return start_fault_words(node, report.checks);
+    const Release& release = report.release;
     if (release.is_installing) return fmt::format("the package manager was running on {} a moment ago", node);
     if (release.replaced && !release.installed) return fmt::format("the new server program on {} does not run", node);
     if (release.installed && release.running && release.installed->series() < release.running->series())

@@ -19,9 +19,10 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
       return {fmt::format("{} has no copy of {}", node, resource),
               fmt::format("on {}, run 'systole mysql join {} --yes'", node, resource)};
     case Fault::Kind::login:
-      return {
-          fmt::format("{} cannot log in to {}: {}", node, primary, fault.text),
-          fmt::format("give all nodes a new replication password: run 'systole mysql password {} --yes'", resource)};
+      return {fmt::format("{} cannot log in to {}: {}", node, primary, fault.text),
+              fmt::format("give all nodes a new replication password: run 'systole mysql password {} --yes'. If a node "
+                          "has moved to another network, see changing-a-cluster.md instead",
+                          resource)};
     case Fault::Kind::network:
       return {fmt::format("{} cannot connect to {}: {}", node, primary, fault.text),
               fmt::format("on {}, see whether the server listens at that address ('ss -ltn') and whether packets from "
@@ -48,15 +49,20 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
     case Fault::Kind::manifest:
       return {fmt::format("the database on {} can neither be restarted nor promoted: {}", node, fault.text),
               fmt::format("unless a later version wrote it, remove that file on {}", node)};
+    case Fault::Kind::sample:
+      return {fmt::format("the database on {} cannot be monitored: {}", node, fault.text),
+              fmt::format("on {}, see whether the server's tmpdir, usually /tmp, is full or closed to it (df -h, ls "
+                          "-ld). If not, see its log",
+                          node)};
     case Fault::Kind::other:
       break;
   }
   return {fmt::format("{}: {}", node, fault.text), fmt::format("see the log of the database on {}", node)};
 }
 
-/// Returns whether a primary with this fault still does all of its work.
+/// Returns whether a primary with this fault still serves its clients.
 bool spares_primary(const Fault& fault) {
-  return fault.kind == Fault::Kind::folder || fault.kind == Fault::Kind::manifest;
+  return fault.kind == Fault::Kind::folder || fault.kind == Fault::Kind::manifest || fault.kind == Fault::Kind::sample;
 }
 
 bool concerns_connection(const Fault& fault) {

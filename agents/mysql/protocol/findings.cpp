@@ -101,6 +101,10 @@ std::string uncovered_words(std::string_view tables) {
       tables);
 }
 
+std::string start_fault_words(const std::string& node, const CheckReport& checks) {
+  return fmt::format("the server on {} would not start again: {}. Correct its configuration", node, checks.start_fault);
+}
+
 std::string outside_replication_words(const DatabaseFacts& facts) {
   const auto primary = facts.reports.find(facts.record.primary);
   if (primary == facts.reports.end()) return {};
@@ -117,6 +121,8 @@ std::vector<Finding> check_replicas(const DatabaseFacts& facts) {
     all.push_back({Check::settings, Severity::serious, words, {facts.record.primary}});
   bool has_replica = false;
   for (const auto& [node, report] : facts.reports) {
+    if (!report.checks.start_fault.empty())
+      all.push_back({Check::settings, Severity::serious, start_fault_words(node, report.checks), {node}});
     UnitSummary unit = parse_summary(report.checks.unit);
     if (const auto fault = unit.extract(unit_fault))
       all.push_back({Check::settings,

@@ -80,6 +80,7 @@ struct CheckReport {
   std::string keyless = {};         // replica: the large tables without a primary key
   std::string no_collation = {};    // replica: see lost_collations()
   std::string unchecked = {};       // why its tables or settings have not been checked for some time
+  std::string start_fault = {};     // why the next start would refuse the server's configuration
   std::string other_settings = {};  // replica: the names of those in which it behaves differently from its primary
   std::string unit = {};            // the text of a UnitSummary
   std::string dependencies = {};    // see dependencies_text()
@@ -97,6 +98,7 @@ inline constexpr unsigned large_table_rows = 10'000;
 
 std::string keyless_words(std::string_view tables);
 std::string uncovered_words(std::string_view tables);
+std::string start_fault_words(const std::string& node, const CheckReport& checks);
 
 /// Says that the primary has a source of its own, and how to remove it; "" if it has none.
 std::string outside_replication_words(const DatabaseFacts& facts);

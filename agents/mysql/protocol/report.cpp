@@ -21,8 +21,8 @@ constexpr char blank = '~';  // stands for ' ' in a text that must be one word
 
 // In the order of the enumerations.
 constexpr std::array<std::string_view, 3> report_kinds{"down", "replica", "primary"};
-constexpr std::array<std::string_view, 10> fault_kinds{"other", "applier", "login",   "unjoined", "network",
-                                                       "disk",  "folder",  "stalled", "rejoin",   "manifest"};
+constexpr std::array<std::string_view, 11> fault_kinds{"other",  "applier", "login",  "unjoined", "network", "disk",
+                                                       "folder", "stalled", "rejoin", "manifest", "sample"};
 
 /// Calls `field` with the word and the value of each field that is a flag, a number or a text.
 template <class AnyReport, class Field>
@@ -61,6 +61,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("keyless", report.checks.keyless);
   field("no-collation", report.checks.no_collation);
   field("unchecked", report.checks.unchecked);
+  field("start-fault", report.checks.start_fault);
   field("settings", report.checks.other_settings);
   field("cpu", report.checks.capacity.millicores);
   field("pool", report.checks.capacity.buffer_pool_mib);

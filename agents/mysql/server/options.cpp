@@ -10,6 +10,7 @@
 #include <set>
 
 #include "agents/mysql/server/unsafe_settings.hpp"
+#include "common/base/ip.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -273,6 +274,16 @@ bool is_switched_on(const std::vector<std::string>& options, std::string_view na
     if (option.name == fmt::format("skip-{}", name) || option.name == fmt::format("disable-{}", name)) on = false;
   }
   return on;
+}
+
+bool is_loopback_host(std::string_view host) {
+  const auto address = parse_ip(host);
+  return address ? address->is_loopback() : host == "localhost";
+}
+
+std::string loopback_address_in(const std::vector<std::string>& options) {
+  const std::string addresses = option_value(options, "bind-address").value_or("");
+  return std::ranges::all_of(split(addresses, ','), is_loopback_host) ? addresses : "";
 }
 
 bool configures_tls(const std::vector<std::string>& options) {

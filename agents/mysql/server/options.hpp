@@ -74,6 +74,10 @@ std::optional<std::string> option_value(const std::vector<std::string>& options,
 /// Returns whether the option is off: by --skip-NAME, --disable-NAME, or the value 0, OFF or FALSE.
 bool is_switched_off(const std::vector<std::string>& options, std::string_view name);
 
+bool is_loopback_host(std::string_view host);
+/// Returns the bind-address if it admits only clients on this machine, or else "".
+std::string loopback_address_in(const std::vector<std::string>& options);
+
 /// Returns whether the administrator has configured certificates or turned TLS off.
 bool configures_tls(const std::vector<std::string>& options);
 

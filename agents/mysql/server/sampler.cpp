@@ -171,6 +171,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   Answers prechecked = std::exchange(prechecked_, {});
   changes_.clear();
   waits_for_room_ = 0;
+  is_refused_ = false;
   if (!alive) {
     disconnect();
     return seen;
@@ -189,6 +190,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {
     why_not_ = reported.error().what;
+    is_refused_ = reported.error().code == Errc::invalid;
     watched_.clear();
     if (reported.error().code == Errc::permission) disconnect();  // only a new session gets new privileges
     return {.alive = alive};

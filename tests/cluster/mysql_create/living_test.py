@@ -75,6 +75,31 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.servers(), servers, "a server was restarted")
         wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to be in sync")
 
+    def test_no_restart_while_the_configuration_prevents_a_start(self):
+        path = self.pair.rig.disk("n1", DROP_IN)
+        sound, pid = path.read_text(), self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout
+        self.addCleanup(path.write_text, sound)
+        for line, words in (("!includedir /etc/mysql/gone.d", "cannot read its configuration"),
+                            ("replicate-ignore-db = demo", "replicate-ignore-db is set")):
+            path.write_text(f"{sound}{line}\n")
+            wait_until(lambda: words in self.cluster_status()[1], 60, words, state=lambda: self.cluster_status()[1])
+            self.assertNotIn("All is well", self.cluster_status()[1])
+            code, said = self.pair.systole("n2", "restart")
+            self.assertNotEqual(code, 0, said)
+            self.assertIn("n1 would not start again", said)
+        path.write_text(sound)
+        self.wait_for_cluster(0, "All is well.", 60)
+        self.assertEqual(self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout, pid)
+
+    def test_a_server_without_the_setups_file_stays_reachable(self):
+        path = self.pair.rig.disk("n1", DROP_IN)
+        self.addCleanup(path.write_text, path.read_text())
+        path.unlink()
+        self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
+        wait_until(lambda: self.pair.redundant() != "n2", 60, "the loss of the replica")
+        wait_until(lambda: self.pair.redundant() == "n2", 120, "n1 to be in sync", state=self.pair.summary)
+        self.assertEqual(self.pair.sql("n1", "SELECT @@bind_address"), [["*"]])
+
     def test_a_runtime_filter_leads_to_a_new_copy(self):
         def filtered():
             for statement in ("STOP SLAVE SQL_THREAD", "SET GLOBAL replicate_do_db='demo'", "START SLAVE SQL_THREAD"):
@@ -277,6 +302,24 @@ class Living(PairTest, Scenarios):
         # The full disk may have cut a write of the canary in two. Then n1 needs a new copy, and room for it.
         self.pair.at("n1", "sh", "-c", f"rm /{DATADIR}/big; mount -o remount,size=1g /{DATADIR}")
         self.wait_for_cluster(0, "All is well.", 180)  # the failure expires after 60 s
+
+    @given(NEW, leaves=SPENT)
+    def test_a_server_with_an_unusable_tmpdir_is_not_relied_on(self):
+        def make(node, script):
+            """The server may have a /tmp of its own."""
+            self.pair.at(node, "sh", "-ec", f'nsenter -m -t "$(cat /run/mysqld/mysqld.pid)" sh -c "{script}"')
+        make("n1", "mount -t tmpfs -o mode=755 none /tmp")
+        self.wait_for_cluster(1, "cannot fail over: the database on n1 cannot be monitored", 30)
+        make("n1", "umount -l /tmp")
+        self.wait_for_cluster(0, "All is well.", 60)
+        make("n2", "mount -t tmpfs -o size=64k none /tmp; cat /dev/zero >/tmp/big || true")
+        self.addCleanup(self.pair.at, "n2", "umount", "-l", "/tmp", check=False)
+        wait_until(lambda: self.pair.role("n1") == "primary", 60, "the replica to take over",
+                   state=lambda: self.cluster_status()[1])
+        self.wait_for_cluster(1, "n2", 30)
+        print(self.cluster_status()[1])
+        self.pair.at("n2", "umount", "-l", "/tmp")
+        self.wait_for_cluster(0, "All is well.", 180)
 
     @given(NEW, leaves=SPENT)
     def test_a_replica_with_a_new_address_can_take_over(self):

@@ -169,7 +169,8 @@ ENUMERATORS(mysql::Archives, none, errant, unknown, lost)
 ENUMERATORS(mysql::CanaryReport::State, quiet, pending, no_connection, no_write, fails_alone, blind)
 ENUMERATORS(mysql::Client::Use, connects, writes, mixes, bypasses)
 ENUMERATORS(mysql::Durability, lossless, crash_safe)
-ENUMERATORS(mysql::Fault::Kind, other, applier, login, awaits_join, network, disk, folder, stalled, rejoin, manifest)
+ENUMERATORS(mysql::Fault::Kind, other, applier, login, awaits_join, network, disk, folder, stalled, rejoin, manifest,
+            sample)
 ENUMERATORS(mysql::FollowStage, copying, following, comparing, closing, draining, opening, open, done)
 ENUMERATORS(mysql::Product, mariadb, mysql)
 ENUMERATORS(mysql::RepairProgress::Kind, none, rejoining, copying, awaits_donor, awaits_stop, awaits_decision, blocked,
@@ -193,7 +194,7 @@ FIELDS(mysql::Timeline, rewinds, span, state, last_log, cause, untimed, host, fi
 FIELDS(mysql::ClientReport, list, has_more, address, unknown, privileged, shut_out)
 FIELDS(mysql::DataReport, unproven, why_unproven, other_definitions, damaged, damaged_on_primary)
 FIELDS(mysql::CheckReport, keyless, no_collation, unchecked, other_settings, unit, dependencies, capacity.millicores,
-       capacity.buffer_pool_mib, capacity.disk_gib, clients, data, backups, following)
+       capacity.buffer_pool_mib, capacity.disk_gib, clients, data, backups, following, start_fault)
 FIELDS(mysql::Version, major, minor, patch, product)
 FIELDS(mysql::Release, running, replaced, installed, old_tables, is_installing)
 FIELDS(mysql::Fault, kind, text)

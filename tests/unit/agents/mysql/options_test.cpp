@@ -151,6 +151,13 @@ TEST(Options, that_cannot_be_safe_are_named) {
   }
 }
 
+TEST(Options, show_a_server_that_only_this_machine_reaches) {
+  for (const std::string address : {"127.0.0.1", "localhost", "::1", "127.0.1.1,::1"})
+    EXPECT_EQ(loopback_address_in({"--bind_address=" + address}), address);
+  for (const std::string address : {"*", "::", "192.0.2.1", "127.0.0.1,192.0.2.1", "127.example.org", ""})
+    EXPECT_EQ(loopback_address_in({"--bind-address=" + address}), "");
+}
+
 TEST(Options, know_the_wrapper_by_its_name) {
   EXPECT_TRUE(is_safe_wrapper("/usr/bin/mysqld_safe"));
   EXPECT_TRUE(is_safe_wrapper("mariadbd-safe"));

@@ -179,6 +179,10 @@ TEST(MysqlUpgrade, stops_no_server_that_would_not_start_again) {
   release.installed = v10_patched;
   release.is_installing = true;
   EXPECT_TRUE(has_facts(refusal_for(facts), {"n2", "package manager"}));
+  release.is_installing = false;
+  facts.view.reports["n2"].checks.start_fault = "wsrep-on is set";
+  EXPECT_TRUE(has_facts(refusal_for(facts), {"n2", "wsrep-on"}));
+  facts.view.reports["n2"].checks.start_fault.clear();
   release = {.running = v10, .replaced = true, .installed = mysql::Version{10, 6, 1}};
   EXPECT_EQ(steps_for(facts), Steps{}) << "an older series";
 }

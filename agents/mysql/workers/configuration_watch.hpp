@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Has a child process read the server's configuration again and again, as its next start would. Otherwise a broken file
+// would show only when the server is needed, and often on all nodes at once.
+#pragma once
+
+#include <string>
+
+#include "agents/mysql/workers/worker.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+class ConfigurationWatch {
+ public:
+  /// `settings` must outlive this object.
+  explicit ConfigurationWatch(const Settings& settings) : settings_(settings) {}
+
+  /// Returns CheckReport::start_fault. It never waits, and keeps the last result while the files cannot be examined.
+  const std::string& step();
+
+ private:
+  const Settings& settings_;
+  Worker worker_{30s};
+  std::string fault_;
+  Time next_ = boot_time() + 15s;  // not while a change of role is under way
+};
+
+}  // namespace systole::mysql
