@@ -15,7 +15,14 @@ constexpr std::string_view headline_mark = "In short: ";
 std::string tables_of(const ErrantTransaction& transaction) {
   std::vector<std::string> names;
   for (const auto& [schema, table] : transaction.tables) names.push_back(fmt::format("{}.{}", schema, table));
-  return names.empty() ? "no table" : join(names, ", ");
+  return names.empty() ? "no table" : without_controls(join(names, ", "));
+}
+
+/// The tools print the names of tables in comments, so the rest of a name after a line break would run as SQL.
+bool has_unprintable_name(const ErrantTransaction& transaction) {
+  return std::ranges::any_of(transaction.tables, [](const TableName& name) {
+    return std::ranges::any_of(name.first + name.second, [](unsigned char c) { return c < ' '; });
+  });
 }
 
 RowCount total(const RowCounts& counts) {
@@ -90,7 +97,8 @@ std::string to_text(const ArchiveSummary& summary) {
       has_sets ? "GTIDs     " + to_string(summary.mysql_gtids)
                : "common    " + (summary.base.empty() ? "nothing" : to_string(summary.base)));
   text += "Tables\n";
-  for (const auto& [table, count] : summary.rows) text += fmt::format("  {}  {}\n", table, changes(count));
+  for (const auto& [table, count] : summary.rows)
+    text += fmt::format("  {}  {}\n", without_controls(table), changes(count));
   text += "\nTransactions, in their order (a client's thread is known where the log tells it)\n";
   for (const ErrantTransaction& each : summary.transactions) {
     text += fmt::format("  {}  {}  thread {}  {}\n", each.name(), utc(each.time_s),
@@ -101,6 +109,10 @@ std::string to_text(const ArchiveSummary& summary) {
     text += fmt::format(
         "\ntail.sql could not be created or shows no rows: run {} -vv tail.binlog to see the transactions\n",
         has_sets ? "mysqlbinlog" : "mariadb-binlog");
+  if (std::ranges::any_of(summary.transactions, has_unprintable_name))
+    return text +
+           "\nDO NOT REPLAY these files: the name of a table has control characters, by which it can run any SQL. Read "
+           "tail.sql with less, and insert the rows by hand.\n";
   text += fmt::format(
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",

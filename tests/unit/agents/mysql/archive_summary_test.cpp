@@ -45,6 +45,18 @@ TEST(ArchiveSummary, says_who_what_and_when_and_has_a_headline) {
   EXPECT_EQ(summary_headline(""), "");
 }
 
+TEST(ArchiveSummary, offers_no_replay_of_a_name_with_a_line_break) {
+  const std::string name = "x\nCREATE USER evil/*!*/;\n#";
+  for (const TableName& table : {TableName{"d", name}, TableName{name, "t"}}) {
+    ArchiveSummary summary;
+    summary.transactions = {{.gtid = {}, .tables = {table}}};
+    summary.rows = {{"`d`.`x`", {}}};
+    const std::string text = to_text(summary);
+    EXPECT_TRUE(has_facts(text, {"DO NOT REPLAY"}));
+    for (const char* const part : {"| mariadb", "\nCREATE USER"}) EXPECT_EQ(text.find(part), std::string::npos) << text;
+  }
+}
+
 TEST(ArchiveSummary, says_what_became_of_the_transactions_and_why) {
   ArchiveSummary summary{.resource = "db",
                          .node = "n1",
