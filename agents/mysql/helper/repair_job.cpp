@@ -88,8 +88,10 @@ Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& own, bo
   if (!shared) return shared.error();
   const Record& record = newer(*shared, own);
   const auto stored = instance_.server.stored_record(boot_time() + settings_.sql_timeout);
-  return reseed_.value().make_ready(lock, record, last_seen_by_database(stored, own, record), disposable,
-                                    Deadline::in(step_timeout));
+  // A node that stores a rewind which its database has missed marks it as incomplete.
+  const auto lacks = instance_.ports().manifest.why_incomplete();
+  const Record seen = last_seen_by_database(stored, lacks && lacks->empty() ? own : Record{}, record);
+  return reseed_.value().make_ready(lock, record, seen, disposable, Deadline::in(step_timeout));
 }
 
 }  // namespace systole::mysql

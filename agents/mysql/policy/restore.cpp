@@ -66,7 +66,8 @@ Result<Record> restored_record(const SeenCluster& cluster, const AdminRequest& r
   return Record{.epoch = std::max<std::uint64_t>(record.epoch, parse_int<std::uint32_t>(order.epoch).value_or(0)) + 1,
                 .primary = request.node,
                 .primary_id = order.identity,
-                .rewinds = record.rewinds + 1};
+                .rewinds = record.rewinds + 1,
+                .forced = record.forced};
 }
 
 }  // namespace systole::mysql

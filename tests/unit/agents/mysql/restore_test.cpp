@@ -36,6 +36,11 @@ TEST_F(RestoreRequest, carries_any_names_through_a_report) {
   EXPECT_FALSE(parse_restore_order("a;b;"));
 }
 
+TEST_F(RestoreRequest, hides_no_earlier_forced_promotion) {
+  cluster.shared->forced = 1;
+  EXPECT_EQ(decision("replica 3.1 answers=me"), std::string(decided) + " f=1");
+}
+
 TEST_F(RestoreRequest, is_decided_only_when_no_server_can_become_writable) {
   for (const char* const n1 : {"", "primary 3.1 answers=me", "replica 3.1", "replica 2.5 answers=me", "down 4.0"})
     EXPECT_EQ(decision(n1), "") << n1;
