@@ -100,12 +100,10 @@ void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, 
       if (has(members_, node) && report.kind != Report::Kind::down) peers.push_back(node);
     port_filter_.step(peers, !seen.writable && fault && fault->kind == Fault::Kind::network);
   }
+  if (sampler_.refusal()) fault = sampler_.refusal();
   if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
-  faults_.step({.replication = std::move(fault),
-                .refusal = sampler_.refusal(),
-                .log = sampler_.log(),
-                .record = sync_.record(),
-                .leads = sync_.leads()});
+  faults_.step(
+      {.replication = std::move(fault), .log = sampler_.log(), .record = sync_.record(), .leads = sync_.leads()});
   log_.state.disk_hangs = faults_.disk_hangs();
   publisher_.step(seen, sync_.record(), faults_.shown());
 }

@@ -55,10 +55,9 @@ void FaultReporter::step(const Seen& seen) {
   const Time now = boot_time();
   disk_.stamp_log(seen.log);
   disk_.step(now);
-  notify(disk_.fault() ? disk_.fault() : seen.refusal ? seen.refusal : seen.replication, now);
-  refused_since_ = seen.refusal ? std::optional(refused_since_.value_or(now)) : std::nullopt;
+  notify(disk_.fault() ? disk_.fault() : seen.replication, now);
   if (!disk_.has_answer()) return;
-  const auto& since = disk_.failing_since() ? disk_.failing_since() : refused_since_;
+  const auto& since = disk_.failing_since();
   if (!since) {
     gives_way_ = false;
   } else if (seen.leads && now - *since < full_for) {

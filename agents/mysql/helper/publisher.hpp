@@ -34,8 +34,8 @@ class Publisher {
   Time next_metrics_{}, next_certificate_{};
 };
 
-// Selects the problem of the resident helper's server, and decides whether another primary is needed: for a disk that
-// cannot be written, or for a server whose waiting commits the helper could not see and release.
+// Selects the problem of the resident helper's server, and decides whether a disk that cannot be written requires
+// another primary.
 
 class FaultReporter {
  public:
@@ -44,7 +44,6 @@ class FaultReporter {
 
   struct Seen {
     std::optional<Fault> replication = {};  // of this server, or of the one that is to be brought in sync
-    std::optional<Fault> refusal = {};      // see Sampler::refusal()
     std::string log = {};                   // the base name of the binary log
     Record record = {};
     bool leads = false;
@@ -52,7 +51,7 @@ class FaultReporter {
   /// Call this after each check of the server.
   void step(const Seen& seen);
 
-  /// Returns whether the replica in sync should be promoted, because this server is unfit and that one is not.
+  /// Returns whether the replica in sync should be promoted, because this server cannot write and that one can.
   /// nullopt: not known yet; what was published before stays valid, because a demotion for lack of space restarts the
   /// helper.
   std::optional<bool> gives_way() const { return gives_way_; }
@@ -72,7 +71,6 @@ class FaultReporter {
   DiskCheck disk_;
   std::optional<bool> gives_way_;
   std::optional<Fault> present_, shown_;
-  std::optional<Time> refused_since_;
   Time since_{}, next_change_{}, next_question_{};
 };
 

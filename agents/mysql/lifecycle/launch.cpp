@@ -121,18 +121,18 @@ std::string certificate_for(Call& call, const Settings& settings, const std::vec
 }
 
 /// The setup opens the server to the network by a file in its configuration, which a tool that manages that folder may
-/// remove. A server that was set up by hand may be behind a tunnel, and stays as it is.
+/// remove. A setting that overrides that file is deliberate, and a server that was set up by hand may be behind a
+/// tunnel.
 void reopen_to_network(Call& call, const std::vector<std::string>& configured, Cluster& cluster,
                        ServerOptions& options) {
-  const bool is_local = !loopback_address_in(configured).empty();
-  if (!options.replicates || !call.params().given("credentials") ||
-      (!is_local && !is_switched_on(configured, "skip-networking")))
+  constexpr const char* of_setup = "--bind-address=*";
+  if (!options.replicates || !call.params().given("credentials") || has(configured, of_setup) ||
+      loopback_address_in(configured).empty())
     return;
-  if (const auto own = cluster.own_address(); own && is_loopback_host(*own)) return;
-  call.log().warning("the server's configuration shuts the other nodes out, so the agent overrides {}",
-                     is_local ? "bind-address" : "skip-networking");
-  options.additional.emplace_back("--skip-networking=0");
-  if (is_local) options.additional.emplace_back("--bind-address=*");
+  if (const auto own = cluster.own_address(); !own || is_loopback_host(*own)) return;
+  call.log().warning("the file that the setup has added to the server's configuration is gone: starting with {}",
+                     of_setup);
+  options.additional.emplace_back(of_setup);
 }
 
 std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {

@@ -51,9 +51,7 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
               fmt::format("unless a later version wrote it, remove that file on {}", node)};
     case Fault::Kind::sample:
       return {fmt::format("the database on {} cannot be monitored: {}", node, fault.text),
-              fmt::format("on {}, see whether the server's tmpdir, usually /tmp, is full or closed to it (df -h, ls "
-                          "-ld). If not, see its log",
-                          node)};
+              fmt::format("see the log of the database on {}, and whether its disks have room (df -h)", node)};
     case Fault::Kind::other:
       break;
   }

@@ -48,7 +48,7 @@ struct Fault {
     stalled,      // the primary answers, but replication does not start, and the server reports no error
     rejoin,       // the database cannot follow the primary, and its repair or replacement fails
     manifest,     // it cannot be read, so the database can neither be started nor promoted
-    sample,       // the server answers its helper's samples with an error, as MariaDB does if its tmpdir is full
+    sample,       // the server answers its helper's samples with an error
   };
   Kind kind = Kind::other;
   std::string text = {};

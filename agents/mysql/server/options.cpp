@@ -312,6 +312,7 @@ std::vector<std::string> unsafe_options(const std::vector<std::string>& options)
       "the server would not flush, so a power failure could remove acknowledged writes";
   refuse_if(has_value, "binlog-storage-engine",
             "with the binary log in InnoDB, clients would read writes that no replica has");
+  refuse_if(is_switched_on, "skip-grant-tables", "anyone on the network could read and change all data");
   refuse_if(is_switched_on, "wsrep-on", "Galera replicates by itself");
   if (!is_switched_off(options, "group-replication-start-on-boot"))
     refuse_if(has_value, "group-replication-group-name", "Group Replication would make a server writable by itself");

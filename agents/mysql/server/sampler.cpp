@@ -58,23 +58,23 @@ Result<std::string> watched_columns(LocalServer& server, Deadline deadline) {
       dialect[Phrase::is_sealed], dialect[Phrase::purged], kept_columns(dialect.product(), has_plugins.has_value()));
 }
 
-/// Returns the columns that the helper adds to a sample.
+/// Returns the columns that the helper adds to a sample. For GROUP_CONCAT in `threads`, MariaDB would need a file.
 std::string helper_columns(const Dialect& dialect, const std::string& watched, unsigned long holder) {
   return fmt::format(
       "@@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
-      "@@global.max_connections AS connections_max, {} AS origin, threads.*, {} FROM "
+      "@@global.max_connections AS connections_max, {0} AS origin, threads.*, {1}, "
+      // An archiver never acknowledges, and is known by its schema; see Connection::read_log().
+      "(SELECT GROUP_CONCAT(CONCAT_WS(' ', ID, HOST, USER) SEPARATOR '/') FROM {3} WHERE COMMAND = 'Binlog Dump' AND "
+      "NOT DB <=> 'systole') AS readers FROM "
       "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
       "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
-      "MAX(ID = {}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
-      // An archiver never acknowledges, and is known by its schema; see Connection::read_log().
-      "GROUP_CONCAT(IF(COMMAND = 'Binlog Dump' AND NOT DB <=> 'systole', CONCAT_WS(' ', ID, HOST, USER), NULL) "
-      "SEPARATOR '/') AS readers, "
+      "MAX(ID = {2}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
       "MAX(IF(COMMAND NOT IN ('Sleep', 'Daemon', 'Binlog Dump'), CAST(TIME_MS AS UNSIGNED), 0)) AS busy, "
       "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
       "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
       "MIN(IF(STATE = 'Waiting for someone to free space' AND COMMAND <> 'Slave_IO', ID, NULL)) AS room, "
       "MAX(STATE = 'Waiting for someone to free space' AND COMMAND IN ('Slave_SQL', 'Slave_worker')) AS asleep "
-      "FROM {}) AS threads",
+      "FROM {3}) AS threads",
       dialect[Phrase::own_origin], watched, holder, dialect[Phrase::sessions]);
 }
 
@@ -171,7 +171,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   Answers prechecked = std::exchange(prechecked_, {});
   changes_.clear();
   waits_for_room_ = 0;
-  is_refused_ = false;
+  const auto refused_before = std::exchange(refusal_, std::nullopt);
   if (!alive) {
     disconnect();
     return seen;
@@ -190,7 +190,8 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   if (reported && !seen.writable) reported = replica_facts(*own, sample, seen, deadline);
   if (!reported) {
     why_not_ = reported.error().what;
-    is_refused_ = reported.error().code == Errc::invalid;
+    if (reported.error().code == Errc::invalid)
+      refusal_ = refused_before.value_or(Fault{Fault::Kind::sample, words_for_fault(why_not_)});
     watched_.clear();
     if (reported.error().code == Errc::permission) disconnect();  // only a new session gets new privileges
     return {.alive = alive};

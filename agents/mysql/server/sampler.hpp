@@ -76,10 +76,8 @@ class Sampler {
   Result<bool> close_opened(Duration timeout);
   /// Why the last sample that failed was not answered.
   const std::string& why_not() const { return why_not_; }
-  /// Returns a fault if the server has answered the last sample with an error, instead of staying silent.
-  std::optional<Fault> refusal() const {
-    return is_refused_ ? std::optional(Fault{Fault::Kind::sample, words_for_fault(why_not_)}) : std::nullopt;
-  }
+  /// While the server answers samples with errors, returns the first one. Their texts can change each time.
+  const std::optional<Fault>& refusal() const { return refusal_; }
   /// Why replication did not work at the last sample; nullopt: no reason was found.
   const std::optional<Fault>& fault() const { return fault_; }
   /// How far a replica was behind at the last sample, see LagMeter.
@@ -151,7 +149,7 @@ class Sampler {
   Answers prechecked_;                // since the last sample
   std::vector<Change> changes_;
   std::string why_not_;
-  bool is_refused_ = false;
+  std::optional<Fault> refusal_;
   std::optional<Fault> fault_;
   unsigned long waits_for_room_ = 0;
   std::string log_, log_index_;

@@ -96,12 +96,13 @@ Result<std::string> shown_version(sql::Connection& connection, Deadline deadline
   return std::string(asked->value());
 }
 
-Result<Version> built_version(sql::Connection& connection, Deadline deadline) {
+/// `shown` is returned if the server cannot list its plugins, as with a full tmpdir.
+Result<Version> built_version(sql::Connection& connection, Deadline deadline, std::optional<Version> shown = {}) {
   const auto asked = connection.query(
       "SELECT SUBSTRING_INDEX(PLUGIN_TYPE_VERSION, '.', 1) AS built "
       "FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'InnoDB'",
       deadline);
-  if (!asked) return asked.error();
+  if (!asked) return shown && asked.error().lacks_file() ? Result<Version>(*shown) : asked.error();
   const auto built = parse_int<unsigned>(asked->text(0, "built"));
   if (!built) return Error{Errc::invalid, "the server does not report its release"};
   return Version::of_number(*built);
@@ -122,7 +123,7 @@ Result<Version> running_version(sql::Connection& connection, Deadline deadline) 
   const auto dialect = dialect_of(connection, deadline);
   if (!dialect) return dialect.error();
   if (dialect->is_mysql()) return dialect->version();
-  const auto built = built_version(connection, deadline);
+  const auto built = built_version(connection, deadline, dialect->version());
   return built ? Result<Version>(std::max(*built, dialect->version())) : built.error();
 }
 

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "agents/kit/rights.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/ip.hpp"
 #include "common/base/text.hpp"
@@ -414,6 +415,16 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
 
 Reply Connection::query(const std::string& statement, Deadline deadline, Duration pause,
                         const std::function<void()>& meanwhile) {
+  Reply reply = query_once(statement, deadline, pause, meanwhile);
+  if (reply || !reply.error().lacks_file() || !mysql::reads_process_list(statement)) return reply;
+  const Reply shown = query_once("SHOW FULL PROCESSLIST", deadline, pause, meanwhile);
+  if (!shown) return shown;
+  const auto again = mysql::with_process_list(statement, *shown);
+  return again ? query_once(*again, deadline, pause, meanwhile) : Failure(again.error());
+}
+
+Reply Connection::query_once(const std::string& statement, Deadline deadline, Duration pause,
+                             const std::function<void()>& meanwhile) {
   MYSQL* const mysql = mysql_.get();
   const Waiting waiting{.deadline = deadline, .pause = pause, .meanwhile = meanwhile ? &meanwhile : nullptr};
 

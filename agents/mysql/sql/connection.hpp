@@ -59,6 +59,10 @@ struct Failure : Error {
   Failure() = default;
   Failure(Error error, unsigned its_number = 0) : Error(std::move(error)), number(its_number) {}
   bool is_missing_table() const { return number == 1146 || number == 1049; }
+  /// The server could not create or fill a file, such as the one that many tables of information_schema need.
+  bool lacks_file() const {
+    return number == 1 || number == 3 || number == 1004 || number == 1021 || number == 1030 || number == 1114;
+  }
 
   unsigned number = 0;  // of the server or the client library; 0: neither has reported an error
 };
@@ -125,7 +129,7 @@ class Connection {
   Connection(Connection&&) noexcept = default;
   Connection& operator=(Connection&&) noexcept = default;
 
-  /// Calls `meanwhile` every `pause` until the server has answered.
+  /// Calls `meanwhile` every `pause` until the server has answered. See also with_process_list().
   Reply query(const std::string& statement, Deadline deadline, Duration pause = {},
               const std::function<void()>& meanwhile = {});
   /// Runs statements that are separated by semicolons, until one fails. Returns the rows of all of them.
@@ -157,6 +161,9 @@ class Connection {
   std::string server_version() const;
 
  private:
+  Reply query_once(const std::string& statement, Deadline deadline, Duration pause,
+                   const std::function<void()>& meanwhile);
+
   struct Closer {
     void operator()(st_mysql* mysql) const noexcept;
   };

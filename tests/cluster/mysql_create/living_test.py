@@ -76,12 +76,12 @@ class Living(PairTest, Scenarios):
         wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to be in sync")
 
     def test_no_restart_while_the_configuration_prevents_a_start(self):
-        path = self.pair.rig.disk("n1", DROP_IN)
+        path = self.pair.rig.disk("n1", "etc/mysql/mariadb.cnf")
         sound, pid = path.read_text(), self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout
         self.addCleanup(path.write_text, sound)
         for line, words in (("!includedir /etc/mysql/gone.d", "cannot read its configuration"),
-                            ("replicate-ignore-db = demo", "replicate-ignore-db is set")):
-            path.write_text(f"{sound}{line}\n")
+                            ("skip-grant-tables", "skip-grant-tables is set")):
+            path.write_text(f"{sound}[mysqld]\n{line}\n")
             wait_until(lambda: words in self.cluster_status()[1], 60, words, state=lambda: self.cluster_status()[1])
             self.assertNotIn("All is well", self.cluster_status()[1])
             code, said = self.pair.systole("n2", "restart")
@@ -91,14 +91,23 @@ class Living(PairTest, Scenarios):
         self.wait_for_cluster(0, "All is well.", 60)
         self.assertEqual(self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout, pid)
 
-    def test_a_server_without_the_setups_file_stays_reachable(self):
+    @given(NEW, leaves=SPENT)
+    def test_a_deliberate_loopback_address_is_not_overridden(self):
         path = self.pair.rig.disk("n1", DROP_IN)
-        self.addCleanup(path.write_text, path.read_text())
-        path.unlink()
+        path.write_text(path.read_text() + "bind-address = 127.0.0.1\n")
+        self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
+        wait_until(lambda: self.pair.redundant() != "n2", 60, "the loss of the replica")
+        self.assertEqual(wait_until(lambda: self.pair.sql("n1", "SELECT @@bind_address"), 120, "a new server"),
+                         [["127.0.0.1"]])
+
+    @given(NEW, leaves=SPENT)
+    def test_a_server_without_the_setups_file_stays_reachable(self):
+        self.pair.rig.disk("n1", DROP_IN).unlink()
         self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
         wait_until(lambda: self.pair.redundant() != "n2", 60, "the loss of the replica")
         wait_until(lambda: self.pair.redundant() == "n2", 120, "n1 to be in sync", state=self.pair.summary)
         self.assertEqual(self.pair.sql("n1", "SELECT @@bind_address"), [["*"]])
+        self.wait_for_cluster(0, "other settings on n1", 60)
 
     def test_a_runtime_filter_leads_to_a_new_copy(self):
         def filtered():
@@ -304,22 +313,17 @@ class Living(PairTest, Scenarios):
         self.wait_for_cluster(0, "All is well.", 180)  # the failure expires after 60 s
 
     @given(NEW, leaves=SPENT)
-    def test_a_server_with_an_unusable_tmpdir_is_not_relied_on(self):
-        def make(node, script):
-            """The server may have a /tmp of its own."""
-            self.pair.at(node, "sh", "-ec", f'nsenter -m -t "$(cat /run/mysqld/mysqld.pid)" sh -c "{script}"')
-        make("n1", "mount -t tmpfs -o mode=755 none /tmp")
-        self.wait_for_cluster(1, "cannot fail over: the database on n1 cannot be monitored", 30)
-        make("n1", "umount -l /tmp")
-        self.wait_for_cluster(0, "All is well.", 60)
-        make("n2", "mount -t tmpfs -o size=64k none /tmp; cat /dev/zero >/tmp/big || true")
-        self.addCleanup(self.pair.at, "n2", "umount", "-l", "/tmp", check=False)
-        wait_until(lambda: self.pair.role("n1") == "primary", 60, "the replica to take over",
-                   state=lambda: self.cluster_status()[1])
-        self.wait_for_cluster(1, "n2", 30)
-        print(self.cluster_status()[1])
-        self.pair.at("n2", "umount", "-l", "/tmp")
-        self.wait_for_cluster(0, "All is well.", 180)
+    def test_roles_change_and_commits_are_released_without_a_tmpdir(self):
+        self.pair.at("n1", "chmod", "755", "/tmp")
+        self.pair.at("n2", "sh", "-c", "mount -t tmpfs -o size=64k none /tmp; cat /dev/zero >/tmp/big || true")
+        for node in self.pair.names:
+            self.assertIsNone(self.pair.sql(node, "SELECT ID FROM information_schema.PROCESSLIST"), "it needs a file")
+        for node in ("n2", "n1"):
+            code, said = self.pair.systole(node, "switch")
+            self.assertEqual(code, 0, said)
+            self.wait_for_cluster(0, f"replica on {node}", 90)
+        self.pair.rig.poweroff("n1")
+        self.assertEqual(self.pair.sql("n2", "CREATE TABLE demo.alone (id INT PRIMARY KEY)", 60), [])
 
     @given(NEW, leaves=SPENT)
     def test_a_replica_with_a_new_address_can_take_over(self):

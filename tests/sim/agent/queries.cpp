@@ -116,7 +116,7 @@ sql::Reply Session::select(Text query) {
   for (const auto& [expression, column] : columns_of(query)) {
     if (expression == "threads.*") {
       std::ranges::move(counters(), std::back_inserter(cells));
-    } else {
+    } else if (column != "readers") {  // counters() has it
       auto value = evaluate(expression);
       if (!value) return not_simulated(query);
       cells.emplace_back(column, std::move(*value));
