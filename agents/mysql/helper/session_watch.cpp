@@ -53,12 +53,17 @@ void SessionWatch::step(const SeenServer& seen, bool urgent) {
   // Thousands of sessions or events must not take all of the helper's time.
   const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
   (sessions_due ? next_check_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
+  if (!sessions_due) events_failures_ = !done && done.error().code == Errc::invalid ? events_failures_ + 1 : 0;
+  if (!sessions_due && events_failures_ == 1) events_error_ = done.error().what;
   if (!done && std::exchange(complaint_, done.error().what) != done.error().what)
     log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
 }
 
 void SessionWatch::add_findings(SeenServer& seen) const {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
+  constexpr unsigned failures_tolerated = 10;
+  if (seen.writable && events_failures_ > failures_tolerated && seen.checks.unchecked.empty())
+    seen.checks.unchecked = words_for_report("scheduled events may be off, as they cannot be read: " + events_error_);
 }
 
 void SessionWatch::handle_full_disk(const ServerProcess& process, const SeenServer& seen) {

@@ -39,6 +39,8 @@ class SessionWatch {
   std::optional<Time> crowded_since_;
   std::optional<std::string> kept_digest_;  // of the events whose states are noted
   std::string events_off_, complaint_;
+  unsigned events_failures_ = 0;  // in a row
+  std::string events_error_;      // the first of them
 };
 
 }  // namespace systole::mysql

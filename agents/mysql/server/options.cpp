@@ -146,7 +146,8 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   argv.insert(argv.end(), fixed.begin(), fixed.end());
   if (options.replicates) {
     for (std::string& option : overruling_options()) argv.push_back(std::move(option));
-    argv.emplace_back("--event-scheduler=OFF");  // see events.hpp
+    argv.emplace_back("--event-scheduler=OFF");    // see events.hpp
+    argv.emplace_back("--skip-grant-tables=OFF");  // unsafe_options() does not know its abbreviations
   }
   argv.emplace_back("--gtid-strict-mode=ON");
   return argv;
@@ -165,7 +166,8 @@ Option option_of(std::string_view word) {
   Option option{.name = std::string(word.substr(0, equals)), .value = std::nullopt};
   if (equals != std::string_view::npos) option.value = std::string(word.substr(equals + 1));
   std::ranges::replace(option.name, '_', '-');
-  if (option.name.starts_with("loose-")) option.name.erase(0, 6);
+  for (const std::string_view prefix : {"loose-", "enable-"})
+    if (option.name.starts_with(prefix)) option.name.erase(0, prefix.size());
   return option;
 }
 

@@ -322,6 +322,7 @@ class Living(PairTest, Scenarios):
             code, said = self.pair.systole(node, "switch")
             self.assertEqual(code, 0, said)
             self.wait_for_cluster(0, f"replica on {node}", 90)
+        self.wait_for_cluster(0, "scheduled events may be off", 60)
         self.pair.rig.poweroff("n1")
         self.assertEqual(self.pair.sql("n2", "CREATE TABLE demo.alone (id INT PRIMARY KEY)", 60), [])
 

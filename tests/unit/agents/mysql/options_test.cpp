@@ -151,6 +151,17 @@ TEST(Options, that_cannot_be_safe_are_named) {
   }
 }
 
+TEST(Options, never_let_a_replicating_server_skip_its_accounts) {
+  for (const char* const word : {"--skip-grant-tables", "--loose-enable-skip_grant_tables"})
+    EXPECT_EQ(unsafe_options({word}).size(), 1U) << word;
+  ServerOptions options;
+  options.additional = {"--skip-grant"};
+  options.replicates = true;
+  const std::vector<std::string> argv = command_line(options);
+  EXPECT_LT(std::ranges::find(argv, "--skip-grant"), std::ranges::find(argv, "--skip-grant-tables=OFF"));
+  EXPECT_TRUE(is_switched_off(argv, "skip-grant-tables"));
+}
+
 TEST(Options, show_a_server_that_only_this_machine_reaches) {
   for (const std::string address : {"127.0.0.1", "localhost", "::1", "127.0.1.1,::1"})
     EXPECT_EQ(loopback_address_in({"--bind_address=" + address}), address);
