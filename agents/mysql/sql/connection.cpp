@@ -417,7 +417,8 @@ Reply Connection::query(const std::string& statement, Deadline deadline, Duratio
                         const std::function<void()>& meanwhile) {
   Reply reply = query_once(statement, deadline, pause, meanwhile);
   if (reply || !reply.error().lacks_file() || !mysql::reads_process_list(statement)) return reply;
-  const Reply shown = query_once("SHOW FULL PROCESSLIST", deadline, pause, meanwhile);
+  // With FULL, any client could delay a promotion by the length of its statements.
+  const Reply shown = query_once("SHOW PROCESSLIST", deadline, pause, meanwhile);
   if (!shown) return shown;
   const auto again = mysql::with_process_list(statement, *shown);
   return again ? query_once(*again, deadline, pause, meanwhile) : Failure(again.error());

@@ -28,8 +28,8 @@ inline constexpr std::string_view process_list =
     "performance_schema.processlist) AS processes */";
 
 bool reads_process_list(std::string_view statement);
-/// Returns the query with the answer of SHOW FULL PROCESSLIST in place of the table. As on MySQL, TIME_MS is then
-/// rounded up to the end of its second. INFO is cut off after 500 bytes.
+/// Returns the query with the answer of SHOW PROCESSLIST in place of the table. As on MySQL, TIME_MS is then
+/// rounded up to the end of its second. INFO is cut off after 100 characters.
 Result<std::string> with_process_list(std::string statement, const sql::Table& shown);
 
 }  // namespace systole::mysql
