@@ -316,7 +316,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     const auto durability = mysql::durability_of(facts);
     if (durability) database.durability = to_string(*durability);
     if (has_second && durability > mysql::Durability::lossless) database.risk += "; a cut of all links can lose writes";
-    database.is_congested = mysql::fault_of_primary(facts).has_value();
+    database.serves_all = mysql::is_known_to_serve(facts);
     database.clients = mysql::known_clients(facts);
     view.databases.push_back(std::move(database));
   }

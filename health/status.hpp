@@ -52,7 +52,7 @@ struct DatabaseView {
   unsigned failover_s = 0;          // how long that takeover would take, without a fencing; 0: unknown
   std::string versions = {};        // "MariaDB 11.8.9"; "": unknown
   mysql::KnownClients clients = {};
-  bool is_congested = false;  // some clients are refused, or wait for a lock
+  bool serves_all = true;  // see is_known_to_serve()
 };
 
 /// An address that follows the primary of a database.

@@ -245,7 +245,7 @@ std::vector<Statement> statements_of(const StatusView& view) {
                                                 : "REDUNDANCY IS GONE",
                    findings.texts(Health::no_redundancy)});
     if (!heals && all.size() == 1 && !has_stranded_clients(view) &&
-        std::ranges::none_of(view.databases, &DatabaseView::is_congested))
+        std::ranges::all_of(view.databases, &DatabaseView::serves_all))
       all.push_back({Health::well, "Clients are not affected now."});
   }
   if (!all.empty() && needs_no_help && !settled && !view.is_cut_off())

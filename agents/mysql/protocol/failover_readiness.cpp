@@ -529,4 +529,14 @@ std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
   return outage ? outage : congestion_of_primary(facts);
 }
 
+bool is_known_to_serve(const DatabaseFacts& facts) {
+  const Fault* const own = find(facts, facts.record.primary);
+  if (own != nullptr && (own->kind == Fault::Kind::sample || own->kind == Fault::Kind::folder)) return false;
+  for (const auto& [node, report] : facts.reports)
+    if (report.epoch == facts.record.epoch &&
+        (report.canary.state == CanaryReport::State::blind || report.canary.state == CanaryReport::State::fails_alone))
+      return false;
+  return !fault_of_primary(facts);
+}
+
 }  // namespace systole::mysql

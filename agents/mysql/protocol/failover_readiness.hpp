@@ -88,6 +88,8 @@ std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts);
 std::optional<Obstacle> outage_of_primary(const DatabaseFacts& facts);
 /// Returns that, or else a lock or a lack of connections, which would hold up a request.
 std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts);
+/// Returns whether the primary has no such fault, and the checks that would show one are working.
+bool is_known_to_serve(const DatabaseFacts& facts);
 
 /// Returns the node for whose restore the servers are closed to writers, or "".
 std::string restoring_node(const DatabaseFacts& facts);

@@ -310,6 +310,26 @@ TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
   EXPECT_TRUE(tests::each_has_facts(view().findings.advice(), {{"n2", "df -h"}}));
 }
 
+TEST(Status, calls_clients_unaffected_only_while_the_checks_work) {
+  const auto reassures = [](void (*change)(mysql::Report&)) {
+    test::Shop shop;
+    shop.record("-");
+    shop.lose("n2");
+    mysql::Report report = *mysql::parse_report("primary 3.7");
+    change(report);
+    shop.notify("n1", to_string(report));
+    EXPECT_EQ(shop.view().health(), Health::no_redundancy);
+    return status_text(shop.view(), false).find("not affected") != std::string::npos;
+  };
+  using Canary = mysql::CanaryReport::State;
+  EXPECT_TRUE(reassures([](mysql::Report&) {}));
+  EXPECT_FALSE(reassures([](mysql::Report& n1) { n1.fault = {mysql::Fault::Kind::sample, "error 28"}; }));
+  EXPECT_FALSE(reassures([](mysql::Report& n1) { n1.fault = {mysql::Fault::Kind::folder, "/var/lib/mysql"}; }));
+  EXPECT_FALSE(reassures([](mysql::Report& n1) { n1.canary = {Canary::blind, "no table"}; }));
+  EXPECT_FALSE(reassures([](mysql::Report& n1) { n1.canary = {Canary::fails_alone, "refused"}; }));
+  EXPECT_FALSE(reassures([](mysql::Report& n1) { n1.at_max_connections = true; }));
+}
+
 TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
   test::Shop shop;
   shop.record("n2");
