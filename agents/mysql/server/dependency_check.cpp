@@ -169,11 +169,16 @@ Profile::Values files_in(const Profile& profile) {
   return all;
 }
 
+bool binds_all_addresses(std::string_view addresses) {
+  const auto is_wildcard = [](const std::string& address) { return has({"*", "0.0.0.0", "::"}, address); };
+  return addresses.empty() || std::ranges::any_of(split(addresses, ','), is_wildcard);
+}
+
 std::string x_protocol_state(const Profile& profile) {
   const Profile::Values& all = profile.variables;
-  if (all.contains("mysqlx_bind_address") && all.contains("mysqlx_port"))
-    for (const std::string& address : split(all.at("mysqlx_bind_address"), ','))
-      if (has({"*", "0.0.0.0", "::"}, address)) return "open on port " + all.at("mysqlx_port");
+  if (all.contains("mysqlx_bind_address") && all.contains("mysqlx_port") &&
+      binds_all_addresses(all.at("mysqlx_bind_address")))
+    return "open on port " + all.at("mysqlx_port");
   return "closed at the cluster's address";
 }
 
@@ -181,6 +186,8 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
                                const std::string& preloaded) {
   ServerNeeds needs{.files = files_in(profile), .preloaded = words(join(split(preloaded, ':'), " "))};
   needs.lacks_tls = profile.variables.contains("have_ssl") && profile.variables.at("have_ssl") != "YES";
+  if (const auto bound = profile.variables.find("bind_address"); bound != profile.variables.end())
+    needs.binds_all = binds_all_addresses(bound->second);
   if (server.dialect.is_mysql()) needs.x_protocol = x_protocol_state(profile);
   std::erase_if(needs.files, [&](const auto& each) { return each.second == settings.peers.server_file(); });
   if (needs.files.contains("init_file") && last_part(needs.files["init_file"]) == start_script_file) {
@@ -216,6 +223,7 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
 
 Result<Dependencies> examine_needs(const ServerNeeds& needs, const std::string& pam_folder) {
   Dependencies all{{"TLS", {needs.lacks_tls ? "off" : "on"}}};
+  all["bind_address"] = {needs.binds_all ? "open to every address" : "limited to some addresses"};
   if (!needs.x_protocol.empty()) all["the X Protocol (mysqlx_bind_address)"] = {needs.x_protocol};
   for (const auto& [variable, path] : needs.files) {
     const auto state = state_of_file(variable, path);

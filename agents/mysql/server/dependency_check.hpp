@@ -19,11 +19,14 @@ struct ServerNeeds {
   Rows pam_accounts = {};                                   // user and service
   std::optional<std::string> mapped = {};                   // the process's files, if the kernel shows them
   bool lacks_tls = false;
+  bool binds_all = true;        // so clients reach it at the cluster's address
   std::string x_protocol = {};  // see x_protocol_state(); "" on MariaDB
 };
 
 /// Returns the absolute path in each variable that names a file which the server reads.
 Profile::Values files_in(const Profile& profile);
+/// Takes the value of a variable such as bind_address.
+bool binds_all_addresses(std::string_view addresses);
 /// Says whether clients of MySQL's X Protocol can reach the server through the cluster's address.
 std::string x_protocol_state(const Profile& profile);
 /// Leaves out the agent's own files. `preloaded` is the value of LD_PRELOAD.

@@ -101,6 +101,14 @@ class Living(PairTest, Scenarios):
                          [["127.0.0.1"]])
 
     @given(NEW, leaves=SPENT)
+    def test_a_replica_bound_to_one_address_is_named(self):
+        own = self.pair.at("n1", "sh", "-c", f"ip -o route get {VIP} | sed 's/.* src //; s/ .*//'").stdout.strip()
+        path = self.pair.rig.disk("n1", DROP_IN)
+        path.write_text(f"{path.read_text()}bind-address = {own}\n")
+        self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
+        self.wait_for_cluster(0, "bind_address is open to every address on n2, but limited", 180)
+
+    @given(NEW, leaves=SPENT)
     def test_a_server_without_the_setups_file_stays_reachable(self):
         self.pair.rig.disk("n1", DROP_IN).unlink()
         self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")

@@ -92,6 +92,14 @@ TEST_F(NeededFiles, self_signed_certificates_must_be_the_same) {
   EXPECT_TRUE(differ("ssl_cert", one, make_certificate({"db"}).value().certificate));
 }
 
+TEST_F(NeededFiles, both_or_neither_listen_at_every_address) {
+  const auto bound = [&](const char* addresses) { return examine({.binds_all = binds_all_addresses(addresses)}); };
+  for (const char* const all : {"", "0.0.0.0", "::", "127.0.0.1,*"}) EXPECT_EQ(differing(bound(all), bound("*")), "");
+  for (const char* const some : {"192.0.2.1", "127.0.0.1,192.0.2.1", "db1"})
+    EXPECT_EQ(differing(bound(some), bound("*")), "bind_address");
+  EXPECT_EQ(differing(bound("192.0.2.1"), bound("192.0.2.2")), "") << "as without an address that moves";
+}
+
 TEST_F(NeededFiles, the_x_protocol_is_open_on_both_or_neither) {
   const auto bound = [&](const char* address, const char* port = "33060") {
     return examine(
