@@ -225,7 +225,9 @@ class CommandLine(unittest.TestCase):
         for guess, meant in (("stauts", "systole status"), ("failover", "systole switchover"),
                              ("swichover", "systole switchover"), ("restart", "systole mysql restart"),
                              ("mysql chekc", "systole mysql check"), ("set a=b", "systole config set"),
-                             ("logs", "systole events"), ("status --jsno", "--json"), ("import --yess", "--yes")):
+                             ("logs", "systole events"), ("status --jsno", "--json"), ("import --yess", "--yes"),
+                             ("node list", "systole status"), ("node replace db2", "systole node add"),
+                             ("backup --list", "systole restore --list")):
             self.assertIn(f"did you mean '{meant}'?", self.systole(guess, 64))
         self.assertNotIn("did you mean", self.systole("xyzzy", 64))
         self.assertIn("undo", self.systole("config", 64))

@@ -101,7 +101,10 @@ int run_rollouts(const Console& console) {
 
 Result<health::Rollout> begin_reboots(SocketLink& daemon, const Console& console, const health::Situation& now,
                                       const RebootOptions& options) {
-  if (const std::string why = why_rollout_waits(now); !why.empty()) return Error{Errc::refused, why};
+  if (const std::string why = why_rollout_waits(now); !why.empty())
+    return Error{Errc::refused, why +
+                                    ".\nTo reboot a node all the same, run 'systole standby --wait' there, reboot it, "
+                                    "and run 'systole standby --off'"};
   const auto machines = control::ask_machines(daemon, now.cluster);
   if (!machines) return machines.error();
   for (const std::string& name : options.members)

@@ -55,6 +55,18 @@ constexpr Synonym guesses[] = {
     {"start", "systemctl start systole"},
     {"stop", "systemctl stop systole"},
 };
+/// Beginnings of command lines that other commands would allow, and the one that does what is meant.
+constexpr Synonym misplaced[] = {
+    {"node list", "systole status"},
+    {"node status", "systole status"},
+    {"node replace", "systole node add"},
+    {"node standby", "systole standby"},
+    {"node reboot", "systole reboot"},
+    {"web status", "systole status"},
+    {"fence list", "systole config show"},
+    {"config list", "systole config show"},
+    {"mysql backup --list", "systole restore --list"},
+};
 
 /// The help of a command shows those that begin with it.
 constexpr std::string_view command_examples = R"(status
@@ -259,6 +271,13 @@ std::string suggestion(const CLI::App& root, const CLI::App& parent, const std::
   return found == names.end() ? "" : lines[static_cast<std::size_t>(found - names.begin())];
 }
 
+/// Returns what a command line with this unknown word or option means if it is a known mistake, or else `otherwise`.
+std::string meant_by(const CLI::App& command, const std::string& word, std::string otherwise) {
+  for (const auto& [begin, line] : misplaced)
+    if (fmt::format("systole {}", begin) == path_of(command) + " " + word) return std::string(line);
+  return otherwise;
+}
+
 int refuse_usage(const CLI::App& command, const std::string& problem, const std::string& meant) {
   own_console().err(fmt::format("systole: {}{}\nSee '{} --help'.\n", without_controls(problem),
                                 meant.empty() ? "" : "; did you mean '" + meant + "'?", path_of(command)));
@@ -285,7 +304,8 @@ std::optional<int> parse_command_line(CLI::App& app, std::vector<std::string> ar
   for (; word != arguments.end() && !word->starts_with('-') && !public_commands(*command).empty(); ++word) {
     const CLI::App* const next = command_named(*command, *word);
     if (next == nullptr)
-      return refuse_usage(*command, fmt::format("there is no command '{}'", *word), suggestion(app, *command, *word));
+      return refuse_usage(*command, fmt::format("there is no command '{}'", *word),
+                          meant_by(*command, *word, suggestion(app, *command, *word)));
     command = next;
   }
   const bool wants_all = has(arguments, "--help-all");
@@ -301,7 +321,8 @@ std::optional<int> parse_command_line(CLI::App& app, std::vector<std::string> ar
     for (const CLI::Option* const each : command->get_options()) known.push_back(each->get_name());
     for (const std::string& each : app.remaining(true))
       if (const std::string name = each.substr(0, each.find('=')); name.starts_with('-') && name != "--")
-        return refuse_usage(*command, fmt::format("there is no option '{}'", name), nearest(name, known));
+        return refuse_usage(*command, fmt::format("there is no option '{}'", name),
+                            meant_by(*command, name, nearest(name, known)));
     return refuse_usage(*command, problem.what(), "");
   }
 }
