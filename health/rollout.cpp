@@ -239,6 +239,15 @@ std::string why_rollout_waits(const Situation& now) {
   return {};
 }
 
+std::vector<std::string> dispensable_servers(const Situation& now) {
+  std::vector<std::string> names;
+  for (const wire::ipc::NodeInfo& node : now.cluster.nodes)
+    if (node.up && !node.witness && without_node(now, node.name).cluster.quorate &&
+        endings_in_standby(now, node.name).empty())
+      names.push_back(node.name);
+  return names;
+}
+
 Result<std::optional<RolloutStep>> next_step(const Rollout& rollout, const Situation& now, const Machines& machines) {
   const std::vector<RolloutStep> steps = steps_left(rollout, now, machines);
   if (steps.empty()) return std::optional<RolloutStep>();

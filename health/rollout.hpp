@@ -89,6 +89,9 @@ using Machines = std::map<std::string, Machine>;  // by member
 std::string why_unwell(const Situation& now);
 /// Returns why no machine may be taken out now; "": all is well, and nothing else is under way.
 std::string why_rollout_waits(const Situation& now);
+/// Returns the servers of which any one can go to standby and reboot now, whatever else is wrong, without ending a
+/// service.
+std::vector<std::string> dispensable_servers(const Situation& now);
 /// Returns nullopt if nothing is left to do. Errc::refused: a step is needed that cannot be taken.
 Result<std::optional<RolloutStep>> next_step(const Rollout& rollout, const Situation& now, const Machines& machines);
 /// Returns the database's nodes that a step `restart` leaves out, because they are up to date or will be rebooted.

@@ -101,10 +101,14 @@ int run_rollouts(const Console& console) {
 
 Result<health::Rollout> begin_reboots(SocketLink& daemon, const Console& console, const health::Situation& now,
                                       const RebootOptions& options) {
-  if (const std::string why = why_rollout_waits(now); !why.empty())
-    return Error{Errc::refused, why +
-                                    ".\nTo reboot a node all the same, run 'systole standby --wait' there, reboot it, "
-                                    "and run 'systole standby --off'"};
+  if (std::string why = why_rollout_waits(now); !why.empty()) {
+    if (const auto servers = health::dispensable_servers(now); !servers.empty())
+      why += fmt::format(
+          ".\nTo reboot {} all the same, run 'systole standby --wait' there, reboot it, and run 'systole standby "
+          "--off'",
+          join(servers, " or "));
+    return Error{Errc::refused, why};
+  }
   const auto machines = control::ask_machines(daemon, now.cluster);
   if (!machines) return machines.error();
   for (const std::string& name : options.members)

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "common/base/text.hpp"
+#include "health/rollout.hpp"
 #include "services/control/commands.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/golden/golden.hpp"
@@ -202,6 +204,19 @@ TEST_F(EndingTest, the_last_quorum_is_not_redundancy) {
   EXPECT_NE(verdict_text(seen).find("db cannot fail over: if n1 fails, the cluster loses its quorum"),
             std::string::npos)
       << verdict_text(seen);
+}
+
+TEST_F(EndingTest, no_server_is_dispensable_while_the_witness_is_missing) {
+  const auto dispensable = [&] { return join(dispensable_servers(gather_situation(daemon).value()), " "); };
+  record("n2");
+  EXPECT_EQ(dispensable(), "n1 n2");
+  daemon.cluster.mode = "witness";
+  daemon.cluster.nodes.push_back({3, "mon", true, true, true, {}});
+  EXPECT_EQ(dispensable(), "n1 n2");
+  record("-");
+  EXPECT_EQ(dispensable(), "n2");
+  daemon.cluster.nodes.back().up = false;
+  EXPECT_EQ(dispensable(), "");
 }
 
 TEST_F(EndingTest, a_missing_witness_does_not_hide_missing_redundancy) {
