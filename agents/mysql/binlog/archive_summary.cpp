@@ -25,6 +25,14 @@ bool has_unprintable_name(const ErrantTransaction& transaction) {
   });
 }
 
+std::string_view why_replay_is_unsafe(const std::vector<ErrantTransaction>& transactions) {
+  if (std::ranges::any_of(transactions, has_unprintable_name))
+    return "the name of a table has control characters, by which it can run any SQL";
+  if (std::ranges::any_of(transactions, &ErrantTransaction::is_compressed))
+    return "they are compressed, so they could not be checked for names that run SQL";
+  return {};
+}
+
 RowCount total(const RowCounts& counts) {
   RowCount all;
   for (const auto& [table, count] : counts) {
@@ -109,10 +117,9 @@ std::string to_text(const ArchiveSummary& summary) {
     text += fmt::format(
         "\ntail.sql could not be created or shows no rows: run {} -vv tail.binlog to see the transactions\n",
         has_sets ? "mysqlbinlog" : "mariadb-binlog");
-  if (std::ranges::any_of(summary.transactions, has_unprintable_name))
+  if (const std::string_view why = why_replay_is_unsafe(summary.transactions); !why.empty())
     return text +
-           "\nDO NOT REPLAY these files: the name of a table has control characters, by which it can run any SQL. Read "
-           "tail.sql with less, and insert the rows by hand.\n";
+           fmt::format("\nDO NOT REPLAY these files: {}. Read tail.sql with less, and insert the rows by hand.\n", why);
   text += fmt::format(
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",

@@ -161,6 +161,7 @@ class ErrantScanner {
       case event_query:
         return check_statement(event, transaction);
       default:
+        if (event.type == event_query_compressed && !standalone_) transaction.is_compressed = true;
         hinder(fmt::format("it has an event of type {}, which cannot be undone", event.type));
     }
   }

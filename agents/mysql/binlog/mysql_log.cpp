@@ -177,6 +177,7 @@ class MysqlScan {
       if (table) last.tables.insert(*table);
       if (table != TableName{"systole", "canary"}) last.maintenance = false;
     }
+    if (event.type == event_payload) last.is_compressed = true;
     if (event.type == event_payload || event.type == event_xa_prepare) last.maintenance = false;
     const auto ends = [&] {
       last.is_whole = true;

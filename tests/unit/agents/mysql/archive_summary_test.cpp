@@ -57,6 +57,13 @@ TEST(ArchiveSummary, offers_no_replay_of_a_name_with_a_line_break) {
   }
 }
 
+TEST(ArchiveSummary, offers_no_replay_of_names_that_compression_hides) {
+  ArchiveSummary summary;
+  summary.transactions = {{.gtid = {}}, {.gtid = {}, .is_compressed = true}};
+  EXPECT_TRUE(has_facts(to_text(summary), {"DO NOT REPLAY", "compressed"}));
+  EXPECT_EQ(to_text(summary).find("--binary-mode"), std::string::npos);
+}
+
 TEST(ArchiveSummary, says_what_became_of_the_transactions_and_why) {
   ArchiveSummary summary{.resource = "db",
                          .node = "n1",

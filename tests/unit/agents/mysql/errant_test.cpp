@@ -60,6 +60,15 @@ TEST(ErrantTransactions, are_whole_only_with_their_last_event) {
   EXPECT_FALSE(found.transactions.at(1).is_whole);
 }
 
+TEST(ErrantTransactions, know_a_compressed_statement_that_may_be_a_savepoint) {
+  LogMaker log;
+  log.before(list("")).gtid(7, 1, true).event(event_query_compressed, 7, "a definition");
+  log.gtid(7, 2, false).event(event_query_compressed, 7, "a savepoint").xid();
+  const ErrantTransactions found = errant({log.file("b")}, "0-8-1");
+  EXPECT_FALSE(found.transactions.at(0).is_compressed);
+  EXPECT_TRUE(found.transactions.at(1).is_compressed);
+}
+
 TEST(ErrantTransactions, are_found_in_a_relay_log) {
   LogMaker first, second;
   change(change(first, 7, 1), 7, 2);

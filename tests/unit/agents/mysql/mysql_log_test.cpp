@@ -60,5 +60,16 @@ TEST_F(RunOfRows, excludes_an_incomplete_event) {
   EXPECT_EQ(last_in(open + commit + std::string(100, '\0')), open.size());
 }
 
+using ErrantOnMysql = SplitTransaction;
+
+TEST_F(ErrantOnMysql, know_that_they_are_compressed) {
+  const auto is_compressed = [&](const std::string& events) {
+    const std::string log = head + begin + events;
+    return find_errant(std::vector{file_of(log)}, GtidSet{}).value().transactions.at(0).is_compressed;
+  };
+  EXPECT_FALSE(is_compressed(rows + commit));
+  EXPECT_TRUE(is_compressed(event(event_payload, "x")));
+}
+
 }  // namespace
 }  // namespace systole::mysql
