@@ -17,7 +17,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration step_timeout = 24h;
+constexpr Duration step_timeout = 24h, record_timeout = 30s;
 
 }  // namespace
 
@@ -84,7 +84,10 @@ Result<void> LocalRepairPort::fetch_copy(const std::string& donor, const Progres
 }
 
 Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& own, bool disposable) {
-  const auto shared = instance_.manager.record(boot_time() + tool_timeout);
+  // A failure here discards the copy, which may have taken hours.
+  const Time end = boot_time() + record_timeout;
+  auto shared = instance_.manager.record(boot_time() + tool_timeout);
+  while (!shared && pause_for(1s, end)) shared = instance_.manager.record(boot_time() + tool_timeout);
   if (!shared) return shared.error();
   const Record& record = newer(*shared, own);
   const auto stored = instance_.server.stored_record(boot_time() + settings_.sql_timeout);
