@@ -63,7 +63,7 @@ std::optional<Finding> compare_dependencies(std::string_view of_replica, std::st
     names.push_back(name);
     advice.insert(each.state == defined_by_sql
                       ? "Replicas get foreign servers and resource groups only with 'systole mysql reseed'"
-                      : "Copy or install these, and add what is not set to my.cnf. Then run 'systole mysql restart', "
+                      : "Copy or install these, or set them alike in my.cnf. Then run 'systole mysql restart', "
                         "unless only PAM was concerned");
     clauses.push_back(fmt::format("{}{} is {} on {}, but {} on {}", name,
                                   each.path.empty() ? "" : fmt::format(" ({})", each.path), state_in(there, name),
