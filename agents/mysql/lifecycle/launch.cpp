@@ -15,6 +15,7 @@
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/policy/init_file.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
@@ -121,13 +122,14 @@ std::string certificate_for(Call& call, const Settings& settings, const std::vec
 }
 
 /// The setup opens the server to the network by a file in its configuration, which a tool that manages that folder may
-/// remove. A setting that overrides that file is deliberate, and a server that was set up by hand may be behind a
-/// tunnel.
+/// remove. Any other loopback address is deliberate: one in or after that file, in a parameter, or of a server that was
+/// set up by hand.
 void reopen_to_network(Call& call, const std::vector<std::string>& configured, Cluster& cluster,
                        ServerOptions& options) {
   constexpr const char* of_setup = "--bind-address=*";
-  if (!options.replicates || !call.params().given("credentials") || has(configured, of_setup) ||
-      loopback_address_in(configured).empty())
+  const bool has_file = has(configured, of_setup) || has(configured, "--skip-networking=0");
+  if (!options.replicates || !is_of_setup(call.params().text("credentials")) || has_file ||
+      sets_option(options.additional, "bind-address") || loopback_address_in(configured).empty())
     return;
   if (const auto own = cluster.own_address(); !own || is_loopback_host(*own)) return;
   call.log().warning("the file that the setup has added to the server's configuration is gone: starting with {}",

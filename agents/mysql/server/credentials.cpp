@@ -153,7 +153,11 @@ std::string with_replication_account(std::string_view text, const sql::Account& 
 }
 
 bool shows_new_machine(const std::string& path, const Error& fault) {
-  return fault.code == Errc::not_found && path.starts_with("/etc/systole/mysql-");
+  return fault.code == Errc::not_found && is_of_setup(path);
+}
+
+bool is_of_setup(std::string_view path) {
+  return path.starts_with("/etc/systole/mysql-");
 }
 
 std::string quoted_option(std::string_view text) {

@@ -38,6 +38,8 @@ Result<Credentials> parse_credentials(std::string_view text);
 /// Errc::permission: users other than the owner have access to the file, or the owner is neither root nor this user.
 /// not_found, io: it cannot be read. invalid, too_big: its contents are not valid.
 Result<Credentials> load_credentials(const std::string& path);
+/// Returns whether `systole mysql create` and `join` name their credentials file so.
+bool is_of_setup(std::string_view path);
 
 /// Returns the text of such a file with another section [systole-replication].
 std::string with_replication_account(std::string_view text, const sql::Account& account, const PasswordRound& round);

@@ -22,7 +22,7 @@ class ConfigurationWatch {
   const Settings& settings_;
   Worker worker_{30s};
   std::string fault_;
-  Time next_ = boot_time() + 15s;  // not while a change of role is under way
+  Time next_ = boot_time() + 1s;  // after a change of role, and before the restart for a new parameter
 };
 
 }  // namespace systole::mysql

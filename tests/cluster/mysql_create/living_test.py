@@ -92,13 +92,25 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout, pid)
 
     @given(NEW, leaves=SPENT)
+    def test_a_new_parameter_stops_no_server_that_cannot_start(self):
+        path, servers = self.pair.rig.disk("n1", DROP_IN), self.servers()
+        path.write_text(f"{path.read_text()}skip-grant-tables\n")
+        ran = self.pair.at("n2", "systole", "config", "set", "db.additional_parameters=--net-retry-count=12", "--yes",
+                           check=False)
+        self.assertIn("cannot restart db on n1", ran.stderr)
+        self.assertEqual(self.servers(), servers, "a server was stopped")
+        self.assertIn("n1 would not start again", self.cluster_status()[1])
+
+    @given(NEW, leaves=SPENT)
     def test_a_deliberate_loopback_address_is_not_overridden(self):
         path = self.pair.rig.disk("n1", DROP_IN)
-        path.write_text(path.read_text() + "bind-address = 127.0.0.1\n")
-        self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
-        wait_until(lambda: self.pair.redundant() != "n2", 60, "the loss of the replica")
-        self.assertEqual(wait_until(lambda: self.pair.sql("n1", "SELECT @@bind_address"), 120, "a new server"),
-                         [["127.0.0.1"]])
+        written = path.read_text()
+        for address, text in (("127.0.0.1", f"{written}bind-address = 127.0.0.1\n"),
+                              ("localhost", written.replace("bind-address = *", "bind-address = localhost"))):
+            path.write_text(text)
+            self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
+            wait_until(lambda: self.pair.sql("n1", "SELECT @@bind_address") == [[address]], 120, "a new server",
+                       state=lambda: self.pair.sql("n1", "SELECT @@bind_address"))
 
     @given(NEW, leaves=SPENT)
     def test_a_replica_bound_to_one_address_is_named(self):
