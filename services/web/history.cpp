@@ -10,14 +10,14 @@
 
 namespace systole::web {
 
-History::History(Span span, std::string_view saved)
+MetricHistory::MetricHistory(Span span, std::string_view saved)
     : span_(span), all_(wire::decode<decltype(all_)>(saved).value_or(decltype(all_){})) {}
 
-std::string History::saved() const {
+std::string MetricHistory::saved() const {
   return wire::encode(all_);
 }
 
-bool History::add(const health::Situation& now, const Loads& loads, std::int64_t now_ms) {
+bool MetricHistory::add(const health::Situation& now, const Loads& loads, std::int64_t now_ms) {
   // Points from the future are left by a clock that was set back.
   const auto is_out = [&](const auto& point) {
     return point.first > now_ms || point.first <= now_ms - span_.steps * span_.step_ms;
@@ -42,7 +42,7 @@ bool History::add(const health::Situation& now, const Loads& loads, std::int64_t
   return std::exchange(step_, now_ms / span_.step_ms) != now_ms / span_.step_ms;
 }
 
-void History::add(const std::string& name, const char* unit, std::int64_t now_ms, double value) {
+void MetricHistory::add(const std::string& name, const char* unit, std::int64_t now_ms, double value) {
   if (!all_.contains(name) && all_.size() >= series_max) return;
   Series& series = all_[name];
   series.unit = unit;
@@ -54,7 +54,7 @@ void History::add(const std::string& name, const char* unit, std::int64_t now_ms
   series.points.emplace_back(begin, value);
 }
 
-std::string History::text() const {
+std::string MetricHistory::text() const {
   Json list = Json::array();
   for (const auto& [name, series] : all_)
     list.push_back({{"name", name}, {"unit", series.unit}, {"points", series.points}});

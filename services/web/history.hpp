@@ -14,7 +14,7 @@
 
 namespace systole::web {
 
-class History {
+class MetricHistory {
  public:
   struct Span {
     std::int64_t step_ms, steps;
@@ -23,7 +23,7 @@ class History {
   static constexpr std::size_t series_max = 64;
 
   /// `saved` is a result of saved(). Anything else gives an empty history.
-  explicit History(Span span, std::string_view saved = {});
+  explicit MetricHistory(Span span, std::string_view saved = {});
   std::string saved() const;
 
   /// Returns true if a new step has begun, which is a good time to save.

@@ -107,7 +107,7 @@ bool is_unchanged(const std::string& name, const ProcessUser& before) {
 class Collector {
  public:
   Collector(Fd file, std::string_view saved, std::int64_t certificate_end_s)
-      : file_(std::move(file)), history_(History::week, saved), state_(std::to_string(certificate_end_s)) {
+      : file_(std::move(file)), history_(MetricHistory::week, saved), state_(std::to_string(certificate_end_s)) {
     daemon_.set_timeout(daemon_timeout);
   }
 
@@ -139,7 +139,7 @@ class Collector {
  private:
   SocketLink daemon_;
   Fd file_;
-  History history_, recent_{History::hour};
+  MetricHistory history_, recent_{MetricHistory::hour};
   std::string state_;
   wire::ipc::ChronicleReply chronicle_;
   Reply metrics_;

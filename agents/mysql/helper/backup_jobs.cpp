@@ -147,7 +147,7 @@ class BackupJob {
 
 }  // namespace
 
-void BackupJobs::step(const SeenServer& seen) {
+void BackupJobs::step(const ServerView& seen) {
   const std::string& folder = instance_.settings.backup.folder;
   if (!seen.writable || !seen.locked) unlocked_ = boot_time();
   if (!check_.is_due()) return;

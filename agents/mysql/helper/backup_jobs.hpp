@@ -11,7 +11,7 @@ class BackupJobs {
   /// `instance` must outlive this object.
   explicit BackupJobs(LocalInstance& instance) : instance_(instance) {}
   /// Call this after each sample.
-  void step(const SeenServer& seen);
+  void step(const ServerView& seen);
   const BackupReport& report() const { return report_; }
 
  private:

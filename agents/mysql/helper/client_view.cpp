@@ -46,7 +46,7 @@ void ClientView::hear(std::map<std::string, Report> reports) {
     note_own(instance_.settings.canary && is_closed_to_clients({.reports = others_}, instance_.cluster.self()));
 }
 
-void ClientView::step(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
+void ClientView::step(const ServerView& seen, const Record& record, std::optional<Time> disk_fails_since) {
   if (!instance_.settings.canary || !has_heard_ || !record.exists()) return report_changes();
   if (instance_.server.sampler().has_clients()) note_own(false);
   const bool leads = record.primary == instance_.cluster.self();
@@ -74,7 +74,7 @@ void ClientView::step(const SeenServer& seen, const Record& record, std::optiona
   report_changes();
 }
 
-void ClientView::run_canary(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
+void ClientView::run_canary(const ServerView& seen, const Record& record, std::optional<Time> disk_fails_since) {
   const Time now = boot_time();
   Canary::Seen known = evidence(seen, record, disk_fails_since);
   const bool fails = known.result && known.result->kind > AttemptResult::Kind::served;
@@ -95,7 +95,7 @@ void ClientView::run_canary(const SeenServer& seen, const Record& record, std::o
   if (address_) begin_attempt(*effects.attempt, record.primary, *address_);
 }
 
-Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
+Canary::Seen ClientView::evidence(const ServerView& seen, const Record& record, std::optional<Time> disk_fails_since) {
   const Time now = boot_time();
   Canary::Seen known{.result = client_.is_busy()
                                    ? client_.result()
@@ -171,7 +171,7 @@ void ClientView::report_last_served() {
     change_state(instance_.call, [](State& state) { state.served_epoch = 0; });
 }
 
-void ClientView::watch_writes(const SeenServer& seen) {
+void ClientView::watch_writes(const ServerView& seen) {
   const Time now = boot_time();
   if (seen.answers && std::exchange(received_, seen.logged) != seen.logged) writes_.note_write(now);
   if (std::ranges::any_of(others_, [](const auto& each) { return each.second.streams; })) return cut_off_at_.reset();

@@ -21,7 +21,7 @@ class ClientView {
   /// Takes what the nodes publish.
   void hear(std::map<std::string, Report> reports);
   /// Call this after each sample. It never waits for a server. `disk_fails_since`: this node's.
-  void step(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
+  void step(const ServerView& seen, const Record& record, std::optional<Time> disk_fails_since);
 
   CanaryReport report() const { return canary_ ? canary_->report() : CanaryReport{}; }
   /// Returns the nodes whose port is closed, as in Report::closed_ports.
@@ -30,13 +30,13 @@ class ClientView {
   bool is_deserted() const;
 
  private:
-  void run_canary(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
-  Canary::Seen evidence(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since);
+  void run_canary(const ServerView& seen, const Record& record, std::optional<Time> disk_fails_since);
+  Canary::Seen evidence(const ServerView& seen, const Record& record, std::optional<Time> disk_fails_since);
   void begin_attempt(const Attempt& attempt, const std::string& node, const std::string& address);
   void report_changes();
   void note_served(Time at);
   void report_last_served();
-  void watch_writes(const SeenServer& seen);
+  void watch_writes(const ServerView& seen);
   void check_ports(const Record& record);
   void note_own(bool closed);
 

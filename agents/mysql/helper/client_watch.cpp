@@ -31,7 +31,7 @@ ClientWatch::ClientWatch(LocalInstance& instance, HelperLog& log)
       shut_out_(stored_.shut_out),
       report_{.list = stored_.bypassing, .address = stored_.address} {}
 
-void ClientWatch::step(SeenServer& seen, const SyncCoordinator& sync) {
+void ClientWatch::step(ServerView& seen, const SyncCoordinator& sync) {
   if (const auto answer = worker_.answer()) collect(*answer);
   const Time now = boot_time();
   const std::uint64_t times = instance_.server.sampler().times_written_to();
@@ -87,7 +87,7 @@ void ClientWatch::collect(const Result<std::string>& answer) {
 
 /// A replica cannot see that a stranded client has been changed, so it goes by the primary's report. A new primary
 /// inherits no finding, because it sees the next write itself. A new helper of the same primary does.
-void ClientWatch::forget_changed(const SeenServer& seen, const SyncCoordinator& sync) {
+void ClientWatch::forget_changed(const ServerView& seen, const SyncCoordinator& sync) {
   epoch_ = seen.writable ? sync.record().epoch : 0;
   if (seen.writable && begun_ == Time{} && stored_.epoch != epoch_) report_ = {};
   if (seen.writable || only_bypassing(report_.list).empty()) return;

@@ -16,11 +16,11 @@ class ClientWatch {
   ClientWatch(LocalInstance& instance, HelperLog& log);
 
   /// Call this after each sample, when that has its `archives`. It never waits for the server.
-  void step(SeenServer& seen, const SyncCoordinator& sync);
+  void step(ServerView& seen, const SyncCoordinator& sync);
 
  private:
   void collect(const Result<std::string>& answer);
-  void forget_changed(const SeenServer& seen, const SyncCoordinator& sync);
+  void forget_changed(const ServerView& seen, const SyncCoordinator& sync);
   void remember();
 
   LocalInstance& instance_;

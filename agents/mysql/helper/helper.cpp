@@ -50,7 +50,7 @@ class MonitorService {
   }
 
   /// While something urgent is to be done, monitors must run the agent.
-  void note(const SeenServer& seen) {
+  void note(const ServerView& seen) {
     may_answer_ = check_ && seen.answers && seen.longest_wait < sample_interval && !seen.tasks.awaits_restart;
   }
 
@@ -99,7 +99,7 @@ class Helper {
   int run() {
     while (state_ != InstanceState::stopped || boot_time() - since_ < dead_server_timeout) {
       agents::end_process_after(longest_round + 20 * settings_.ack_timeout, "", 1);
-      SeenServer seen = take_sample();
+      ServerView seen = take_sample();
       enter(state_of(seen));
       drains_.offer(is_worth_draining());
       advance_requests(seen);  // takes no step while writers wait to be released
@@ -113,7 +113,7 @@ class Helper {
   }
 
  private:
-  void act(const SeenServer& seen) {
+  void act(const ServerView& seen) {
     switch (state_) {
       case InstanceState::stopped:
         report_failure();
@@ -148,7 +148,7 @@ class Helper {
   }
 
   /// An idle server gets only the precheck, until that shows a change or other work is due (ADR 80).
-  SeenServer await_sample() {
+  ServerView await_sample() {
     const std::optional<Time> idle_until = sync_.idle_until(boot_time());
     for (;;) {
       drains_.serve();
@@ -161,8 +161,8 @@ class Helper {
     }
   }
 
-  SeenServer take_sample() {
-    SeenServer seen = await_sample();
+  ServerView take_sample() {
+    ServerView seen = await_sample();
     if (close_if_opened(seen)) seen = observer_.sample(seen.alive, settings_.ack_timeout);
     sessions_.add_findings(seen);
     seen.checks.backups = with_parameters(backups_.report(), call_.params());
@@ -189,7 +189,7 @@ class Helper {
   }
 
   /// Returns whether a replica had been opened for writers. The sample is outdated then.
-  bool close_if_opened(const SeenServer& seen) {
+  bool close_if_opened(const ServerView& seen) {
     const bool was_opened = guard_.close_if_opened(seen);
     const std::uint64_t times = instance_.server.sampler().times_written_to();
     if (std::exchange(times_written_to_, times) != times || was_opened) jobs_.note_writes();
@@ -197,7 +197,7 @@ class Helper {
   }
 
   /// Takes the next step of what an administrator has asked for, and sets the sample's `tasks`.
-  void advance_requests(SeenServer& seen) {
+  void advance_requests(ServerView& seen) {
     requests_.step(seen, sync_.reports());
     passwords_.step(seen, sync_.reports());
     if (restore_.is_due() && supervise_restore(instance_, seen.tasks.request)) requests_.reread();
@@ -206,7 +206,7 @@ class Helper {
     if (const auto name = CopyPlaces(settings_).free_name()) seen.tasks.old_folder = words_for_report(*name);
   }
 
-  void keep_record_true(const SeenServer& seen) {
+  void keep_record_true(const ServerView& seen) {
     const SyncDriver::Outcomes found = driver_.step(seen);
     if (!found.complaint.empty()) log_.state.complaint = found.complaint;
     if (!found.undone.empty()) log_.report_undone(found.undone);
@@ -232,7 +232,7 @@ class Helper {
       call_.log().warning("the server does not answer its helper: {}", instance_.server.sampler().why_not());
   }
 
-  void maintain_server(const SeenServer& seen) {
+  void maintain_server(const ServerView& seen) {
     guard_.restore_server(seen);
     sessions_.step(seen, sync_.record().in_sync.empty() || (sync_.is_draining() && !seen.streams));
     sessions_.handle_full_disk(process_, seen);

@@ -12,8 +12,8 @@
 
 namespace systole::mysql {
 
-SeenServer Observer::sample(bool is_alive, Duration timeout) {
-  SeenServer seen = sampler_.at(is_alive, timeout);
+ServerView Observer::sample(bool is_alive, Duration timeout) {
+  ServerView seen = sampler_.at(is_alive, timeout);
   if (files_.is_due()) read_files(seen);
 
   if (nodes_.empty()) {
@@ -47,7 +47,7 @@ SeenServer Observer::sample(bool is_alive, Duration timeout) {
   return seen;
 }
 
-void Observer::read_files(const SeenServer& seen) {
+void Observer::read_files(const ServerView& seen) {
   refresh_accounts(settings_, call_.params());
   if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
     archives_ = *unread;
@@ -58,7 +58,7 @@ void Observer::read_files(const SeenServer& seen) {
     if (!each.kept) log_.state.replaced = each.path;  // an administrator should look at it
 }
 
-void Observer::add_comparison(SeenServer& seen) {
+void Observer::add_comparison(ServerView& seen) {
   if (announced_ != log_.comparison())
     if (const auto state = ComparedMark(settings_).state()) {
       announced_ = log_.comparison();
@@ -80,7 +80,7 @@ void Observer::add_comparison(SeenServer& seen) {
   }
 }
 
-void Observer::note(const SeenCluster& cluster) {
+void Observer::note(const ClusterView& cluster) {
   members_ = cluster.members;
   for (const std::string& node : members_)
     if (!has(nodes_, node)) nodes_.push_back(node);
@@ -88,7 +88,7 @@ void Observer::note(const SeenCluster& cluster) {
   profiles_.hear(cluster.reports);
 }
 
-void Observer::run_checks(const SeenServer& seen, const RepairProgress& repair, const std::string& manifest_error) {
+void Observer::run_checks(const ServerView& seen, const RepairProgress& repair, const std::string& manifest_error) {
   clients_.step(seen, sync_.record(), faults_.disk_fails_since());
   std::optional<Fault> fault = probe_.step(seen, repair);
   if (!seen.alive) return;

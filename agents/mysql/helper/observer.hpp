@@ -29,11 +29,11 @@ class Observer {
       : instance_(instance), settings_(settings), process_(process), driver_(driver), log_(log) {}
 
   /// Returns the server's state, with the latest findings.
-  SeenServer sample(bool is_alive, Duration timeout);
+  ServerView sample(bool is_alive, Duration timeout);
   /// Takes a new state of the cluster.
-  void note(const SeenCluster& cluster);
+  void note(const ClusterView& cluster);
   /// Continues the checks of the clients' view, the replication and the disk. The next sample has their findings.
-  void run_checks(const SeenServer& seen, const RepairProgress& repair, const std::string& manifest_error);
+  void run_checks(const ServerView& seen, const RepairProgress& repair, const std::string& manifest_error);
 
   /// See FaultReporter::gives_way().
   std::optional<bool> gives_way() const { return faults_.gives_way(); }
@@ -41,8 +41,8 @@ class Observer {
   const DataEvidence& evidence() const { return evidence_; }
 
  private:
-  void read_files(const SeenServer& seen);
-  void add_comparison(SeenServer& seen);
+  void read_files(const ServerView& seen);
+  void add_comparison(ServerView& seen);
 
   LocalInstance& instance_;
   agents::Call& call_ = instance_.call;

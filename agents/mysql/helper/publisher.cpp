@@ -16,7 +16,7 @@ constexpr Duration full_for = 5s;
 
 }  // namespace
 
-void Publisher::step(const SeenServer& seen, const Record& record, std::optional<Fault> fault) {
+void Publisher::step(const ServerView& seen, const Record& record, std::optional<Fault> fault) {
   constexpr Duration metrics_interval = 5s, certificate_every = 30s, timeout = 1s;
   if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
   const Time now = boot_time();

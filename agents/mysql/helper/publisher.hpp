@@ -22,7 +22,7 @@ class Publisher {
   Publisher(agents::Call& call, Sampler& sampler) : call_(call), sampler_(sampler) {}
 
   /// Call this after each check of the server, when everything urgent is done.
-  void step(const SeenServer& seen, const Record& record, std::optional<Fault> fault);
+  void step(const ServerView& seen, const Record& record, std::optional<Fault> fault);
   const Metrics& metrics() const { return metrics_; }
 
  private:

@@ -195,7 +195,7 @@ class RestoreJob {
   /// Returns whether the record names the restored database. After false, it never will. An error means "not yet".
   Result<bool> decide() {
     if (!request_.why.empty() && order_.dropped.empty()) return false;
-    const SeenCluster seen = check_cluster(manager_, instance_.state, soon(), Asker::command);
+    const ClusterView seen = check_cluster(manager_, instance_.state, soon(), Asker::command);
     auto done = check_accounted_for(seen);
     if (!seen.shared) return done.error();
     const Record& before = newer(*seen.shared, seen.own);

@@ -39,7 +39,7 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 
 }  // namespace
 
-void SessionWatch::step(const SeenServer& seen, bool urgent) {
+void SessionWatch::step(const ServerView& seen, bool urgent) {
   const Time now = boot_time();
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
@@ -59,14 +59,14 @@ void SessionWatch::step(const SeenServer& seen, bool urgent) {
     log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
 }
 
-void SessionWatch::add_findings(SeenServer& seen) const {
+void SessionWatch::add_findings(ServerView& seen) const {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
   constexpr unsigned failures_tolerated = 10;
   if (seen.writable && events_failures_ > failures_tolerated && seen.checks.unchecked.empty())
     seen.checks.unchecked = words_for_report("scheduled events may be off, as they cannot be read: " + events_error_);
 }
 
-void SessionWatch::handle_full_disk(const ServerProcess& process, const SeenServer& seen) {
+void SessionWatch::handle_full_disk(const ServerProcess& process, const ServerView& seen) {
   const unsigned long waits = sampler_.waits_for_room();
   if (waits == 0 || !has_room_again(process.pid(), sampler_.log())) return;
   // A replica would need a new copy after half a statement, or if it exits while it flushes lazily.

@@ -19,11 +19,11 @@ class SessionWatch {
 
   /// Call this after each sample that the server has answered.
   /// `urgent`: a second copy, or a promotion, waits for this server.
-  void step(const SeenServer& seen, bool urgent);
+  void step(const ServerView& seen, bool urgent);
   /// Adds what the other nodes should know.
-  void add_findings(SeenServer& seen) const;
+  void add_findings(ServerView& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.
-  void handle_full_disk(const ServerProcess& process, const SeenServer& seen);
+  void handle_full_disk(const ServerProcess& process, const ServerView& seen);
 
  private:
   Result<void> watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline);

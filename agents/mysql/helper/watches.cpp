@@ -81,7 +81,7 @@ bool NodeReaders::is_node(const std::string& host, std::vector<std::string> node
          });
 }
 
-bool ServerGuard::close_if_opened(const SeenServer& seen) {
+bool ServerGuard::close_if_opened(const ServerView& seen) {
   const Record& record = sync_.record();
   const bool suspicious = seen.answers && seen.writable && !seen.source_on;
   if (!suspicious || !record.exists() || record.primary == instance_.cluster.self()) return false;
@@ -92,7 +92,7 @@ bool ServerGuard::close_if_opened(const SeenServer& seen) {
   return true;
 }
 
-void ServerGuard::restore_server(const SeenServer& seen) {
+void ServerGuard::restore_server(const ServerView& seen) {
   if (sampler_.changes().empty())
     were_settings_right_ = true;
   else if (const auto lock = lock_for("restore its settings"))  // a repair changes some of them on purpose
@@ -180,7 +180,7 @@ void ServerGuard::forget_deleted_logs(const Lock&) {
                   deleted_logs_->path, forgotten ? "The server continues without it" : forgotten.error().what));
 }
 
-void ServerGuard::restore_manifest(const SeenServer& seen) {
+void ServerGuard::restore_manifest(const ServerView& seen) {
   if (!manifest_.is_due()) return;
   const auto checked = check_identity(seen);
   manifest_error_ = checked ? std::string{} : checked.error().what;
@@ -188,7 +188,7 @@ void ServerGuard::restore_manifest(const SeenServer& seen) {
 
 /// The report must name the identity that a promotion will find. If the manifest has lost it, it has lost its marks,
 /// too. A primary and a replica in sync have none that matters; any other replica needs a new copy.
-Result<void> ServerGuard::check_identity(const SeenServer& seen) {
+Result<void> ServerGuard::check_identity(const ServerView& seen) {
   const Settings& settings = instance_.settings;
   const std::string identity = sync_.promotion_facts().identity;
   const auto found = identity_mark(settings).text();
@@ -201,7 +201,7 @@ Result<void> ServerGuard::check_identity(const SeenServer& seen) {
   return {};
 }
 
-std::optional<Fault> ReplicationProbe::step(const SeenServer& seen, const RepairProgress& repair) {
+std::optional<Fault> ReplicationProbe::step(const ServerView& seen, const RepairProgress& repair) {
   constexpr Duration reconnect_timeout = 7s;
   const Settings& settings = instance_.settings;
   ask_primary(seen, repair.is_under_way());
@@ -220,7 +220,7 @@ std::optional<Fault> ReplicationProbe::step(const SeenServer& seen, const Repair
   return fault;
 }
 
-void ReplicationProbe::ask_primary(const SeenServer& seen, bool is_rejoining) {
+void ReplicationProbe::ask_primary(const ServerView& seen, bool is_rejoining) {
   // The in-sync replica can take over regardless of the reason, and must not lose time then.
   constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s, login_again = 5s;
   constexpr Duration login_valid = 15s;

@@ -81,12 +81,12 @@ class ServerGuard {
 
   /// Closes a replica that was opened for writers, and returns whether it did. If that fails, the SyncCoordinator takes
   /// the server for a replaced primary and has it killed, because two servers must not accept writes.
-  bool close_if_opened(const SeenServer& seen);
+  bool close_if_opened(const ServerView& seen);
   /// Restores settings, the record's row and the index of the binary logs, and reopens rotated logs. The server must
   /// have answered.
-  void restore_server(const SeenServer& seen);
+  void restore_server(const ServerView& seen);
   /// Restores the identity in the manifest.
-  void restore_manifest(const SeenServer& seen);
+  void restore_manifest(const ServerView& seen);
   /// Why the manifest could not be read or restored; "": it could.
   const std::string& manifest_error() const { return manifest_error_; }
 
@@ -96,7 +96,7 @@ class ServerGuard {
   void forget_deleted_logs(const Lock& lock);
   void restore_record();
   void reopen_rotated_logs();
-  Result<void> check_identity(const SeenServer& seen);
+  Result<void> check_identity(const ServerView& seen);
 
   LocalInstance& instance_;
   const SyncCoordinator& sync_;
@@ -117,10 +117,10 @@ class ReplicationProbe {
  public:
   ReplicationProbe(LocalInstance& instance, SyncDriver& driver) : instance_(instance), driver_(driver) {}
   /// Returns the fault of this server, or of the one that is to be brought in sync.
-  std::optional<Fault> step(const SeenServer& seen, const RepairProgress& repair);
+  std::optional<Fault> step(const ServerView& seen, const RepairProgress& repair);
 
  private:
-  void ask_primary(const SeenServer& seen, bool is_rejoining);
+  void ask_primary(const ServerView& seen, bool is_rejoining);
 
   LocalInstance& instance_;
   SyncDriver& driver_;

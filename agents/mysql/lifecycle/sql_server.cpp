@@ -47,7 +47,7 @@ Result<Sample> SqlServer::status(Time deadline) {
   });
 }
 
-SeenServer SqlServer::sample(Time deadline) {
+ServerView SqlServer::sample(Time deadline) {
   return sampler_.at(true, time_until(deadline));
 }
 

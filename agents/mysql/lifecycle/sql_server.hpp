@@ -80,7 +80,7 @@ class SqlServer : public Server {
   Result<void> kill() override;
 
   Result<Sample> status(Time deadline) override;
-  SeenServer sample(Time deadline) override;
+  ServerView sample(Time deadline) override;
   Result<History> applied(Time deadline) override;
   Result<History> history(Time deadline) override;
   Result<Record> stored_record(Time deadline) override;

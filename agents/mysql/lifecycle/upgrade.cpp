@@ -110,7 +110,7 @@ Result<void> upgrade_all_tables(agents::Call& call, const Settings& settings, De
   return done ? upgrade_mark(settings).remove() : done;
 }
 
-const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServer& seen) {
+const Release& ReleaseWatch::sample(const ServerProcess& process, const ServerView& seen) {
   const Time now = boot_time();
   if (now < next_check_ || !seen.answers || seen.longest_wait > settings_.ack_timeout / 4) return release_;
   next_check_ = now + 1s;

@@ -31,7 +31,7 @@ class ReleaseWatch {
   /// Both must outlive this object.
   ReleaseWatch(const Settings& settings, Sampler& sampler) : settings_(settings), sampler_(sampler) {}
   /// Checks again about once a second, but not while commits wait so long that the helper may have to release them.
-  const Release& sample(const ServerProcess& process, const SeenServer& seen);
+  const Release& sample(const ServerProcess& process, const ServerView& seen);
 
  private:
   void check_new_program();

@@ -45,7 +45,7 @@ Sentences sentences_for(const Fault& fault) {
 }
 
 std::vector<Sentences> problems_in(const EventReporter::Seen& seen) {
-  const SeenServer& server = seen.server;
+  const ServerView& server = seen.server;
   std::vector<Sentences> all;
   if (seen.fault) all.push_back(sentences_for(*seen.fault));
   if (server.disk_nearly_full) all.emplace_back("its disk is nearly full", "the warning about disk space has ended");

@@ -16,7 +16,7 @@ namespace systole::mysql {
 class EventReporter {
  public:
   struct Seen {
-    SeenServer server = {};
+    ServerView server = {};
     std::string in_sync = {};  // primary: the replica that has every acknowledged write; "": none
     std::optional<Fault> fault = {};
   };

@@ -16,7 +16,7 @@ constexpr Duration watch_every = 1s, stuck_before_check = 500ms, stuck_check_aga
 
 }  // namespace
 
-InstanceState state_of(const SeenServer& seen) {
+InstanceState state_of(const ServerView& seen) {
   if (!seen.alive) return InstanceState::stopped;
   if (!seen.answers) return InstanceState::unresponsive;
   if (seen.writable) return InstanceState::primary;

@@ -10,7 +10,7 @@
 
 namespace systole::mysql {
 
-InstanceState state_of(const SeenServer& seen);
+InstanceState state_of(const ServerView& seen);
 
 class JobPolicy {
  public:

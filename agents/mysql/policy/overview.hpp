@@ -38,7 +38,7 @@ struct Overview {
   Record own = {};
   std::map<std::string, Report> reports = {};
   std::vector<std::string> outdated = {};  // see DatabaseFacts
-  SeenCluster cluster = {};                // as the agent sees it; set by `status` and `force` if no primary serves
+  ClusterView cluster = {};                // as the agent sees it; set by `status` and `force` if no primary serves
   std::optional<HelperState> helper = {};  // of this node
   RepairProgress repair = {};              // of this node
   std::optional<ComparisonState> comparison = {};  // of this node's replica

@@ -41,7 +41,7 @@ bool may_commit(const Instance& instance, const std::map<std::string, Report>& r
 
 }  // namespace
 
-void PasswordPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
+void PasswordPolicy::step(ServerView& seen, const std::map<std::string, Report>& reports) {
   const bool may_write = seen.longest_wait < instance_.rules.ack_timeout / 4 && !seen.locked && !seen.holds_writes;
   if (seen.answers && may_write && instance_.host.time() >= next_attempt_) {
     const auto done = seen.writable ? lead(seen, reports) : follow(reports);
@@ -62,7 +62,7 @@ void PasswordPolicy::step(SeenServer& seen, const std::map<std::string, Report>&
 }
 
 /// A change that no node has made is withdrawn when its request has ended.
-PasswordRound PasswordPolicy::wanted_round(const SeenServer& seen, const std::map<std::string, Report>& reports) const {
+PasswordRound PasswordPolicy::wanted_round(const ServerView& seen, const std::map<std::string, Report>& reports) const {
   // A client can write any number there, and after the highest one there could be no next round.
   const bool is_plausible = account_->round.number < instance_.manager.wall_seconds() + clock_error_max_s;
   PasswordRound wanted =
@@ -74,7 +74,7 @@ PasswordRound PasswordPolicy::wanted_round(const SeenServer& seen, const std::ma
   return wanted;
 }
 
-Result<void> PasswordPolicy::lead(const SeenServer& seen, const std::map<std::string, Report>& reports) {
+Result<void> PasswordPolicy::lead(const ServerView& seen, const std::map<std::string, Report>& reports) {
   if (reports.empty()) return {};  // they are not read yet
   if (!account_) {
     const auto stored = port_.account(instance_.within(instance_.rules.ack_timeout));

@@ -40,11 +40,11 @@ class PasswordPolicy {
   PasswordPolicy(const Instance& instance, PasswordPort& port) : instance_(instance), port_(port) {}
 
   /// Call this after RequestPolicy::step(), with the last reports. It sets the sample's part of the Tasks.
-  void step(SeenServer& seen, const std::map<std::string, Report>& reports);
+  void step(ServerView& seen, const std::map<std::string, Report>& reports);
 
  private:
-  PasswordRound wanted_round(const SeenServer& seen, const std::map<std::string, Report>& reports) const;
-  Result<void> lead(const SeenServer& seen, const std::map<std::string, Report>& reports);
+  PasswordRound wanted_round(const ServerView& seen, const std::map<std::string, Report>& reports) const;
+  Result<void> lead(const ServerView& seen, const std::map<std::string, Report>& reports);
   Result<void> follow(const std::map<std::string, Report>& reports);
 
   const Instance& instance_;

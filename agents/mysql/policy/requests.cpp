@@ -597,7 +597,7 @@ Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts) {
   return next.stage == Stage::failed ? Error{Errc::refused, next.why} : Result<void>();
 }
 
-void RequestPolicy::step(SeenServer& seen, const std::map<std::string, Report>& reports) {
+void RequestPolicy::step(ServerView& seen, const std::map<std::string, Report>& reports) {
   // A replica gets only `force`, `restore`, and what was filed while the roles changed.
   const Duration every = is_open()       ? open_request_read_every
                          : seen.writable ? request_read_every
@@ -645,7 +645,7 @@ void RequestPolicy::request_restart(const std::map<std::string, Report>& reports
 }
 
 /// Passes the request on to the job `repair`, once, and answers when that has begun or refused the copy.
-void RequestPolicy::take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty) {
+void RequestPolicy::take_copy_request(ServerView& seen, const AdminRequest& request, bool is_faulty) {
   const auto repairs = instance_.state.repairs();
   const auto identity = instance_.manifest.identity();
   if (!repairs || !identity || request.subject != *identity) return;
@@ -664,7 +664,7 @@ void RequestPolicy::take_copy_request(SeenServer& seen, const AdminRequest& requ
 }
 
 /// The job is started again if it was killed, but not if it has failed.
-void RequestPolicy::take_upgrade_request(SeenServer& seen, const AdminRequest& request) {
+void RequestPolicy::take_upgrade_request(ServerView& seen, const AdminRequest& request) {
   const auto status = instance_.host.job_status(Job::upgrade);  // first: the job stores its failure before it exits
   const auto repairs = instance_.state.repairs();
   if (!status || !repairs) return;

@@ -82,7 +82,7 @@ class RequestPolicy {
 
   /// Call this before each step of the SyncDriver, with the last reports. It sets the sample's Tasks::request and its
   /// answer.
-  void step(SeenServer& seen, const std::map<std::string, Report>& reports);
+  void step(ServerView& seen, const std::map<std::string, Report>& reports);
   /// Has the current request read again, because a job may have stored one.
   void reread() { is_known_ = false; }
 
@@ -93,8 +93,8 @@ class RequestPolicy {
   Result<void> prepare(const AdminRequest& next, const DatabaseFacts& facts, Time deadline);
   void call_manager(const AdminRequest& request, const DatabaseFacts& facts);
   void request_restart(const std::map<std::string, Report>& reports);
-  void take_copy_request(SeenServer& seen, const AdminRequest& request, bool is_faulty);
-  void take_upgrade_request(SeenServer& seen, const AdminRequest& request);
+  void take_copy_request(ServerView& seen, const AdminRequest& request, bool is_faulty);
+  void take_upgrade_request(ServerView& seen, const AdminRequest& request);
   bool is_open() const { return request_ && request_->is_open(); }
 
   const Instance& instance_;

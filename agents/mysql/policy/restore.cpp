@@ -42,7 +42,7 @@ std::string closing_restore(const std::map<std::string, Report>& reports, bool i
   return {};
 }
 
-Result<void> check_accounted_for(const SeenCluster& cluster) {
+Result<void> check_accounted_for(const ClusterView& cluster) {
   if (!cluster.shared) return Error{Errc::not_connected, "the cluster's primary record cannot be read"};
   const Record& record = newer(*cluster.shared, cluster.own);
   for (const std::string& node : {record.primary, record.in_sync}) {
@@ -55,7 +55,7 @@ Result<void> check_accounted_for(const SeenCluster& cluster) {
   return {};
 }
 
-Result<Record> restored_record(const SeenCluster& cluster, const AdminRequest& request, const RestoreOrder& order) {
+Result<Record> restored_record(const ClusterView& cluster, const AdminRequest& request, const RestoreOrder& order) {
   if (const auto known = check_accounted_for(cluster); !known) return known.error();
   const Record& record = newer(*cluster.shared, cluster.own);
   // No helper answers during a promotion, and its last answer has an earlier epoch.

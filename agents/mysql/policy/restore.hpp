@@ -25,8 +25,8 @@ std::optional<RestoreOrder> parse_restore_order(std::string_view word);
 /// last to give way, so that no replica is promoted in its place.
 std::string closing_restore(const std::map<std::string, Report>& reports, bool is_primary, std::int64_t now_s);
 /// Fails if a node that the record names may acknowledge writes without this node's knowledge.
-Result<void> check_accounted_for(const SeenCluster& cluster);
+Result<void> check_accounted_for(const ClusterView& cluster);
 /// Returns the record that decides the restore, or why it must not replace the cluster's yet.
-Result<Record> restored_record(const SeenCluster& cluster, const AdminRequest& request, const RestoreOrder& order);
+Result<Record> restored_record(const ClusterView& cluster, const AdminRequest& request, const RestoreOrder& order);
 
 }  // namespace systole::mysql

@@ -32,7 +32,7 @@ bool is_below_mark(std::string_view mark, const Record& record, const std::strin
   return !reached || !contains(position, *reached);
 }
 
-std::optional<std::string> MarkMaker::step(Time now, const SeenServer& seen, const Record& record,
+std::optional<std::string> MarkMaker::step(Time now, const ServerView& seen, const Record& record,
                                            const std::string& self) {
   if (!seen.answers) return std::nullopt;
   const History position = position_of(seen.writable ? seen.logged : History(seen.replicated, seen.logged.set));

@@ -22,7 +22,7 @@ bool is_below_mark(std::string_view mark, const Record& record, const std::strin
 class MarkMaker {
  public:
   /// Call this about once a second. Returns a mark when one is due.
-  std::optional<std::string> step(Time now, const SeenServer& seen, const Record& record, const std::string& self);
+  std::optional<std::string> step(Time now, const ServerView& seen, const Record& record, const std::string& self);
 
  private:
   std::string scope_;

@@ -106,7 +106,7 @@ class Server {
   /// Returns a complete sample, or the failure.
   virtual Result<Sample> status(Time deadline) = 0;
   /// Never fails: an answer that is missing is in the sample.
-  virtual SeenServer sample(Time deadline) = 0;
+  virtual ServerView sample(Time deadline) = 0;
   /// The position up to which transactions are applied or were written here.
   virtual Result<History> applied(Time deadline) = 0;
   /// Everything that was written, applied or received here, with all that is known about who wrote it.

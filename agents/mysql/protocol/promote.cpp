@@ -332,7 +332,7 @@ class Promotion {
     if (const auto asked = publish(record, true); !asked) return asked.error();
     const std::string& replica = record.in_sync;
     for (const Time end = end_of_waiting(); instance_.host.pause(retry_pause, end);) {
-      const SeenCluster seen = check_cluster(instance_.manager, instance_.state, within(tool_timeout));
+      const ClusterView seen = check_cluster(instance_.manager, instance_.state, within(tool_timeout));
       if (!seen.shared) continue;
       if (*seen.shared == with_in_sync(record, "")) {
         cover("promotion: the replica has renounced");

@@ -16,7 +16,7 @@ namespace {
 /// Updates the member of a member. It counts as seen only once it has published that it knows no newer record: after
 /// a partition it may. A fenced node that has joined again stays out until it publishes anything, because the agent has
 /// not run there since. Its probe has to wait for a promotion that is under way, so the promotion cannot wait for it.
-void note_member(NodeState::SeenMembers& all, const std::string& node, const SeenCluster& seen, std::int64_t now_s) {
+void note_member(NodeState::SeenMembers& all, const std::string& node, const ClusterView& seen, std::int64_t now_s) {
   const OtherNode other = what_is_known_of(node, seen, seen.shared ? newer(*seen.shared, seen.own) : seen.own);
   if (!other.agrees && !all.contains(node)) return;
   all[node] = {.member_s = now_s, .fenced = all[node].fenced && !seen.reports.contains(node)};
@@ -108,8 +108,8 @@ void let_stopped_nodes_return(const Instance& instance, const std::map<std::stri
                            node + " may run the database again only later");
 }
 
-SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker) {
-  SeenCluster seen;
+ClusterView check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker) {
+  ClusterView seen;
   if (const auto copy = state.read()) seen.own = *copy;
   const auto record = manager.record(deadline);
   const auto reports = manager.reports(deadline);
@@ -165,7 +165,7 @@ Result<PromotionFacts> promotion_facts_now(const Instance& instance, const std::
   if (!identity) return identity.error();
   const auto lacks = instance.manifest.why_incomplete();
   if (!lacks) return lacks.error();
-  const SeenCluster seen = check_cluster(instance.manager, instance.state, deadline);
+  const ClusterView seen = check_cluster(instance.manager, instance.state, deadline);
   PromotionFacts facts{.self = instance.self(),
                        .identity = *identity,
                        .durability = durability_in_force(instance.rules.durability, seen.unguarded),

@@ -12,7 +12,7 @@ namespace systole::mysql {
 /// The agent notes which members it has seen; a command that only shows them does not.
 enum class Asker { agent, command };
 /// Returns the state of the cluster. What could not be read is absent.
-SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker = Asker::agent);
+ClusterView check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker = Asker::agent);
 
 /// Lifts the bans of the other nodes on which no server is known to run. One that has stepped aside for a promotion,
 /// or was stopped for a restart, may still have one, and nothing else ends that for certain. Its stop may also have

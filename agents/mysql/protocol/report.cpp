@@ -304,7 +304,7 @@ bool agrees_with(const Report& report, const Record& record) {
   return std::tie(report.epoch, report.sequence) <= std::tie(record.epoch, record.sequence);
 }
 
-OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, const Record& record) {
+OtherNode what_is_known_of(const std::string& node, const ClusterView& cluster, const Record& record) {
   const auto reported = cluster.reports.find(node);
   const bool has_reported = reported != cluster.reports.end();
   return {.member = has(cluster.members, node),

@@ -271,7 +271,7 @@ Result<void> check_log_is_whole(const Instance& instance, const Record& record, 
 /// SyncRules::ack_permit_ttl. The helper gives it again if this is still the replica in sync.
 void end_permit(const Instance& instance, const Lock& lock, Time end, Time deadline) {
   while (instance.host.pause(20ms, end))
-    if (const SeenServer seen = instance.server.sample(end); seen.acknowledges && seen.streams) break;
+    if (const ServerView seen = instance.server.sample(end); seen.acknowledges && seen.streams) break;
   instance.warn_unless(instance.server.revoke_acknowledgement_on_reconnect(lock, deadline), "semi-sync");
 }
 

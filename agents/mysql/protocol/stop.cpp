@@ -21,7 +21,7 @@ Time early(const Instance& instance, Duration usual, Time deadline) {
 bool may_have_waiting_commits(const Instance& instance, Time deadline) {
   const auto own = instance.state.read();
   if (own && (own->primary != instance.self() || own->in_sync.empty())) return false;
-  const SeenServer seen = instance.server.sample(early(instance, instance.rules.ack_timeout, deadline));
+  const ServerView seen = instance.server.sample(early(instance, instance.rules.ack_timeout, deadline));
   if (seen.answers && seen.longest_wait == Duration::zero()) return false;
   instance.warn(
       fmt::format("commits are waiting for the replica{}: killing the server, so that none of them is acknowledged",

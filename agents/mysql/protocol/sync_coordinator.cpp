@@ -132,7 +132,7 @@ std::vector<SyncEffect> SyncCoordinator::step(Time now, const SyncEvent& event) 
   } else if (view_.server.answers) {
     primary_.lead(now, out);
   }
-  if (std::holds_alternative<SeenServer>(event)) read(now, out);
+  if (std::holds_alternative<ServerView>(event)) read(now, out);
   publish(out);
   note_state(now);
   return out;
@@ -166,7 +166,7 @@ bool SyncCoordinator::is_successor() const {
 
 std::optional<Time> SyncCoordinator::idle_until(Time now) const {
   constexpr Duration idle_max = 500ms, settled_after = 2s;
-  const SeenServer& server = view_.server;
+  const ServerView& server = view_.server;
   const bool is_healthy =
       leads() ? state() == SyncState::sync && server.source_on && server.clients == 1 && !primary_.proof().is_invalid()
               : !record().in_sync.empty() && server.streams && !server.applies &&
@@ -177,14 +177,14 @@ std::optional<Time> SyncCoordinator::idle_until(Time now) const {
   return std::min(view_.next_read, now + idle_max);
 }
 
-void SyncCoordinator::on(Time now, const SeenServer& seen, SyncEffects& out) {
-  const SeenServer before = std::exchange(view_.server, seen);
+void SyncCoordinator::on(Time now, const ServerView& seen, SyncEffects& out) {
+  const ServerView before = std::exchange(view_.server, seen);
   if (seen.answers || !seen.alive) note_role(now, seen.alive && seen.writable);
   primary_.note_sample(now, before, out);
   replica_.note_sample(now, before);
 }
 
-void SyncCoordinator::on(Time now, const SeenCluster& seen, SyncEffects& out) {
+void SyncCoordinator::on(Time now, const ClusterView& seen, SyncEffects& out) {
   view_.cluster = seen;
   view_.own = newer(view_.own, seen.own);
   view_.read_at = now;
@@ -249,7 +249,7 @@ void SyncCoordinator::read(Time now, SyncEffects& out) {
 }
 
 Report SyncCoordinator::report() const {
-  const SeenServer& server = view_.server;
+  const ServerView& server = view_.server;
   Report report{.epoch = record().epoch,
                 .sequence = record().sequence,
                 .identity = view_.rules.identity,

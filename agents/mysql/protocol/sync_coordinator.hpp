@@ -44,8 +44,8 @@ class SyncCoordinator {
   std::optional<Time> idle_until(Time now) const;
 
  private:
-  void on(Time now, const SeenServer& seen, SyncEffects& out);
-  void on(Time now, const SeenCluster& seen, SyncEffects& out);
+  void on(Time now, const ServerView& seen, SyncEffects& out);
+  void on(Time now, const ClusterView& seen, SyncEffects& out);
   void on(Time now, const WriteEnded& ended, SyncEffects& out);
   void on(Time now, const BarrierEnded& ended, SyncEffects& out) { primary_.on(now, ended, out); }
   void on(Time now, const Confirmed& confirmed, SyncEffects& out) { primary_.on(now, confirmed, out); }

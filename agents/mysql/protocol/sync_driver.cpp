@@ -29,7 +29,7 @@ SyncDriver::SyncDriver(const Instance& instance, std::string identity, Record ow
       sync_(with_identity(instance.rules, identity_), std::move(own), instance.host.time()),
       next_work_check_(instance.within(work_check_every)) {}
 
-SyncDriver::Outcomes SyncDriver::step(SeenServer seen) {
+SyncDriver::Outcomes SyncDriver::step(ServerView seen) {
   // The disk may have been full. An old copy names an old primary, from which this node would fetch its data.
   if (not_kept_ && instance_.host.time() >= next_keeping_) {
     next_keeping_ = instance_.within(after_failure);
@@ -72,7 +72,7 @@ void SyncDriver::measure_merits() {
 }
 
 /// A database must reach its old mark before it gets a new one, unless it has been promoted.
-void SyncDriver::keep_mark(const SeenServer& seen) {
+void SyncDriver::keep_mark(const ServerView& seen) {
   const Record& record = sync_.record();
   if (!old_mark_) {
     const auto text = seen.writable ? std::string{} : instance_.manager.mark(quickly());
@@ -110,7 +110,7 @@ Freshness SyncDriver::age_of_reports() {
 
 /// The primary's node may wait for this replica to take over. It must serve again if this one is not promoted, and
 /// sooner if this one is no longer in sync, for example because both servers have ended, or this disk is new.
-void SyncDriver::give_up_takeover(const SeenServer& seen) {
+void SyncDriver::give_up_takeover(const ServerView& seen) {
   const Record& record = sync_.record();
   const bool has_no_successor = sync_.state() == SyncState::replica && record.exists() &&
                                 (record.in_sync.empty() || record.in_sync == instance_.self());
@@ -133,7 +133,7 @@ void SyncDriver::feed(SyncEvent first) {
 }
 
 SyncDriver::Answer SyncDriver::act(const ReadCluster&) {
-  SeenCluster seen = check_cluster(instance_.manager, instance_.state, soon());
+  ClusterView seen = check_cluster(instance_.manager, instance_.state, soon());
   if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, instance_.self(), identity_)) {
     // The cluster may have had no record at the start. This one must not be adopted before the database was asked.
     const auto own = recover_own(instance_, *seen.shared, soon());
@@ -166,7 +166,7 @@ SyncDriver::Answer SyncDriver::act(const CommitBarrier&) {
 
 SyncDriver::Answer SyncDriver::act(const Confirm& confirm) {
   if (!alone_acknowledges(confirm.node)) return Confirmed{.why_not = not_asked_ ? not_asked_->text : std::string{}};
-  const SeenServer now = instance_.server.sample(quickly());
+  const ServerView now = instance_.server.sample(quickly());
   // If turning on the source has failed, the barrier was committed without waiting for the replica.
   return Confirmed{.in_sync = now.answers && now.source_on && now.clients == 1, .readers = now.readers};
 }

@@ -21,12 +21,12 @@ class SyncDriver {
 
   /// What a step has found out for the helper's other duties.
   struct Outcomes {
-    std::optional<SeenCluster> cluster = {};  // if it was read
+    std::optional<ClusterView> cluster = {};  // if it was read
     std::string complaint = {};               // the last error that was logged
     std::string undone = {};                  // a change by hand that was reverted
   };
   /// Call this after each sample, about ten times a second.
-  Outcomes step(SeenServer seen);
+  Outcomes step(ServerView seen);
 
   /// Publishes the promotion score if it has changed, and now and then again, because the cluster may have lost it.
   /// `gives_way`: another node should be promoted, because this one cannot write.
@@ -66,8 +66,8 @@ class SyncDriver {
   Answer done(const Result<void>& result, const std::string& what);
   Freshness age_of_reports();
   void measure_merits();
-  void keep_mark(const SeenServer& seen);
-  void give_up_takeover(const SeenServer& seen);
+  void keep_mark(const ServerView& seen);
+  void give_up_takeover(const ServerView& seen);
   bool alone_acknowledges(const std::string& node);
   Time quickly() const { return instance_.within(instance_.rules.ack_timeout); }
   Time soon() const { return instance_.within(tool_timeout); }

@@ -16,7 +16,7 @@
 namespace systole::mysql {
 
 /// The state of the server at one look. Unknown values are set to the worst case.
-struct SeenServer {
+struct ServerView {
   bool alive = true;                 // its process exists
   bool answers = false;              // if not, the values below do not count
   bool writable = false;             // read_only=0
@@ -72,7 +72,7 @@ struct SeenServer {
 };
 
 /// The state of the cluster when it was last read.
-struct SeenCluster {
+struct ClusterView {
   std::optional<Record> shared = {};           // nullopt: could not be read
   Record own = {};                             // this node's copy on disk, which a promotion may have written
   std::map<std::string, Report> reports = {};  // by node, including this one
@@ -84,7 +84,7 @@ struct SeenCluster {
   bool partial = false;    // see PromotionFacts::partial
 };
 /// Returns what the cluster's state says about a node of the record.
-OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, const Record& record);
+OtherNode what_is_known_of(const std::string& node, const ClusterView& cluster, const Record& record);
 
 enum class Outcome { done, refused, unknown };  // refused: another node has changed the record
 struct WriteEnded {
@@ -106,9 +106,9 @@ struct Confirmed {
 struct OperatorConfirmation {
   std::optional<Record> record;  // nullopt: it is withdrawn
 };
-using SyncEvent = std::variant<SeenServer, SeenCluster, WriteEnded, BarrierEnded, Confirmed, OperatorConfirmation>;
+using SyncEvent = std::variant<ServerView, ClusterView, WriteEnded, BarrierEnded, Confirmed, OperatorConfirmation>;
 
-struct ReadCluster {};  // answered by SeenCluster
+struct ReadCluster {};  // answered by ClusterView
 /// Sets rpl_semi_sync_master_enabled; if on, also AFTER_SYNC, the longest timeout, and wait_no_slave. `first` must be
 /// published before commits are acknowledged without a replica. Otherwise a node that returns could assume that this
 /// node knows no newer record.

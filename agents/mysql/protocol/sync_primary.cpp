@@ -21,7 +21,7 @@ constexpr Duration silence_noticed_after = 2s;  // in addition to ack_timeout an
 PrimarySync::PrimarySync(SyncView& view, Time begin)
     : view_(view), admission_(view, begin), proof_(view, admission_), next_complaint_(begin) {}
 
-void PrimarySync::note_sample(Time now, const SeenServer& before, SyncEffects& out) {
+void PrimarySync::note_sample(Time now, const ServerView& before, SyncEffects& out) {
   if (view_.server.answers && view_.server.source_on != before.source_on) proof_.restart_count();
   admission_.note_sample();
   proof_.prove(now, out);
@@ -63,7 +63,7 @@ void PrimarySync::rest(SyncEffects& out) {
 }
 
 void PrimarySync::describe(Report& report) const {
-  const SeenServer& server = view_.server;
+  const ServerView& server = view_.server;
   report.kind = Report::Kind::primary;
   report.outsiders = words_for_report(proof_.outsiders());
   // Not for a replica that is only reconnecting: if this node died then, that replica would leave sync.

@@ -15,7 +15,7 @@ namespace {
 constexpr Duration outsider_remembered = 5s;  // it may only be reconnecting
 
 /// Returns a transaction that the server applied as a replica, and after which its binary log does not continue.
-std::optional<std::string> first_not_continued(const SeenServer& server) {
+std::optional<std::string> first_not_continued(const ServerView& server) {
   const GtidList& logged = server.logged.list;
   for (const Gtid& gtid : server.replicated) {
     const bool is_logged = logged.empty() || std::ranges::count(logged, gtid.domain, &Gtid::domain) > 0;

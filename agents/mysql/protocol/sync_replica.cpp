@@ -7,8 +7,8 @@
 
 namespace systole::mysql {
 
-void ReplicaSync::note_sample(Time now, const SeenServer& before) {
-  const SeenServer& seen = view_.server;
+void ReplicaSync::note_sample(Time now, const ServerView& before) {
+  const ServerView& seen = view_.server;
   if (seen.answers && !seen.acknowledges && before.acknowledges) silent_since_ = now;
   if (seen.answers && (!seen.applies || seen.streams)) is_draining_ = false;
   note_received();
@@ -24,7 +24,7 @@ bool ReplicaSync::is_urgent() const {
 }
 
 void ReplicaSync::describe(Report& report, bool was_behind) const {
-  const SeenServer& server = view_.server;
+  const ServerView& server = view_.server;
   report.kind = Report::Kind::replica;
   report.streams =
       server.answers && server.streams && !server.applier_failed && !server.delays && server.why_incomplete.empty();
@@ -97,7 +97,7 @@ void ReplicaSync::flush(bool may_acknowledge, SyncEffects& out) {
 /// A primary invites a replica for as long as it may still record it as in sync. One of an older series could not
 /// give it a new copy after a crash.
 bool ReplicaSync::may_flush_lazily() const {
-  const SeenServer& server = view_.server;
+  const ServerView& server = view_.server;
   const Record& record = view_.record();
   const Report* const primary = view_.report_of(record.primary);
   if (!view_.rules.lazy_from || server.unapplied < *view_.rules.lazy_from / (server.flushes_lazily ? 10 : 1))

@@ -18,9 +18,9 @@ using SyncEffects = std::vector<SyncEffect>;
 struct SyncView {
   SyncRules rules;
   Record own;  // this node's copy
-  SeenServer server = {};
+  ServerView server = {};
   std::optional<Time> led_since = {};  // since when the server is writable, by its own answers
-  SeenCluster cluster = {};
+  ClusterView cluster = {};
   bool reading = false;              // the cluster has not answered yet
   Time asked_at = {};                // when it was last asked
   std::optional<Time> read_at = {};  // when it has answered; nullopt: `cluster` must not be relied on
@@ -181,7 +181,7 @@ class SyncProof {
     History logged;        // at the last sample
     GtidList replicated;   // as it must stay
     bool rewound = false;  // and not repaired yet
-    bool closed = false;   // see SeenServer::log_closed
+    bool closed = false;   // see ServerView::log_closed
   };
   std::optional<Continuity> history_;
   std::uint64_t rewinds_ = 0;
@@ -198,7 +198,7 @@ class PrimarySync {
   void describe(Report& report) const;
 
   // The view has each event already.
-  void note_sample(Time now, const SeenServer& before, SyncEffects& out);
+  void note_sample(Time now, const ServerView& before, SyncEffects& out);
   void note_cluster(Time now);
   void note_stored(Time now, const Record& record, SyncEffects& out);
   void on(Time now, const BarrierEnded& ended, SyncEffects& out) { admission_.on(now, ended, out); }
@@ -245,7 +245,7 @@ class ReplicaSync {
   void describe(Report& report, bool was_behind) const;
 
   /// The view has the sample already.
-  void note_sample(Time now, const SeenServer& before);
+  void note_sample(Time now, const ServerView& before);
   /// Call this after each event while the server is read-only.
   void decide(Time now, SyncEffects& out);
 

@@ -165,8 +165,8 @@ std::invoke_result_t<Work, LocalServer&, Deadline> Sampler::with_server(Duration
   return work(*own, deadline);
 }
 
-SeenServer Sampler::at(bool alive, Duration timeout) {
-  SeenServer seen{.alive = alive};
+ServerView Sampler::at(bool alive, Duration timeout) {
+  ServerView seen{.alive = alive};
   precheck_.reset();
   Answers prechecked = std::exchange(prechecked_, {});
   changes_.clear();
@@ -223,7 +223,7 @@ bool Sampler::is_unchanged(Deadline deadline) {
   return true;
 }
 
-void Sampler::check_settings(const Cells& text, Product product, SeenServer& seen) {
+void Sampler::check_settings(const Cells& text, Product product, ServerView& seen) {
   changes_ = changes_in(text, product);
   if (const auto is_lazy = seen.writable ? Result<bool>(false) : LazyFlushing(settings_).is_on())
     flushes_lazily_ = *is_lazy;
@@ -233,7 +233,7 @@ void Sampler::check_settings(const Cells& text, Product product, SeenServer& see
 }
 
 /// A replica's own GTIDs show every kind of write, also while replication continues without an error.
-void Sampler::check_seal(const Cells& text, const SeenServer& seen) {
+void Sampler::check_seal(const Cells& text, const ServerView& seen) {
   if (!seen.writable && text("sealed") == "0")
     changes_.push_back({"super_read_only", "0", "1", "privileged accounts could write to a replica"});
   if (seen.logged.empty() && own_position_) return;  // a rejoin empties the log for a moment
@@ -258,7 +258,7 @@ Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,
   return std::min<Duration>(std::chrono::milliseconds(wait_ms.value_or(0)), now - none_waited_at_);
 }
 
-Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline) {
+Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline) {
   const auto text = [&](std::string_view column) { return sample.text(column); };
   const auto number = [&](std::string_view column) { return sample.number(column); };
   const auto& variables = sample.variables;
@@ -324,7 +324,7 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   return {};
 }
 
-void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& seen) {
+void Sampler::measure_backlog(Time now, const Replication& status, ServerView& seen) {
   const History received = status.all_received(), applied = merged(seen.logged, History(status.replicated));
   lag_ = std::max(seen.behind, lag_meter_.step(now, received, applied));
   seen.unapplied = missing(applied, received);
@@ -335,7 +335,7 @@ void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& s
   seen.receiving = end.position - std::min(end.position, whole_to_.position);
 }
 
-Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline) {
+Result<void> Sampler::replica_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline) {
   seen.received = merged(History(seen.replicated), seen.logged);
   seen.receiver_is_stopped = !sample.replication || sample.replication->io == IoThread::stopped;
   if (!sample.replication) return {};

@@ -65,7 +65,7 @@ class Sampler {
   /// `settings` must outlive this object.
   explicit Sampler(const Settings& settings) : settings_(settings) {}
 
-  SeenServer at(bool alive, Duration timeout);
+  ServerView at(bool alive, Duration timeout);
   /// The precheck: returns whether the last sample still holds for all that can lose a write, which is the guarded
   /// settings, the positions, the binary log, and the status of semi-sync or of replication. It leaves out the
   /// sessions, which cost the server most. Returns false if that is unknown, or if something waited at the last sample.
@@ -128,12 +128,12 @@ class Sampler {
   template <class Work>
   std::invoke_result_t<Work, LocalServer&, Deadline> with_server(Duration timeout, Work work);
   static Result<void> restart_receiver(LocalServer& server, bool acknowledges, Deadline deadline);
-  void check_settings(const Cells& text, Product product, SeenServer& seen);
-  void check_seal(const Cells& text, const SeenServer& seen);
+  void check_settings(const Cells& text, Product product, ServerView& seen);
+  void check_seal(const Cells& text, const ServerView& seen);
   Duration longest_wait(Time now, std::optional<std::uint64_t> wait_ms, std::optional<std::uint64_t> acknowledged);
-  Result<void> source_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline);
-  void measure_backlog(Time now, const Replication& status, SeenServer& seen);
-  Result<void> replica_facts(LocalServer& server, const Sample& sample, SeenServer& seen, Deadline deadline);
+  Result<void> source_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline);
+  void measure_backlog(Time now, const Replication& status, ServerView& seen);
+  Result<void> replica_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline);
 
   const Settings& settings_;
   std::optional<LocalServer> server_, spare_;

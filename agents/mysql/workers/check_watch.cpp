@@ -67,7 +67,7 @@ std::optional<std::uint64_t> cpu_quota(std::string cgroup) {
   return lowest;
 }
 
-void CheckWatch::step(const ServerProcess& process, SeenServer& seen) {
+void CheckWatch::step(const ServerProcess& process, ServerView& seen) {
   if (const auto answer = worker_.answer()) collect(*answer);
   // While commits wait, the helper must not wait with them.
   if (seen.answers && seen.longest_wait == Duration::zero() && boot_time() >= next_measure_) measure(process);

@@ -41,7 +41,7 @@ class CheckWatch {
   CheckWatch(const Settings& settings, Sampler& sampler) : settings_(settings), sampler_(sampler) {}
 
   /// Call this after each sample. It adds what the other nodes should know to `seen`.
-  void step(const ServerProcess& process, SeenServer& seen);
+  void step(const ServerProcess& process, ServerView& seen);
 
  private:
   void measure(const ServerProcess& process);

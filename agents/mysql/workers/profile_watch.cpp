@@ -68,7 +68,7 @@ Result<void> take_rights_of_server(const Settings& settings, pid_t pid) {
   return {};
 }
 
-Result<ComparedProfiles> examine_server(const Settings& settings, const SeenServer& seen, Deadline deadline) {
+Result<ComparedProfiles> examine_server(const Settings& settings, const ServerView& seen, Deadline deadline) {
   auto server = LocalServer::connect(settings, deadline, false);
   if (!server) return server.error();
   if (const auto removed = flavor_of(*server).remove_foreign_positions(*server, deadline); !removed)
@@ -104,7 +104,7 @@ std::string times_of_files(const std::string& paths) {
 
 }  // namespace
 
-void ProfileWatch::step(SeenServer& seen) {
+void ProfileWatch::step(ServerView& seen) {
   if (const auto answer = worker_.answer()) collect(*answer);
   if (!worker_.is_busy() && (seen.writable ? seen.answers && has_signs_of_change(static_cast<pid_t>(seen.pid))
                                            : seen.streams && boot_time() >= next_))

@@ -19,7 +19,7 @@ class ProfileWatch {
 
   /// Call this after each sample, and after CheckWatch::step(), with the pid and the unit in `seen`. It never waits for
   /// a server or a file.
-  void step(SeenServer& seen);
+  void step(ServerView& seen);
   /// A new function or account, or another path on the primary, shows in the replicas' reports.
   void hear(const std::map<std::string, Report>& reports);
 

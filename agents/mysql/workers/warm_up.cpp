@@ -96,7 +96,7 @@ class BufferPool {
 }  // namespace
 
 /// The working set changes most after a start or a change of roles, so the pauses double from then on.
-void WarmUp::step(const SeenServer& seen, const std::string& primary) {
+void WarmUp::step(const ServerView& seen, const std::string& primary) {
   if (const auto answer = worker_.answer()) {
     const std::string failure = *answer ? **answer : answer->error().what;
     if (std::exchange(complaint_, failure) != failure && !failure.empty())

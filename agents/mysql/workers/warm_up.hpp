@@ -20,7 +20,7 @@ class WarmUp {
   WarmUp(agents::Call& call, const Settings& settings) : call_(call), settings_(settings) {}
 
   /// Call this after each sample, with the node that the record names. It does not wait.
-  void step(const SeenServer& seen, const std::string& primary);
+  void step(const ServerView& seen, const std::string& primary);
 
  private:
   agents::Call& call_;

@@ -279,7 +279,7 @@ TEST_F(Formats, messages_between_database_agents_are_stable) {
                       " "));
   const History reached = parse_history("0-1-20").value();
   for (Text node : {record.primary, record.in_sync}) {
-    const SeenServer seen{
+    const ServerView seen{
         .answers = true, .writable = node == record.primary, .logged = reached, .replicated = reached.list};
     MarkMaker maker;
     maker.step(Time(1min), seen, record, node);

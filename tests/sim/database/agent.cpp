@@ -67,8 +67,8 @@ void PortProcess::supervise() {
     const bool alive = database().alive && database().life == life;
     if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
       const auto closed = close_if_replica(ports_.within(ports_.rules.ack_timeout));
-    mysql::SeenServer seen =
-        alive ? sample(ports_.within(ports_.rules.ack_timeout)) : mysql::SeenServer{.alive = false};
+    mysql::ServerView seen =
+        alive ? sample(ports_.within(ports_.rules.ack_timeout)) : mysql::ServerView{.alive = false};
     if (seen.answers) here().checks += 1;
     if (!seen.writable) seen.why_incomplete = database().why_incomplete;
     seen.pid = static_cast<int>(life) + 1;

@@ -60,7 +60,7 @@ class PortProcess final : public Process,
   bool acknowledges_at_shutdown() const override { return world_.plan_.is_mysql; }
   Result<void> kill() override;
   Result<mysql::Sample> status(Time deadline) override;
-  mysql::SeenServer sample(Time deadline) override;
+  mysql::ServerView sample(Time deadline) override;
   Result<mysql::History> applied(Time deadline) override;
   Result<mysql::History> history(Time deadline) override;
   Result<Record> stored_record(Time deadline) override;

@@ -110,7 +110,7 @@ Result<mysql::Sample> PortProcess::status(Time deadline) {
   return call(Port::server, "status", deadline, [&] { return Result<mysql::Sample>(facts_now("")); });
 }
 
-mysql::SeenServer PortProcess::sample(Time deadline) {
+mysql::ServerView PortProcess::sample(Time deadline) {
   // Any harm comes first, because a sample that is taken later is the same as one that is taken less often.
   if (suffer(draw_harm("sample").kind, deadline) || !await([] { return true; }, deadline)) return {};
   const sim_database::Server& server = database();

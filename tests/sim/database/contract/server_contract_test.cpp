@@ -12,7 +12,7 @@ namespace systole::contract {
 namespace {
 
 using mysql::History;
-using mysql::SeenServer;
+using mysql::ServerView;
 
 constexpr int primary = 0, replica = 1;
 constexpr Duration a_while = 200ms;  // in which something that must not happen would happen
@@ -44,7 +44,7 @@ class ServerContract : public testing::TestWithParam<Kind> {
 
   mysql::Server& port(int n) { return servers->port(n); }
   Time within(Duration span = 30s) const { return servers->now() + span; }
-  SeenServer sample(int n) { return port(n).sample(within()); }
+  ServerView sample(int n) { return port(n).sample(within()); }
   History applied(int n) { return port(n).applied(within()).value(); }
   History history(int n) { return mysql::position_of(port(n).history(within()).value()); }
 
@@ -183,7 +183,7 @@ TEST_P(ServerContract, close_and_barrier_time_out_while_a_commit_waits) {
 TEST_P(ServerContract, commits_that_skip_the_wait_are_counted) {
   start_primary();
   const int key = insert_and_stall();
-  const SeenServer before = sample(primary);
+  const ServerView before = sample(primary);
   servers->run(primary, ByHand::kill_waiting_query);
   if (is_mysql()) {
     servers->pause(a_while);
@@ -288,7 +288,7 @@ TEST_P(ServerContract, permission_to_acknowledge_ends_with_the_connection) {
   insert(primary);
   ASSERT_TRUE(succeeds(port(primary).end_streams(within())));
   ASSERT_TRUE(eventually([&] {
-    const SeenServer seen = sample(replica);
+    const ServerView seen = sample(replica);
     if (seen.receiver_has_quit) {  // MySQL's does, and the helper starts it again
       EXPECT_TRUE(succeeds(port(replica).start_receiver(lock, within())));
     }

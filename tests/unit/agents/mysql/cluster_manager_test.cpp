@@ -94,7 +94,7 @@ TEST_F(InTheCluster, only_members_that_know_no_newer_record_count_as_seen) {
        "echo 'name=\"db-report\" host=\"n4\" value=\"no notice at all\"'\n"
        "echo 'name=\"db-report\" host=\"n5\" value=\"replica 3.7\"'");
   const OwnCopy own(agents::paths_from(env_), "db");
-  const SeenCluster seen = check_cluster(shared(), own, soon());
+  const ClusterView seen = check_cluster(shared(), own, soon());
   EXPECT_EQ(seen.shared, old_one);
   EXPECT_EQ(seen.members, (std::vector<std::string>{"n1", "n2", "n3", "n4"}));
   EXPECT_EQ(seen.reports.size(), 4U);
@@ -147,7 +147,7 @@ class AfterALoss : public InTheCluster {
     ASSERT_EQ(look().seen.size(), 2U);
     fake("crm_node", "echo n1");
   }
-  SeenCluster look() { return check_cluster(shared(), OwnCopy(agents::paths_from(env_), "db"), soon()); }
+  ClusterView look() { return check_cluster(shared(), OwnCopy(agents::paths_from(env_), "db"), soon()); }
   void tools_say(const std::string& expected, const std::string& status, std::int64_t ago_s = 0) {
     fake("cibadmin",
          "echo '<node_state id=\"2\" uname=\"n2\" in_ccm=\"false\" crmd=\"offline\" expected=\"" + expected + "\"/>'");
@@ -250,7 +250,7 @@ TEST_F(InTheCluster, a_primary_replaced_while_alone_remembers_that_until_it_rejo
 TEST_F(InTheCluster, nothing_is_made_up_when_no_tool_answers) {
   for (const char* const tool : {"crm_attribute", "attrd_updater", "crm_node"}) fake(tool, "exit 102");
   const OwnCopy own(agents::paths_from(env_), "db");
-  const SeenCluster seen = check_cluster(shared(), own, soon());
+  const ClusterView seen = check_cluster(shared(), own, soon());
   EXPECT_FALSE(seen.shared);
   EXPECT_TRUE(seen.members.empty());
   EXPECT_TRUE(seen.reports.empty());
@@ -261,7 +261,7 @@ TEST_F(InTheCluster, nothing_is_made_up_when_no_tool_answers) {
 /// alone.
 TEST_F(AfterALoss, a_partial_answer_is_discarded) {
   fake("crm_node", "exit 102");
-  const SeenCluster seen = look();
+  const ClusterView seen = look();
   EXPECT_FALSE(seen.shared);
   EXPECT_TRUE(seen.members.empty());
 }

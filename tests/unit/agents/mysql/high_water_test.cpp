@@ -20,7 +20,7 @@ class HighWater : public testing::Test {
   }
 
   Record record_ = parse_record("e=3 q=1 p=n1 s=n2 i=a j=b").value();
-  SeenServer seen_{.answers = true, .writable = true, .logged = parse_history("0-7-10").value()};
+  ServerView seen_{.answers = true, .writable = true, .logged = parse_history("0-7-10").value()};
   MarkMaker maker_;
   std::string mark_;
   Time now_{};

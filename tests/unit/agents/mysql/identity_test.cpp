@@ -81,8 +81,8 @@ class Helper : public ::testing::Test {
   }
 
   Time now_{1h};
-  SeenServer server_{.alive = true, .answers = true, .streams = true};
-  SeenCluster cluster_;
+  ServerView server_{.alive = true, .answers = true, .streams = true};
+  ClusterView cluster_;
   std::optional<SyncCoordinator> coordinator_;
 };
 

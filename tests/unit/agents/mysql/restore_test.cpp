@@ -18,7 +18,7 @@ class RestoreRequest : public testing::Test {
   }
 
   static constexpr const char* decided = "e=4 q=0 p=n2 s=- i=new r=2";
-  SeenCluster cluster{.shared = parse_record("e=3 q=1 p=n1 s=n2 r=1"), .members = {"n1", "n2"}};
+  ClusterView cluster{.shared = parse_record("e=3 q=1 p=n1 s=n2 r=1"), .members = {"n1", "n2"}};
   AdminRequest request{.kind = AdminRequest::Kind::restore,
                        .stage = AdminRequest::Stage::closing,
                        .by = "me",

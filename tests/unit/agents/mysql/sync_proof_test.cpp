@@ -238,8 +238,8 @@ TEST_F(ProofStory, a_new_helper_ignores_sync_unproven_of_an_earlier_record) {
 }
 
 TEST_F(ProofStory, commits_that_did_not_wait_end_sync) {
-  for (const auto change : {+[](SeenServer& s) { s.source_on = false; }, +[](SeenServer& s) { ++s.lapses; },
-                            +[](SeenServer& s) { ++s.alone; }}) {
+  for (const auto change : {+[](ServerView& s) { s.source_on = false; }, +[](ServerView& s) { ++s.lapses; },
+                            +[](ServerView& s) { ++s.alone; }}) {
     lead_in_sync();
     change(server_);
     EXPECT_TRUE(leaves_sync_at_once());

@@ -71,8 +71,8 @@ class Story : public ::testing::Test {
 
   Time now_{1h};
   Record own_;
-  SeenServer server_;
-  SeenCluster cluster_;
+  ServerView server_;
+  ClusterView cluster_;
   std::optional<SyncCoordinator> coordinator_;
 };
 

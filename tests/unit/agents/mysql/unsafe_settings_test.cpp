@@ -225,8 +225,8 @@ class InSync : public ::testing::Test {
   }
   Record record_ = parse_record("e=1 q=1 p=n1 s=n2").value();
   Time now_{1h};
-  SeenServer server_{.alive = true, .answers = true, .streams = true, .acknowledges = true};
-  SeenCluster cluster_{.shared = record_,
+  ServerView server_{.alive = true, .answers = true, .streams = true, .acknowledges = true};
+  ClusterView cluster_{.shared = record_,
                        .own = record_,
                        .reports = {{"n1", {.kind = Report::Kind::primary, .epoch = 1, .sequence = 1}}},
                        .members = {"n1", "n2"},

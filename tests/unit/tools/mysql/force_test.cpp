@@ -135,7 +135,7 @@ TEST(MysqlForce, and_status_warn_unless_the_agent_has_proof) {
   for (const char* const record : {"e=3 q=1 p=n2 s=n1", "e=3 q=1 p=n1 s=n2"}) {
     MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record(record)};
     view.shared = view.own = view.record;
-    const auto expect = [&](const mysql::SeenCluster& cluster, bool is_proven) {
+    const auto expect = [&](const mysql::ClusterView& cluster, bool is_proven) {
       view.cluster = cluster;
       const std::string status = mysql_status_text(view), force = meaning_of_force(view).value();
       EXPECT_EQ(has(status, "n1 has every acknowledged write"), is_proven) << status;
