@@ -44,10 +44,11 @@ class Setting(Scenarios):
     def until(self, pattern, command="status"):
         def said():
             return self.systole(command, codes=(0, 1, 2, 3))
-        wait_until(lambda: re.search(pattern, said(), re.S), PATIENCE, pattern, 0.5, said)
+        return wait_until(lambda: re.search(pattern, said(), re.S), PATIENCE, pattern, 0.5, said).string
 
     def until_proven(self):
-        self.until(f"can restore.*last proven.*room left in {DIR}: .* on n1, .* on n2.*All is well")
+        said = self.until(f"last proven.*room left in {DIR}: .* on n1, .* on n2.*All is well")
+        self.assertRegex(said, r"can restore \d")
 
     def set(self, *settings):
         return self.systole("config", "set", *settings, "--yes")
