@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
-#include <set>
 
 #include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/base/ip.hpp"
@@ -147,7 +147,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   if (options.replicates) {
     for (std::string& option : overruling_options()) argv.push_back(std::move(option));
     argv.emplace_back("--event-scheduler=OFF");    // see events.hpp
-    argv.emplace_back("--skip-grant-tables=OFF");  // unsafe_options() does not know its abbreviations
+    argv.emplace_back("--skip-grant-tables=OFF");  // even if the configuration has changed since its check
   }
   argv.emplace_back("--gtid-strict-mode=ON");
   return argv;
@@ -156,14 +156,14 @@ std::vector<std::string> command_line(const ServerOptions& options) {
 namespace {
 
 struct Option {
-  std::string name;  // with "-" between the words, without the leading "--"
+  std::string name;  // in lower case, with "-" between the words, without the leading "--"
   std::optional<std::string> value;
 };
 
 Option option_of(std::string_view word) {
   while (word.starts_with('-')) word.remove_prefix(1);
   const std::size_t equals = word.find('=');
-  Option option{.name = std::string(word.substr(0, equals)), .value = std::nullopt};
+  Option option{.name = lower(word.substr(0, equals)), .value = std::nullopt};
   if (equals != std::string_view::npos) option.value = std::string(word.substr(equals + 1));
   std::ranges::replace(option.name, '_', '-');
   for (const std::string_view prefix : {"loose-", "enable-"})
@@ -186,10 +186,62 @@ bool has_value(const std::vector<std::string>& options, std::string_view name) {
   return found;
 }
 
-/// Both products also accept the numbers of these methods.
+/// Returns whether the option has this value of an enumeration, which may also be abbreviated or given by its number.
+bool chooses(const std::vector<std::string>& options, std::string_view name, std::string_view choice, int number) {
+  const auto value = option_value(options, name);
+  return value && (choice.starts_with(lower(*value)) || parse_int<int>(*value) == number);
+}
+
 bool skips_flushes(const std::vector<std::string>& options, std::string_view name) {
-  const std::string method = lower(option_value(options, name).value_or(""));
-  return method == "littlesync" || method == "nosync" || method == "2" || method == "3";
+  return chooses(options, name, "littlesync", 2) || chooses(options, name, "nosync", 3);
+}
+
+bool forbids_timestamps(const std::vector<std::string>& options, std::string_view name) {
+  return chooses(options, name, "yes", 3);
+}
+
+struct Refusal {
+  std::string_view option;
+  bool (*applies)(const std::vector<std::string>& options, std::string_view name);
+  std::string_view why;
+};
+
+std::vector<Refusal> refusals() {
+  constexpr std::string_view unflushed =
+      "the server would not flush, so a power failure could remove acknowledged writes";
+  std::vector<Refusal> all{
+      {"binlog-storage-engine", has_value,
+       "with the binary log in InnoDB, clients would read writes that no replica has"},
+      {"skip-grant-tables", is_switched_on, "anyone on the network could read and change all data"},
+      {"wsrep-on", is_switched_on, "Galera replicates by itself"},
+      {"debug-no-sync", is_switched_on, unflushed},
+      {"innodb-flush-method", skips_flushes, unflushed},
+      {"innodb-force-recovery", has_value, "the server would run with damaged or incomplete data"},
+      {"tc-heuristic-recover", has_value, "crash recovery would commit or roll back regardless of the binary log"},
+      {"secure-timestamp", forbids_timestamps,
+       "with YES, unlike REPLICATION, replicas and restores would store other times than the primary"}};
+  for (const GuardedSetting& setting : guarded_settings())
+    if (setting.at_start == AtStart::refused) all.push_back({setting.option, sets_option, setting.why});
+  return all;
+}
+
+/// Returns the word with the full name of the refused option that MariaDB takes it for, or else unchanged. The server
+/// accepts "NAME." and any number of prefixes before an option, and each beginning of its name that is unique. A first
+/// word alone, such as "debug", is another option or is not unique.
+std::string spelled_out(const std::string& word, const std::vector<Refusal>& refused) {
+  constexpr std::array<std::string_view, 6> prefixes{"skip-", "disable-", "enable-", "loose-", "maximum-", "autoset-"};
+  const Option option = option_of(word);
+  std::string_view name = option.name;
+  if (const std::size_t dot = name.rfind('.'); dot != std::string_view::npos) name.remove_prefix(dot + 1);
+  for (bool is_negated = false;;) {
+    for (const Refusal& each : refused)
+      if (each.option.starts_with(name) && name.size() > each.option.find('-') + 1)
+        return fmt::format("--{}{}{}", is_negated ? "skip-" : "", each.option, option.value ? "=" + *option.value : "");
+    const auto* const prefix = std::ranges::find_if(prefixes, [&](auto each) { return name.starts_with(each); });
+    if (prefix == prefixes.end()) return word;
+    is_negated = *prefix == "skip-" || *prefix == "disable-";
+    name.remove_prefix(prefix->size());
+  }
 }
 
 }  // namespace
@@ -273,7 +325,8 @@ bool is_switched_on(const std::vector<std::string>& options, std::string_view na
     const Option option = option_of(word);
     const std::string value = option.value ? lower(trim(*option.value)) : "on";
     if (option.name == name) on = value == "1" || value == "on" || value == "true";
-    if (option.name == fmt::format("skip-{}", name) || option.name == fmt::format("disable-{}", name)) on = false;
+    if (option.name == fmt::format("skip-{}", name) || option.name == fmt::format("disable-{}", name))
+      on = says_off(option.value);
   }
   return on;
 }
@@ -306,30 +359,18 @@ std::vector<std::string> unsafe_options(const std::vector<std::string>& options)
     all.emplace_back(
         "server-id is 0 in the server's configuration, so no replica can follow it; remove it or set a number from 1 "
         "on");
-  const auto refuse_if = [&](auto is_set, std::string_view name, std::string_view why) {
-    if (is_set(options, name))
-      all.push_back(fmt::format("{} is set in the server's configuration: {}; remove it", name, why));
+  const auto refuse = [&](std::string_view name, std::string_view why) {
+    all.push_back(fmt::format("{} is set in the server's configuration: {}; remove it", name, why));
   };
-  constexpr std::string_view unflushed =
-      "the server would not flush, so a power failure could remove acknowledged writes";
-  refuse_if(has_value, "binlog-storage-engine",
-            "with the binary log in InnoDB, clients would read writes that no replica has");
-  refuse_if(is_switched_on, "skip-grant-tables", "anyone on the network could read and change all data");
-  refuse_if(is_switched_on, "wsrep-on", "Galera replicates by itself");
-  if (!is_switched_off(options, "group-replication-start-on-boot"))
-    refuse_if(has_value, "group-replication-group-name", "Group Replication would make a server writable by itself");
-  refuse_if(is_switched_on, "debug-no-sync", unflushed);
-  refuse_if(skips_flushes, "innodb-flush-method", unflushed);
-  refuse_if(has_value, "innodb-force-recovery", "the server would run with damaged or incomplete data");
-  refuse_if(has_value, "tc-heuristic-recover", "crash recovery would commit or roll back regardless of the binary log");
-  if (lower(option_value(options, "secure-timestamp").value_or("")) == "yes")
-    all.emplace_back(
-        "secure-timestamp=YES makes replicas and restores store other times than the primary; use REPLICATION");
-  std::set<const GuardedSetting*> refused;
-  for (const std::string& word : options) refused.insert(refused_setting(option_of(word).name));
-  for (const GuardedSetting& setting : guarded_settings())
-    if (refused.contains(&setting))
-      all.push_back(fmt::format("{} is set in the server's configuration: {}; remove it", setting.option, setting.why));
+  // MySQL accepts no abbreviations, and "group-replication" is an option of its own.
+  if (!is_switched_off(options, "group-replication-start-on-boot") &&
+      has_value(options, "group-replication-group-name"))
+    refuse("group-replication-group-name", "Group Replication would make a server writable by itself");
+  const std::vector<Refusal> refused = refusals();
+  std::vector<std::string> spelled;
+  for (const std::string& word : options) spelled.push_back(spelled_out(word, refused));
+  for (const Refusal& each : refused)
+    if (each.applies(spelled, each.option)) refuse(each.option, each.why);
   return all;
 }
 

@@ -65,7 +65,7 @@ bool wants_events(const std::vector<std::string>& options, Product product = Pro
 bool sets_option(const std::vector<std::string>& options, std::string_view name);
 
 // The functions below take options as words, "--name=value" or "--name". They follow the server's rules: the last of
-// equal options counts, "_" is the same as "-", and "--loose-name" the same as "--name".
+// equal options counts, "_" is the same as "-", "--loose-name" the same as "--name", and a name's case is ignored.
 
 /// Returns the options in the output of `mariadbd --print-defaults`. A value may contain spaces.
 std::vector<std::string> printed_options(std::string_view output);
@@ -84,7 +84,7 @@ bool configures_tls(const std::vector<std::string>& options);
 /// Returns whether the option is on: by --NAME alone, or the value 1, ON or TRUE.
 bool is_switched_on(const std::vector<std::string>& options, std::string_view name);
 
-/// Returns one sentence for each option that is unsafe on a primary with replicas.
+/// Returns one sentence for each option that is unsafe on a primary with replicas, however it is abbreviated.
 std::vector<std::string> unsafe_options(const std::vector<std::string>& options);
 
 /// Returns whether it is mysqld_safe (mariadbd-safe, safe_mysqld), which restarts a dead server without the cluster's

@@ -143,15 +143,6 @@ bool is_guarded_variable(std::string_view name) {
   return std::ranges::count(guarded, name, variable_of) + std::ranges::count(guarded_on_mysql, name, variable_of) > 0;
 }
 
-const GuardedSetting* refused_setting(std::string_view option) {
-  if (const std::size_t dot = option.rfind('.'); dot != std::string_view::npos) option.remove_prefix(dot + 1);
-  for (const GuardedSetting& setting : guarded) {
-    const bool abbreviated = setting.option.starts_with(option) && option.size() > setting.option.find('-') + 1;
-    if (setting.at_start == AtStart::refused && abbreviated) return &setting;
-  }
-  return nullptr;
-}
-
 std::vector<std::string> overruling_options(Product product) {
   std::vector<std::string> all;
   for (const GuardedSetting& setting : guarded_settings(product))

@@ -31,10 +31,6 @@ std::span<const GuardedSetting> guarded_settings(Product product = Product::mari
 /// Returns whether either product has a guarded setting with this variable, such as sync_binlog.
 bool is_guarded_variable(std::string_view name);
 
-/// Returns the table's row for a refused option; nullptr if there is none. The option may belong to one replication
-/// connection ("--NAME.option") or be abbreviated, as the server allows.
-const GuardedSetting* refused_setting(std::string_view option);
-
 /// Returns the options that must follow the user's own on the server's command line.
 std::vector<std::string> overruling_options(Product product = Product::mariadb);
 /// Returns one sentence for each configured value that is overruled.

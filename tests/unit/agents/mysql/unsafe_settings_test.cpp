@@ -58,6 +58,33 @@ TEST(SameData, names_each_setting_that_voids_the_guarantee) {
   check("tc-heuristic-recover", "=ROLLBACK", "--tc-heuristic-recover=OFF");
 }
 
+TEST(SameData, refuses_each_spelling_that_mariadb_accepts) {
+  for (const auto& [word, name] : {std::pair{"--DEBUG_NO_SYNC", "debug-no-sync"},
+                                   {"--debug-no-s", "debug-no-sync"},
+                                   {"--enable-loose-debug-no-sync", "debug-no-sync"},
+                                   {"--autoset-debug-no-sync", "debug-no-sync"},
+                                   {"--disable-debug-no-sync=0", "debug-no-sync"},
+                                   {"--cache.debug-no-sync", "debug-no-sync"},
+                                   {"--Skip-Grant", "skip-grant-tables"},
+                                   {"--SKIP-LOG-BIN", "log-bin"},
+                                   {"--Binlog_Ignore_DB=a.b", "binlog-ignore-db"},
+                                   {"--maximum-innodb-force-r=1", "innodb-force-recovery"},
+                                   {"--innodb-flush-m=nos", "innodb-flush-method"},
+                                   {"--innodb-flush-method=02", "innodb-flush-method"},
+                                   {"--secure-t=y", "secure-timestamp"},
+                                   {"--secure-timestamp=3", "secure-timestamp"}}) {
+    const auto found = unsafe_options({word});
+    EXPECT_TRUE(found.size() == 1 && found.front().starts_with(name)) << word;
+  }
+}
+
+TEST(SameData, takes_no_other_option_for_an_abbreviation) {
+  for (const char* const word : {"--innodb=ON", "--debug=d,info", "--wsrep", "--group-replication=FORCE",
+                                 "--innodb-force-primary-key=1", "--skip-debug-no-s", "--innodb-flush-m=f"})
+    EXPECT_TRUE(unsafe_options({word}).empty()) << word;
+  EXPECT_TRUE(unsafe_options({"--innodb-force-recovery=1", "--Innodb_Force_Rec=0"}).empty());
+}
+
 TEST(SameData, names_each_filter_in_a_configuration) {
   for (const auto& [word, name] :
        {std::pair{"--replicate-do-db=shop", "replicate-do-db"},
