@@ -277,6 +277,10 @@ Result<Timeline> continue_archive(const std::string& folder, const Record& recor
   return next;
 }
 
+void await_next_second() {
+  pause_for(1s + 20ms - exact_time() % 1s, never);
+}
+
 Error watch_commits(const std::string& folder, const Connector& connect) {
   auto server = connect();
   const auto dialect = server ? dialect_of(*server, Deadline::in(log_answer_timeout)) : server.error();

@@ -33,6 +33,9 @@ using LogSource = std::function<Result<ServerLog>()>;
 Result<Timeline> continue_archive(const std::string& folder, const Record& record, const LogSource& primary,
                                   const std::vector<LogSource>& others, bool may_begin = true);
 
+/// Sleeps until the next second has begun, also for time(). An archive that is continued then reaches that second.
+void await_next_second();
+
 /// Notes the server's position shortly before each full second, until that fails. MariaDB logs only when a statement
 /// began, by a clock that any client can set. From these notes, each archived GTID event gets the time of its commit.
 Error watch_commits(const std::string& folder, const Connector& connect);

@@ -298,7 +298,7 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
   if (done) done = remove_marks(copy);
   if (done) done = run_tar(copy.datadir, *backup, true);
   // The first moment that the backup can restore is the next second, so the archive must reach that one.
-  if (std::time(nullptr) <= backup->time_s) pause_for(1050ms, never);  // time() lags by a tick
+  if (std::time(nullptr) <= backup->time_s) await_next_second();
   const auto after = done ? catch_up() : done.error();
   if (!after) return after.error();
   if (after->path != before->path || diverged(position_of(backup->state), after->state))

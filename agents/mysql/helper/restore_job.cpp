@@ -5,8 +5,6 @@
 #include <sys/stat.h>
 #include <utime.h>
 
-#include <chrono>
-
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/backup/backups.hpp"
 #include "agents/mysql/backup/table_copy.hpp"
@@ -281,7 +279,7 @@ class RestoreJob {
     worker.run([this] {
       archive(false);
       // A restore leaves out the second that it names, so the archive must reach one more than its last write.
-      pause_for(1s + 20ms - std::chrono::system_clock::now().time_since_epoch() % 1s, never);
+      await_next_second();
       archive(false);
       return "done";
     });
