@@ -43,9 +43,6 @@ Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
   // not remove any. The rejoin saves them.
   plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
   plan.launch.primary = primary;
-  plan.launch.acknowledges = is_known_in_sync(instance, plan.record);
-  plan.launch.flushes =
-      plan.launch.acknowledges && flushes_relay_log(instance.rules.flushes, durability_of(instance, deadline));
   return plan;
 }
 
@@ -162,6 +159,10 @@ Reply launch(const Instance& instance, const Lock& lock, const StartPlan& plan, 
   const Time end = instance.within(instance.left_until(request.deadline) * 2 / 3);
   bool gave_way = false;
   Launch how = plan.launch;
+  // Not earlier: the preparation may have replaced the database with a copy, which the record does not name.
+  how.acknowledges = is_known_in_sync(instance, plan.record);
+  how.flushes =
+      how.acknowledges && flushes_relay_log(instance.rules.flushes, durability_of(instance, request.deadline));
   how.gives_way = [&] {
     release_writers();
     return gave_way = !request.continues && delays_promotion(instance, plan.record, creates);

@@ -371,6 +371,7 @@ TEST(MysqlReseed, shuts_privileged_writers_out_before_it_archives) {
 TEST(MysqlReseed, rolls_back_what_is_written_during_the_first_start) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_TRUE(rig.has_in_sync("n2")) << "the record must name the old database";
   Log log;
   std::vector<std::string> reported;
   ASSERT_TRUE(reseed(rig, log, reported));
