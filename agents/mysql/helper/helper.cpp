@@ -238,7 +238,7 @@ class Helper {
     sessions_.handle_full_disk(process_, seen);
     instance_.ports().warn_unless(instance_.server.sampler().slow_writers_down(seen.apply_time),
                                   "writers cannot be slowed down");
-    guard_.restore_manifest(seen);
+    guard_.restore_manifest(process_, seen);
     address_.step(observer_.members());
     warm_up_.step(seen, sync_.record().primary);
   }

@@ -180,25 +180,15 @@ void ServerGuard::forget_deleted_logs(const Lock&) {
                   deleted_logs_->path, forgotten ? "The server continues without it" : forgotten.error().what));
 }
 
-void ServerGuard::restore_manifest(const ServerView& seen) {
-  if (!manifest_.is_due()) return;
-  const auto checked = check_identity(seen);
-  manifest_error_ = checked ? std::string{} : checked.error().what;
-}
-
 /// The report must name the identity that a promotion will find. If the manifest has lost it, it has lost its marks,
 /// too. A primary and a replica in sync have none that matters; any other replica needs a new copy.
-Result<void> ServerGuard::check_identity(const ServerView& seen) {
-  const Settings& settings = instance_.settings;
-  const std::string identity = sync_.promotion_facts().identity;
-  const auto found = identity_mark(settings).text();
-  if (!found && found.error().code != Errc::not_found) return found.error();
-  if (identity == no_database || (found && *found == identity)) return {};
-  if (sync_.state() == SyncState::replica || !seen.why_incomplete.empty())
-    if (const auto marked = IncompleteMark(settings).set_once("its manifest was removed"); !marked) return marked;
-  if (const auto restored = identity_mark(settings).set(identity + "\n"); !restored) return restored;
-  log_.report_undone("the manifest in the data directory was removed or replaced, and is written again");
-  return {};
+void ServerGuard::restore_manifest(const ServerProcess& server, const ServerView& seen) {
+  if (!manifest_.is_due()) return;
+  const bool is_incomplete = sync_.state() == SyncState::replica || !seen.why_incomplete.empty();
+  const auto restored = restore_identity(instance_.settings, server, sync_.promotion_facts().identity, is_incomplete);
+  manifest_error_ = restored ? std::string{} : restored.error().what;
+  if (restored && *restored)
+    log_.report_undone("the manifest in the data directory was removed or replaced, and is written again");
 }
 
 std::optional<Fault> ReplicationProbe::step(const ServerView& seen, const RepairProgress& repair) {

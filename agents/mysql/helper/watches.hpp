@@ -86,7 +86,7 @@ class ServerGuard {
   /// have answered.
   void restore_server(const ServerView& seen);
   /// Restores the identity in the manifest.
-  void restore_manifest(const ServerView& seen);
+  void restore_manifest(const ServerProcess& server, const ServerView& seen);
   /// Why the manifest could not be read or restored; "": it could.
   const std::string& manifest_error() const { return manifest_error_; }
 
@@ -96,7 +96,6 @@ class ServerGuard {
   void forget_deleted_logs(const Lock& lock);
   void restore_record();
   void reopen_rotated_logs();
-  Result<void> check_identity(const ServerView& seen);
 
   LocalInstance& instance_;
   const SyncCoordinator& sync_;

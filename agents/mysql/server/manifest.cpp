@@ -7,6 +7,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include "agents/kit/shared_file.hpp"
+#include "agents/mysql/server/process.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -149,6 +150,17 @@ Result<std::string> give_identity(const Settings& settings) {
   while (::getrandom(&bits, sizeof bits, 0) != sizeof bits) continue;
   const std::string made = fmt::format("{:016x}", bits);
   return identity_mark(settings).set(made + "\n") ? made : std::string(no_database);
+}
+
+Result<bool> restore_identity(const Settings& settings, const ServerProcess& server, const std::string& identity,
+                              bool is_incomplete) {
+  const auto found = identity_mark(settings).text();
+  if (!found && found.error().code != Errc::not_found) return found.error();
+  if (identity == no_database || (found && *found == identity)) return false;
+  if (server.ended_by(Deadline::in(0s))) return false;  // last, so that it ran when the manifest was read
+  auto done = is_incomplete ? IncompleteMark(settings).set_once("its manifest was removed") : Result<void>();
+  if (done) done = identity_mark(settings).set(identity + "\n");
+  return done ? Result<bool>(true) : done.error();
 }
 
 /// The one that was added last comes first.

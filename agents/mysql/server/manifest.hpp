@@ -13,6 +13,8 @@
 
 namespace systole::mysql {
 
+class ServerProcess;
+
 class ManifestEntry {
  public:
   ManifestEntry(const Settings& settings, std::string_view name) : ManifestEntry(settings, settings.datadir, name) {}
@@ -64,6 +66,10 @@ inline ManifestEntry identity_mark(const Settings& settings) {
 Result<std::string> database_identity(const Settings& settings);
 /// Like database_identity(), but a database without an identity gets one.
 Result<std::string> give_identity(const Settings& settings);
+/// Gives the database of `server` its identity back if the manifest has lost it, and returns whether it did. Does
+/// nothing once that server has ended: the datadir may contain another database then, which must not pass for this one.
+Result<bool> restore_identity(const Settings& settings, const ServerProcess& server, const std::string& identity,
+                              bool is_incomplete);
 
 /// An upgrade from the version in its text has begun, and its result has not been checked. mariadb-upgrade notes the
 /// new version in a file of its own, even if it could not rebuild a table.

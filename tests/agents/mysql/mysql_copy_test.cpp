@@ -489,6 +489,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   ASSERT_TRUE(done) << done.error().what;
   EXPECT_EQ(hidden_in_datadir(rig), std::vector<std::string>{".systole-copy"});
   EXPECT_EQ(rig.sql("n2", "SHOW DATABASES LIKE '%systole-%'"), "") << "it is not a database";
+  rig.end_background("n2");  // as a start does before it moves anything
   rig.kill_server("n2");
 
   // Simulates a crash while the old database is moved out, and another one while the copy is moved in.

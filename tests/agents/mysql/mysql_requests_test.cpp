@@ -7,10 +7,12 @@
 
 #include "agents/kit/requests.hpp"
 #include "agents/kit/shared_file.hpp"
+#include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/state_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
 namespace systole::mysql {
@@ -85,6 +87,23 @@ TEST_F(Requests, a_removed_manifest_does_not_prevent_a_failover) {
   rig.kill_server("n1");
   const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
   EXPECT_EQ(promoted.code, 0) << promoted.err;
+}
+
+/// The helper may be in the middle of a round when its server ends and the datadir gets another database.
+TEST_F(Requests, an_identity_is_restored_only_while_its_server_runs) {
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  rig.end_background("n1");
+  const Settings settings = settings_on(rig, "n1");
+  const ServerProcess server = rig.server("n1").value();
+  const std::string identity = database_identity(settings).value();
+  ASSERT_TRUE(replace_manifest("n1", std::nullopt));
+  EXPECT_TRUE(restore_identity(settings, server, identity, false).value());
+  EXPECT_EQ(database_identity(settings).value(), identity);
+
+  rig.kill_server("n1");
+  ASSERT_TRUE(replace_manifest("n1", std::nullopt));
+  EXPECT_FALSE(restore_identity(settings, server, identity, true).value());
+  EXPECT_FALSE(may_exist(settings.datadir + "/systole_manifest"));
 }
 
 TEST_F(Requests, the_helper_writes_a_removed_state_file_again) {
