@@ -94,7 +94,7 @@ class ByFileAndPosition : public ::testing::Test {
 
 TEST_F(ByFileAndPosition, is_converted_without_a_restart_while_a_client_writes) {
   ASSERT_NO_FATAL_FAILURE(make_pair("--log-slave-updates", unlogged_dump));
-  Writer writer(rig, "n1", 10);
+  Writer writer(rig, "n1", 10, 5ms);
   EXPECT_EQ(take_over(), 0);
   expect_lossless_failover(writer, true);
 }
@@ -108,7 +108,7 @@ TEST_F(ByFileAndPosition, that_has_applied_nothing_yet_continues_at_its_position
 
 TEST_F(ByFileAndPosition, without_log_slave_updates_has_its_replica_restarted_once) {
   ASSERT_NO_FATAL_FAILURE(make_pair("", unlogged_dump));
-  Writer writer(rig, "n1", 10);
+  Writer writer(rig, "n1", 10, 5ms);
   EXPECT_EQ(take_over(), 1);
   EXPECT_EQ(rig.log("n2").find("needs a new copy"), std::string::npos);
   expect_lossless_failover(writer);
@@ -144,7 +144,7 @@ TEST_F(ByFileAndPosition, that_is_promoted_before_its_conversion_applies_everyth
 /// A rollback of that transaction would delete a row that the primary has.
 TEST_F(ByFileAndPosition, whose_replica_has_logged_its_dump_gets_a_copy) {
   ASSERT_NO_FATAL_FAILURE(make_pair("", "INSERT INTO d.t VALUES (1)"));
-  Writer writer(rig, "n1", 10);
+  Writer writer(rig, "n1", 10, 5ms);
   EXPECT_EQ(take_over(), 1);
   EXPECT_NE(rig.log("n2").find("needs a new copy"), std::string::npos);
   expect_lossless_failover(writer);

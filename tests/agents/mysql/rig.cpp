@@ -126,6 +126,12 @@ struct Template {
   std::string folder;
 };
 
+/// A killed server of the previous rig counts as ended, but keeps its port until its last thread has gone.
+unsigned fresh_port() {
+  static unsigned rigs = 0;
+  return 20'000 + (static_cast<unsigned>(::getpid()) + 11 * rigs++) % 10'000;
+}
+
 const Template& fresh_database(Product product) {
   static std::map<Product, Template> made;
   return made.try_emplace(product, product).first->second;
@@ -150,11 +156,7 @@ void give_to_server(const std::string& path) {
 }
 
 Rig::Rig(const std::vector<std::string>& nodes, Product product, Extra common)
-    : root_(fresh_folder()),
-      nodes_(nodes),
-      port_(20'000 + static_cast<unsigned>(::getpid()) % 10'000),
-      product_(product),
-      common_(std::move(common)) {
+    : root_(fresh_folder()), nodes_(nodes), port_(fresh_port()), product_(product), common_(std::move(common)) {
   for (const std::string& node : nodes_) make_node(node);
   set_attribute("cluster", "members", join(nodes_, " "));
   set_attribute("cluster", "stonith-enabled", "false");
@@ -472,8 +474,8 @@ void Rig::check_applier_waits_for_space(const std::string& primary, const std::s
   EXPECT_EQ(::umount2(small.c_str(), MNT_DETACH), 0);
 }
 
-Writer::Writer(Rig& rig, const std::string& node, int first)
-    : thread_([this, socket = rig.folder(node) + "/run/socket", first] { work(socket, first); }) {}
+Writer::Writer(Rig& rig, const std::string& node, int first, Duration rest)
+    : thread_([this, socket = rig.folder(node) + "/run/socket", first, rest] { work(socket, first, rest); }) {}
 
 void Writer::stop() {
   stop_ = true;
@@ -488,7 +490,7 @@ std::unique_lock<std::mutex> Writer::hold() {
   return lock;
 }
 
-void Writer::work(const std::string& socket, int first) {
+void Writer::work(const std::string& socket, int first, Duration rest) {
   std::unique_lock working(at_work_);
   auto connection = sql::Connection::open({.socket = socket, .host = {}, .port = 0, .tls = {}},
                                           {.user = "app", .password = {}}, Deadline::in(wait_timeout));
@@ -501,6 +503,7 @@ void Writer::work(const std::string& socket, int first) {
     if (!connection->query(fmt::format("INSERT INTO d.t VALUES ({})", key), Deadline::in(wait_timeout))) return;
     acknowledged_.insert(key);
     ++count_;
+    std::this_thread::sleep_for(rest);
   }
 }
 

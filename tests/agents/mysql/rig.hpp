@@ -121,7 +121,8 @@ class Rig {
 /// Inserts `first`, `first` + 1, … through its own connection until it is stopped, and records what was acknowledged.
 class Writer {
  public:
-  Writer(Rig& rig, const std::string& node, int first);
+  /// `rest`: after each row. Whether an applier can catch up with a writer without any depends on the machine's load.
+  Writer(Rig& rig, const std::string& node, int first, Duration rest = 0s);
   ~Writer() { stop(); }
   void stop();
   /// While the returned lock exists, the writer pauses and holds no lock, so that a process that is forked meanwhile
@@ -131,7 +132,7 @@ class Writer {
   int count() const { return count_; }
 
  private:
-  void work(const std::string& socket, int first);
+  void work(const std::string& socket, int first, Duration rest);
   std::mutex at_work_;
   std::atomic<bool> stop_{false}, wanted_{false};
   std::atomic<int> count_{0};
