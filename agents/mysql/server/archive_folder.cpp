@@ -149,11 +149,14 @@ Result<std::string> save(const ArchivePlace& at, const std::string& name,
 bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what) {
   if (what.fate == Fate::abandoned || what.fate == Fate::dropped) return what.fate == Fate::abandoned;
   const auto ids = ReadOnlyIds(what.settings).all();
+  const bool was_alone = at.was_primary_alone();
   const auto is_of_client = [&](const ErrantTransaction& each) {
-    return each.is_whole && !each.maintenance && each.tables != std::set<TableName>{{"systole", "record"}} &&
-           (!ids || has(*ids, std::to_string(each.gtid.server)));
+    if (!each.is_whole) return was_alone;
+    if (each.maintenance || each.tables == std::set<TableName>{{"systole", "record"}}) return false;
+    return was_alone || !ids || has(*ids, std::to_string(each.gtid.server));
   };
-  return at.was_primary_alone() || std::ranges::any_of(what.errant.transactions, is_of_client);
+  // With an obstacle, the list may not show all changes.
+  return (was_alone && !what.errant.obstacle.empty()) || std::ranges::any_of(what.errant.transactions, is_of_client);
 }
 
 std::string archive_name_of(const ArchivePlace& at, const ErrantToArchive& what) {

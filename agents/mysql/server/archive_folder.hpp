@@ -36,7 +36,7 @@ struct ErrantToArchive {
 };
 
 /// Returns whether clients may rely on some of these transactions: the node was the primary alone, or they wrote to a
-/// read-only server.
+/// read-only server. The agent's own rows do not count.
 bool was_acknowledged(const ArchivePlace& at, const ErrantToArchive& what);
 
 /// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.

@@ -17,6 +17,7 @@
 #include <functional>
 
 #include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/server/archive_folder.hpp"
 #include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
@@ -89,6 +90,21 @@ TEST_F(Replacement, keeps_persisted_settings_or_warns) {
   EXPECT_EQ(warnings, 1);
   EXPECT_TRUE(keep(R"({"Version":2,"mysql_dynamic_variables":{"max_connections":{"Value":"7"}}})"));
   EXPECT_EQ(warnings, 1);
+}
+
+TEST_F(Replacement, of_a_lone_primary_loses_only_writes_of_clients) {
+  const auto loses = [&](const ErrantTransactions& errant) {
+    ArchivePlace place;
+    place.was_primary_alone = [] { return true; };
+    return was_acknowledged(place, {.settings = settings_, .errant = errant, .files = {}, .primary = "n2"});
+  };
+  const ErrantTransaction record{.gtid = {}, .tables = {{"systole", "record"}}, .is_whole = true};
+  const ErrantTransaction canary{.gtid = {}, .tables = {{"systole", "canary"}}, .maintenance = true, .is_whole = true};
+  const ErrantTransaction order{.gtid = {}, .tables = {{"shop", "orders"}, {"systole", "record"}}, .is_whole = true};
+  EXPECT_FALSE(loses({.transactions = {record, canary}}));
+  EXPECT_TRUE(loses({.transactions = {record, order, canary}}));
+  EXPECT_TRUE(loses({.transactions = {record, {.gtid = {}}}})) << "the rest of the last one is unknown";
+  EXPECT_TRUE(loses({.transactions = {record}, .obstacle = "an event that names a table is damaged"}));
 }
 
 TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
