@@ -193,30 +193,66 @@ VariableValues printed_values(std::string_view help) {
   return all;
 }
 
-/// For its help, the server loads plugins, also those that a file in its data directory names. So it gets none.
-Result<ServerHelp> ask_help(const Settings& settings, const std::vector<std::string>& options, Deadline deadline) {
+namespace {
+
+/// Returns the command that has the server's program read its configuration, followed by `options`; `all` are both. It
+/// loads plugins then, also those that a file in its data directory names. So it gets none.
+Result<Command> reading_command(const Settings& settings, const std::vector<std::string>& options,
+                                const std::vector<std::string>& all) {
   const auto user = Owner(settings).user();
   if (!user) return user.error();
-  auto all = configured_options(settings, process_environment(), deadline);
-  if (!all) return all.error();
-  all->insert(all->end(), options.begin(), options.end());
   Command command{.argv = {settings.binary, "--defaults-file=" + settings.config}, .as = *user};
   command.argv.insert(command.argv.end(), options.begin(), options.end());
   // MySQL takes a missing directory for one that ignores case, and would give up before it lists its plugins.
-  const bool keeps_case = is_switched_off(*all, "lower-case-table-names");
-  if (keeps_case) command.argv.emplace_back("--lower-case-table-names=1");
-  command.argv.insert(command.argv.end(), {"--datadir=/nonexistent", "--verbose", "--help"});
-  const auto ran = run_program(command, deadline.at());
+  if (is_switched_off(all, "lower-case-table-names")) command.argv.emplace_back("--lower-case-table-names=1");
+  command.argv.emplace_back("--datadir=/nonexistent");
+  return command;
+}
+
+std::vector<std::string> errors_in(const std::string& output) {
+  std::vector<std::string> all;
+  for (const std::string& line : split(output, '\n'))
+    if (const auto error = between(line + '\n', "[ERROR] ", "\n")) all.push_back(without_controls(*error));
+  return all;
+}
+
+}  // namespace
+
+Result<ServerHelp> ask_help(const Settings& settings, const std::vector<std::string>& options, Deadline deadline) {
+  auto all = configured_options(settings, process_environment(), deadline);
+  if (!all) return all.error();
+  all->insert(all->end(), options.begin(), options.end());
+  auto command = reading_command(settings, options, *all);
+  if (!command) return command.error();
+  command->argv.insert(command->argv.end(), {"--verbose", "--help"});
+  const auto ran = run_program(*command, deadline.at());
   if (!ran) return ran.error();
-  ServerHelp help{printed_values(ran->out), *all, {}};
-  if (keeps_case) help.values["lower_case_table_names"] = "0";
+  ServerHelp help{printed_values(ran->out), *all, errors_in(ran->err)};
+  if (is_switched_off(*all, "lower-case-table-names")) help.values["lower_case_table_names"] = "0";
   mark_disabled_plugins(help.values, help.options);
-  for (const std::string& line : split(ran->err, '\n'))
-    if (const auto error = between(line + '\n', "[ERROR] ", "\n")) help.errors.push_back(without_controls(*error));
   if (help.values.contains("plugin_dir")) return help;
   return Error{Errc::invalid,
                fmt::format("'{}' does not accept its options: {}", settings.binary,
                            help.errors.empty() ? without_controls(trim(ran->err)) : help.errors.front())};
+}
+
+Result<std::string> why_options_are_rejected(const Settings& settings, const std::vector<std::string>& options,
+                                             const std::vector<std::string>& all, Deadline deadline) {
+  const bool is_mysql = settings.product == Product::mysql;
+  // Only a start loads components, whose options have a dot in their names.
+  const auto is_of_component = [](const std::string& word) { return word.find('.') < word.find('='); };
+  if (is_mysql && std::ranges::any_of(all, is_of_component)) return std::string();
+  auto command = reading_command(settings, options, all);
+  if (!command) return command.error();
+  for (std::string& word : words(is_mysql ? "--validate-config" : "--verbose --help"))
+    command->argv.push_back(std::move(word));
+  const auto ran = run_program(*command, deadline.at());
+  if (!ran) return ran.error();
+  if (ran->code == 0) return std::string();
+  if (ran->code >= 128) return Error{Errc::io, fmt::format("'{}' was ended by a signal", settings.binary)};
+  const std::vector<std::string> errors = errors_in(ran->err);
+  if (!errors.empty()) return errors.front();
+  return fmt::format("'{}' exits with {}: {}", settings.binary, ran->code, without_controls(trim(ran->err)));
 }
 
 std::optional<std::string> value_at_start(const std::string& name, const std::string& running,
@@ -248,14 +284,13 @@ std::vector<std::string> hidden_options(const std::vector<std::string>& options)
       "*log_short_format skip_new myisam_block_size maximum_* *performance_schema*";
   std::vector<std::string> all;
   for (const std::string& word : options) {
-    std::string name = word.substr(0, word.find('='));
+    std::string name = lower(word.substr(0, word.find('=')));
     const std::string rest = word.substr(name.size());
     std::ranges::replace(name, '-', '_');
     for (const std::string_view prefix : {"__", "loose_"})
       if (name.starts_with(prefix)) name.erase(0, prefix.size());
     const std::string_view patterns = name.find('.') == std::string::npos ? plain : "*.key_buffer_size *.key_cache_*";
-    if (is_variable_name(lower(name)) && is_plain_value(rest) && matches_one_of(patterns, name))
-      all.push_back(name + rest);
+    if (is_variable_name(name) && is_plain_value(rest) && matches_one_of(patterns, name)) all.push_back(name + rest);
   }
   return all;
 }

@@ -21,7 +21,7 @@ class ConfigurationWatch {
  private:
   const Settings& settings_;
   Worker worker_{30s};
-  std::string fault_;
+  std::string fault_, accepted_;
   Time next_ = boot_time() + 1s;  // after a change of role, and before the restart for a new parameter
 };
 

@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/check.hpp"
@@ -210,6 +211,24 @@ TEST_P(Cures, what_cannot_be_read_is_unknown) {
   const std::vector<Finding> findings = check();
   EXPECT_TRUE(has_facts(tools::findings_text(findings), {"keys of tables could not be checked", "1205", "d.nullable"}));
   EXPECT_EQ(tools::findings_code(findings), 3);
+}
+
+TEST_P(Cures, an_option_that_the_server_rejects_is_reported) {
+  const std::string path = rig_->folder("n2") + "/my.cnf", sound = read_file(path).value();
+  const std::string of_plugin = is_mysql() ? "clone_max_concurrency=3\n" : "";  // only the agent loads it
+  const auto reports = [&](const std::string& lines, const std::string& words) {
+    EXPECT_TRUE(write_file(path, fmt::format("{}[mysqld]\n{}{}\n", sound, of_plugin, lines), false, 0644));
+    return eventually([&] {
+      const std::string fault = facts().reports["n2"].checks.start_fault;
+      return words.empty() ? fault.empty() : fault.find(words) != std::string::npos;
+    });
+  };
+  EXPECT_TRUE(reports("max_conections=5", "max_conections"));
+  EXPECT_TRUE(reports("sql_mode=STRICTISH", "STRICTISH"));
+  EXPECT_TRUE(reports("innodb_bufer_pool_size=1G", "innodb_bufer_pool_size"));
+  EXPECT_TRUE(reports("loose_no_such_option=1\nlower_case_table_names=0", ""));
+  EXPECT_EQ(rig_->call("n2", "stop").code, 0);
+  EXPECT_EQ(rig_->call("n2", "start").code, 0) << "what was not reported must not prevent a start";
 }
 
 INSTANTIATE_TEST_SUITE_P(On, Cures, testing::Values(Product::mariadb, Product::mysql),

@@ -265,7 +265,7 @@ class Shop(basic.Shop, BareMachines, PageCluster):
     @contextlib.contextmanager
     def invalid_option(self, node):
         option = self.rig.disk(node, "etc/mysql/conf.d/typo.cnf")
-        option.write_text("[mysqld]\nno_such_option=1\n")
+        option.write_text("[mysqld]\ndefault_time_zone=No/Where\n")  # only a start finds that out
         yield
         option.unlink()
 

@@ -80,6 +80,7 @@ class Living(PairTest, Scenarios):
         sound, pid = path.read_text(), self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout
         self.addCleanup(path.write_text, sound)
         for line, words in (("!includedir /etc/mysql/gone.d", "cannot read its configuration"),
+                            ("max_conections = 500", "unknown variable"),
                             ("skip-grant-tables", "skip-grant-tables is set")):
             path.write_text(f"{sound}[mysqld]\n{line}\n")
             wait_until(lambda: words in self.cluster_status()[1], 60, words, state=lambda: self.cluster_status()[1])

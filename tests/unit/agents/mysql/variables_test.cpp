@@ -59,7 +59,7 @@ TEST(MysqlVariables, get_the_value_that_a_start_would_give) {
 }
 
 TEST(MysqlVariables, leave_only_harmless_options_hidden) {
-  EXPECT_EQ(hidden_options({"--skip-character-set-client-handshake", "--hot.key-buffer-size=1M", "--user=root",
+  EXPECT_EQ(hidden_options({"--Skip-Character-Set-Client-Handshake", "--hot.key-buffer-size=1M", "--user=root",
                             "--loose-performance-schema-instrument=a-b/%=ON", "performance_schema.init_file=a",
                             "a.key_cache_.user=root", "sysdate_is_now=1\nuser=root", "user\nsysdate_is_now"}),
             words("skip_character_set_client_handshake hot.key_buffer_size=1M performance_schema_instrument=a-b/%=ON"));
