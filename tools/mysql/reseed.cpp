@@ -28,7 +28,8 @@ int reseed(ToolContext& context, const MysqlView& view, const MysqlOptions& opti
   const mysql::AdminRequest request{
       .kind = mysql::AdminRequest::Kind::reseed, .skips_checks = options.yes, .node = node};
   if (const auto done = carry_out(view, request); !done) return fail(context, tool, done.error());
-  context.out += fmt::format("{0} gets a new copy now; 'systole mysql status' on {0} shows the progress.\n", node);
+  context.out += fmt::format("{0} gets a new copy now{1}; 'systole mysql status' on {0} shows the progress.\n", node,
+                             view.says(node, mysql::has_server) ? "" : ", unless its server starts first");
   return exit_code::ok;
 }
 
