@@ -14,6 +14,7 @@
 #include "agents/mysql/server/account.hpp"
 #include "agents/mysql/server/account_change.hpp"
 #include "agents/mysql/server/credentials.hpp"
+#include "agents/mysql/server/log_place.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/unsafe_settings.hpp"
@@ -189,6 +190,8 @@ void ServerGuard::restore_manifest(const ServerProcess& server, const ServerView
   manifest_error_ = restored ? std::string{} : restored.error().what;
   if (restored && *restored)
     log_.report_undone("the manifest in the data directory was removed or replaced, and is written again");
+  if (restored && (*restored || !is_log_noted_) && !server.ended_by(Deadline::in(0s)))
+    is_log_noted_ = note_log_place(instance_.settings, sampler_.log(), sampler_.log_index()).has_value();
 }
 
 std::optional<Fault> ReplicationProbe::step(const ServerView& seen, const RepairProgress& repair) {

@@ -85,7 +85,7 @@ class ServerGuard {
   /// Restores settings, the record's row and the index of the binary logs, and reopens rotated logs. The server must
   /// have answered.
   void restore_server(const ServerView& seen);
-  /// Restores the identity in the manifest.
+  /// Restores the identity in the manifest, and notes there where the binary log is.
   void restore_manifest(const ServerProcess& server, const ServerView& seen);
   /// Why the manifest could not be read or restored; "": it could.
   const std::string& manifest_error() const { return manifest_error_; }
@@ -104,7 +104,7 @@ class ServerGuard {
   Interval logs_{1s}, manifest_{1s}, record_{1min}, complaint_{1min};
   bool were_settings_right_ = false;  // at an earlier sample
   std::optional<DeletedLogs> deleted_logs_;
-  bool is_deletion_reported_ = false;
+  bool is_deletion_reported_ = false, is_log_noted_ = false;
   std::optional<ino_t> error_log_;  // the file that the server has open
   std::string manifest_error_;
 };

@@ -17,6 +17,7 @@
 #include "agents/mysql/protocol/exit_reasons.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
+#include "agents/mysql/server/log_place.hpp"
 #include "agents/mysql/server/log_stamp.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
@@ -137,6 +138,11 @@ void reopen_to_network(Call& call, const std::vector<std::string>& configured, C
   options.additional.emplace_back(of_setup);
 }
 
+std::vector<std::string> with_kept_log(std::vector<std::string> options, const LogKeeping& keeping) {
+  options.insert(options.end(), keeping.options.begin(), keeping.options.end());
+  return options;
+}
+
 std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {
   if (is_switched_on(configured, "performance-schema")) return true;
   return is_switched_off(configured, "performance-schema") ? std::optional(false) : std::nullopt;
@@ -253,15 +259,27 @@ bool SqlServer::is_working(Time deadline) {
 Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node. So would further attempts, which
   // the manager does not make after this code. The start watch has it try again when the disk answers.
-  const std::string log = binary_log_of(settings_, program_.options);
   const bool is_primary = record.primary == cluster_.self(), is_only_copy = is_primary && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
-    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline, log); !answers) {
+    if (const auto answers =
+            check_disk_answers(settings_.datadir, *user, deadline, binary_log_of(settings_, program_.options));
+        !answers) {
       disk_hung_ = true;
       return {.code = OcfCode::not_installed, .reason = answers.error().what};
     }
-  const auto old = CopyPlaces(settings_).adopt(lock, program_.options);
+  // A copy can replace a database whose manifest is damaged, and has no log yet.
+  const auto before = keep_log_place(settings_, program_.options);
+  const auto old =
+      CopyPlaces(settings_).adopt(lock, before ? with_kept_log(program_.options, *before) : program_.options);
   if (!old) return failure(old.error().what);
+  auto keeping = settings_.promotable ? keep_log_place(settings_, program_.options) : LogKeeping{};
+  if (!keeping) return failure(keeping.error().what);
+  log_keeping_ = std::move(*keeping);
+  const std::string log = binary_log_of(settings_, with_kept_log(program_.options, log_keeping_));
+  if (!log_keeping_.warning.empty()) {
+    call_.log().warning("{}", log_keeping_.warning);
+    agents::report_event(call_, log_keeping_.warning, true);
+  }
   if (!old->empty()) call_.log().notice("the copy replaces the database, which is now in '{}'", *old);
   if (const auto gone = remove_unfinished_redo_log(settings_, program_.options); !gone)
     call_.log().warning("{}", gone.error().what);
@@ -301,7 +319,7 @@ Result<std::string> SqlServer::check_last_exit() {
 }
 
 Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline) {
-  const std::vector<std::string>& configured = program_.options;
+  const std::vector<std::string> configured = with_kept_log(program_.options, log_keeping_);
   const auto relay_log = sets_option(configured, "relay-log") ? std::string{} : relay_log_of(settings_);
   if (!relay_log) return Error{Errc::corrupt, "the name of the relay log is unknown: " + relay_log.error().what};
   ServerOptions options{
@@ -312,7 +330,8 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
       .log = settings_.log,
       .pid = settings_.pid,
       .socket = settings_.socket,
-      .additional = with_variables(settings_.additional, usable_variables(settings_.variables)),
+      .additional =
+          with_kept_log(with_variables(settings_.additional, usable_variables(settings_.variables)), log_keeping_),
       .hidden_folders = CopyPlaces(settings_).hidden_folders(),
       .role = launch.cuts_tail ? Role::replica : Role::primary,
       .log_bin_configured = !settings_.promotable || sets_option(configured, "log-bin"),

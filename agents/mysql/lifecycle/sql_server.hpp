@@ -12,6 +12,7 @@
 #include "agents/mysql/lifecycle/cluster.hpp"
 #include "agents/mysql/protocol/ports.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/log_place.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "common/base/handles.hpp"
@@ -134,6 +135,7 @@ class SqlServer : public Server {
   const Settings& settings_;
   Cluster& cluster_;
   Program program_;
+  LogKeeping log_keeping_;  // from prepare()
   const Flavor& flavor_ = flavor_of(settings_.product);
   Sampler sampler_{settings_};
   SessionGuard barrier_guard_{settings_, call_.log(), "the way of a replica into sync"};

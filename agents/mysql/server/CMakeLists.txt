@@ -1,6 +1,6 @@
 # Does not connect to a server, so that programs that use it do not need the client library.
 systole_library(mysql_server KIND outer
-  SOURCES checks.cpp credentials.cpp data_version.cpp log_stamp.cpp manifest.cpp definitions.cpp paths.cpp
+  SOURCES checks.cpp credentials.cpp data_version.cpp log_place.cpp log_stamp.cpp manifest.cpp definitions.cpp paths.cpp
           options.cpp owner.cpp peer_tls.cpp private_server.cpp process.cpp profile.cpp proxy_route.cpp unsafe_settings.cpp
           server_config.cpp settings.cpp backup_settings.cpp unit.cpp variables.cpp
   USES mysql_dialect kit net)

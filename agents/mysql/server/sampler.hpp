@@ -95,6 +95,7 @@ class Sampler {
   std::optional<DeletedLogs> deleted_logs() const;
   /// The base name of the binary log.
   const std::string& log() const { return log_; }
+  const std::string& log_index() const { return log_index_; }
 
   /// Sets how long the proxy delays acknowledgements, for the next seconds. Does nothing without a proxy.
   Result<void> slow_writers_down(Duration apply_time);

@@ -6,6 +6,7 @@
 
 #include <cstdlib>
 
+#include "agents/mysql/server/manifest.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -229,6 +230,45 @@ TEST_P(Cures, an_option_that_the_server_rejects_is_reported) {
   EXPECT_TRUE(reports("loose_no_such_option=1\nlower_case_table_names=0", ""));
   EXPECT_EQ(rig_->call("n2", "stop").code, 0);
   EXPECT_EQ(rig_->call("n2", "start").code, 0) << "what was not reported must not prevent a start";
+}
+
+TEST_P(Cures, a_new_name_does_not_cost_the_binary_log) {
+  const auto present_log = [&] { return rig_->sql("n1", "SELECT @@log_bin_basename"); };
+  const std::string log = present_log(), home = rig_->folder("n1"), sound = read_file(home + "/my.cnf").value();
+  const auto restart_with = [&](const std::string& line) {
+    ASSERT_TRUE(write_file(home + "/my.cnf", sound + line + "\n", false, 0644));
+    const Answer started = rig_->call("n1", "start");
+    ASSERT_EQ(started.code, 0) << started.err;
+    const Answer promoted = rig_->call("n1", "promote", Rig::promotion("n1", "n1"));
+    ASSERT_EQ(promoted.code, 0) << promoted.err;
+  };
+  ASSERT_EQ(rig_->call("n2", "stop").code, 0);
+  ASSERT_TRUE(rig_->has_in_sync(""));
+  ASSERT_TRUE(eventually([&] { return ManifestEntry(settings_on(*rig_, "n1"), "binary_log").is_set(); }));
+  std::filesystem::create_directory(home + "/logs");
+  give_to_server(home + "/logs");
+  const std::string elsewhere = "log-bin=" + home + "/logs/" + last_part(log);
+  int rows = 0;
+  for (const std::string& line :
+       std::vector<std::string>{"log-bin=new.log", "log-bin-index=new", "log-bin", elsewhere}) {
+    SCOPED_TRACE(line);
+    run("n1", fmt::format("INSERT INTO d.t VALUES ({})", ++rows));
+    rig_->kill_server("n1");
+    ASSERT_EQ(rig_->call("n1", "stop").code, 0);
+    ASSERT_NO_FATAL_FAILURE(restart_with(line));
+    EXPECT_EQ(present_log(), log);
+  }
+  EXPECT_NE(rig_->log("n1").find("its binary log stays at"), std::string::npos);
+
+  ASSERT_EQ(rig_->call("n1", "stop").code, 0);
+  const std::string move = fmt::format("sed -i 's|.*/|{1}/logs/|' {0}.index; mv {0}.* {1}/logs", log, home);
+  ASSERT_EQ(std::system(move.c_str()), 0);
+  ASSERT_NO_FATAL_FAILURE(restart_with(elsewhere));
+  EXPECT_EQ("log-bin=" + present_log(), elsewhere);
+  ASSERT_EQ(rig_->call("n2", "start", Rig::after_promotion("n1", "n1 n2")).code, 0);
+  EXPECT_TRUE(eventually([&] { return rig_->call("n2", "monitor").code == 0 && rig_->record().in_sync == "n2"; }));
+  EXPECT_EQ(rig_->sql("n2", "SELECT COUNT(*) FROM d.t"), std::to_string(rows));
+  EXPECT_EQ(rig_->log("n2").find("new copy"), std::string::npos);
 }
 
 INSTANTIATE_TEST_SUITE_P(On, Cures, testing::Values(Product::mariadb, Product::mysql),
