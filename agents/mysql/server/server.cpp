@@ -151,6 +151,15 @@ Result<sql::Connection> open_with_retries(const Settings& settings, const sql::A
   }
 }
 
+/// A login can succeed without any rights: as the anonymous user, or between CREATE USER and GRANT.
+Result<void> check_rights(sql::Connection& connection, const Dialect& dialect, const Settings& settings,
+                          const sql::Account& account, Deadline deadline) {
+  if (!settings.promotable || connection.is_privileged()) return {};
+  const auto shown = connection.query(std::string(dialect[Phrase::show_replication]), deadline);
+  if (shown || shown.error().code != Errc::permission) return shown ? Result<void>() : shown.error();
+  return Error{Errc::permission, fmt::format("'{}' has no rights on the server", account.user)};
+}
+
 }  // namespace
 
 Result<History> state_at(sql::Connection& connection, const Coordinates& place, Deadline deadline) {
@@ -172,17 +181,17 @@ Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline dead
   for (const sql::Account& account : accounts_of(settings)) {
     auto opened = retries ? open_with_retries(settings, account, deadline)
                           : sql::Connection::open(settings.local(), account, deadline);
-    if (opened) {
-      const auto dialect = dialect_of(*opened, deadline);
-      if (!dialect) return dialect.error();
+    const auto dialect = opened ? dialect_of(*opened, deadline) : opened.error();
+    const auto fit = dialect ? check_rights(*opened, *dialect, settings, account, deadline) : dialect.error();
+    if (fit) {
       LocalServer server(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder));
       server.account_ = account;
       server.refusal_ = std::move(refusal);
       return server;
     }
-    if (opened.error().code != Errc::permission) return opened.error();
+    if (fit.error().code != Errc::permission) return fit.error();
     if (refusal.empty())
-      refusal = opened.error().what;
+      refusal = fit.error().what;
     else
       others.push_back(account.user);
   }

@@ -33,10 +33,10 @@ struct SampleScope {
 
 class LocalServer {
  public:
-  /// Logs in as test_user. If the server refuses that account, tries the system user that the server runs as, for which
-  /// MariaDB's installation makes an account with all rights, and then replication_user. Tries again after "Too many
-  /// connections" until the deadline, if `retries`. Errc::permission: the server runs, but refuses all of them; the
-  /// text names test_user first.
+  /// Logs in as test_user. If the server refuses that account or it has no rights, tries the system user that the
+  /// server runs as, for which MariaDB's installation makes an account with all rights, and then replication_user.
+  /// Tries again after "Too many connections" until the deadline, if `retries`. Errc::permission: the server runs, but
+  /// refuses all of them; the text names test_user first.
   static Result<LocalServer> connect(const Settings& settings, Deadline deadline, bool retries = true);
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }

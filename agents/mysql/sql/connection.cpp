@@ -320,16 +320,19 @@ Result<void> use_tls(MYSQL* mysql, const Tls& tls) {
   return Error{Errc::not_found, "the client library cannot check a certificate's fingerprint"};
 }
 
-Result<void> begin_session(Connection& connection, const Endpoint& endpoint, const Account& account,
+/// Returns Connection::is_privileged().
+Result<bool> begin_session(Connection& connection, const Endpoint& endpoint, const Account& account,
                            Deadline deadline) {
   constexpr unsigned init_connect_failed = 1184;
   // With the right to set this, the replication account could also make a replica skip transactions.
-  if (!endpoint.socket.empty())
-    if (const auto quiet = connection.query("SET sql_log_off = 1, min_examined_row_limit = 4294967295", deadline);
-        !quiet && connection.is_broken())
-      return quiet.error();
+  bool is_quiet = false;
+  if (!endpoint.socket.empty()) {
+    const auto quiet = connection.query("SET sql_log_off = 1, min_examined_row_limit = 4294967295", deadline);
+    if (!quiet && connection.is_broken()) return quiet.error();
+    is_quiet = quiet.has_value();
+  }
   const auto set = connection.query(std::string(session_settings), deadline);
-  if (set) return {};
+  if (set) return is_quiet;
   if (set.error().number != init_connect_failed) return set.error();
   return Error{set.error().code,
                fmt::format("error {}: init_connect at {} fails for '{}'. Let it call a procedure that does nothing "
@@ -403,7 +406,9 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
                  fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
   }
   if (connected != nullptr) {
-    if (const auto begun = begin_session(made, endpoint, account, deadline); !begun) return begun.error();
+    const auto begun = begin_session(made, endpoint, account, deadline);
+    if (!begun) return begun.error();
+    made.is_privileged_ = *begun;
     return made;
   }
   Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));

@@ -150,6 +150,8 @@ class Connection {
   Result<void> read_events(const std::function<bool(std::string_view)>& take, Deadline deadline);
   /// Returns whether a query has missed its deadline, or the server has closed the connection.
   bool is_broken() const;
+  /// Returns whether the session is local, and its account may keep it out of the logs, as those of administrators may.
+  bool is_privileged() const { return is_privileged_; }
   /// Returns the text as an SQL string literal, including the quotes.
   std::string quoted(std::string_view text);
   /// Returns the server's id of this connection, as in SHOW PROCESSLIST.
@@ -170,6 +172,7 @@ class Connection {
   explicit Connection(std::unique_ptr<st_mysql, Closer> mysql) : mysql_(std::move(mysql)) {}
 
   std::unique_ptr<st_mysql, Closer> mysql_;
+  bool is_privileged_ = false;
 };
 
 }  // namespace systole::sql

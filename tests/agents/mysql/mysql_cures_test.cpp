@@ -271,6 +271,29 @@ TEST_P(Cures, a_new_name_does_not_cost_the_binary_log) {
   EXPECT_EQ(rig_->log("n2").find("new copy"), std::string::npos);
 }
 
+TEST_P(Cures, an_account_without_rights_stops_no_replica) {
+  const std::string user = settings_on(*rig_, "n1").control.user;
+  run("n1", "CREATE USER spare@localhost; GRANT ALL ON *.* TO spare@localhost WITH GRANT OPTION");
+  auto spare = sql::Connection::open({.socket = rig_->folder("n1") + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                                     {.user = "spare", .password = {}}, Deadline::in(1min));
+  const auto change = [&](const std::string& sql) { return spare && spare->script(sql, Deadline::in(1min)); };
+  const auto replica_says = [&](int wanted) {
+    return eventually([&] {
+      const int code = rig_->call("n2", "monitor").code;
+      EXPECT_TRUE(code == 0 || code == 190) << code;
+      return code == wanted || HasFailure();
+    });
+  };
+  for (const std::string& other : {user, std::string()}) {
+    ASSERT_TRUE(change(fmt::format("DROP USER {}@localhost; CREATE USER '{}'@localhost", user, other)));
+    EXPECT_TRUE(eventually([&] { return rig_->sql("n2", "SELECT CURRENT_USER()") == other + "@localhost"; }));
+    EXPECT_TRUE(replica_says(190));
+    ASSERT_TRUE(
+        change(fmt::format("CREATE USER IF NOT EXISTS {0}@localhost; GRANT ALL ON *.* TO {0}@localhost", user)));
+    EXPECT_TRUE(replica_says(0));
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(On, Cures, testing::Values(Product::mariadb, Product::mysql),
                          [](const auto& each) { return std::string(to_string(each.param)); });
 
