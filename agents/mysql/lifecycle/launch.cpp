@@ -375,10 +375,12 @@ Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   return ComparedMark(settings_).add_unproven(*unproven);
 }
 
-Reply SqlServer::make_ready(const Lock& lock, Time until) {
+Result<void> SqlServer::abandon_copy(const Lock& lock) {
+  return CopyPlaces(settings_).abandon_incoming(lock);
+}
+
+Reply SqlServer::make_ready(const Lock&, Time until) {
   const Deadline deadline(until);
-  if (const auto gone = CopyPlaces(settings_).abandon_incoming(lock); !gone)
-    call_.log().warning("{}", gone.error().what);
   if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
   const auto connected = connection(until);
   if (!connected) return failure(connected.error().what);

@@ -76,6 +76,7 @@ class SqlServer : public Server {
   Result<void> launch(const Lock& lock, const Launch& launch, Time deadline) override;
   Result<void> check_recovery(bool is_replica, Time deadline) override;
   Reply make_ready(const Lock& lock, Time deadline) override;
+  Result<void> abandon_copy(const Lock& lock) override;
   Result<void> shut_down(bool kills, Time deadline) override;
   bool acknowledges_at_shutdown() const override { return flavor_.acknowledges_at_shutdown(); }
   Result<void> kill() override;

@@ -95,6 +95,8 @@ class Server {
   /// Makes a running server fit for replication, also one that another program has started: read-only, and with an
   /// unused server_id.
   virtual Reply make_ready(const Lock& lock, Time deadline) = 0;
+  /// Gives up a copy that is incomplete, if there is one. No job may be writing it.
+  virtual Result<void> abandon_copy(const Lock& lock) = 0;
   /// Ends the server, and kills it if it takes too long. Succeeds if none is running. A clean shutdown would complete
   /// the commits that wait for a replica; `kills` prevents that.
   virtual Result<void> shut_down(bool kills, Time deadline) = 0;

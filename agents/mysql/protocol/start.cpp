@@ -288,7 +288,6 @@ Reply start_server(const Instance& instance, const Request& request) {
   if (!*was_running)
     if (Reply launched = launch(instance, *lock, *plan, request); !launched.is_ok() || launched.continues)
       return launched;
-  instance.warn_unless(withdraw_replacement(instance), "the request for a new copy");
   if (!*was_running)  // else the drain would apply what an outside source has sent
     if (const auto removed = remove_outside_sources(instance, plan->successor, deadline); !removed)
       return failure("cannot remove the replication from outside the cluster: " + removed.error().what);
@@ -304,6 +303,9 @@ Reply start_server(const Instance& instance, const Request& request) {
   }
   if (Reply ready = instance.server.make_ready(*lock, deadline); !ready.is_ok()) return ready;
   if (Reply joined = join_replication(instance, *lock, request, !*was_running); !joined.is_ok()) return joined;
+  // Not earlier: each attempt that fails after the launch would cancel the copy that is to help.
+  const auto withdrawn = withdraw_replacement(instance);
+  instance.warn_unless(withdrawn ? instance.server.abandon_copy(*lock) : withdrawn, "the unfinished copy");
   if (request.continues) announce_history(instance, request);  // a promotion may be waiting for it
   return {};
 }

@@ -56,6 +56,7 @@ class PortProcess final : public Process,
   Result<void> launch(const Lock& lock, const mysql::Launch& launch, Time deadline) override;
   Result<void> check_recovery(bool is_replica, Time deadline) override;
   Reply make_ready(const Lock& lock, Time deadline) override;
+  Result<void> abandon_copy(const Lock&) override { return {}; }  // a simulated copy has no files
   Result<void> shut_down(bool kills, Time deadline) override;
   bool acknowledges_at_shutdown() const override { return world_.plan_.is_mysql; }
   Result<void> kill() override;
