@@ -111,7 +111,9 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   return current->call(Process::Port::host, kind_of_read(), deadline.at(), [&]() -> Result<Connection> {
     if (n != current->node() && current->here().distance > 0s) current->sleep(current->here().distance);
     if (const auto admitted = log_in(n, account, deadline.at()); !admitted) return admitted.error();
-    return Connection(std::unique_ptr<st_mysql, Closer>(new st_mysql(n, account.user)));
+    Connection made(std::unique_ptr<st_mysql, Closer>(new st_mysql(n, account.user)));
+    made.is_privileged_ = !endpoint.socket.empty();
+    return made;
   });
 }
 

@@ -27,6 +27,7 @@ class Tool {
     if (name == "systole") return systole();
     if (name == "mariadb-upgrade") return mariadb_upgrade();
     if (given("--print-defaults")) return printed("mariadbd would have been started with: --skip-ssl");
+    if (given("--help")) return printed("");  // it accepts its options
     if (given("--version"))
       return printed(fmt::format("mariadbd Ver {}-MariaDB", to_string(current->here().installed)));
     current->world().fail("this program is not simulated: " + shown(argv_), false);
