@@ -40,6 +40,8 @@ ServerView Observer::sample(bool is_alive, Duration timeout) {
   if (const std::string why = definitions_.lasting_failure(); !why.empty() && seen.checks.unchecked.empty())
     seen.checks.unchecked =
         words_for_report("a power loss can damage new definitions, because they are not flushed: " + why);
+  if (const std::string& why = configuration_.complaint(); !why.empty() && seen.checks.unchecked.empty())
+    seen.checks.unchecked = words_for_report("a file of the server's configuration cannot be checked: " + why);
   if (seen.checks.unchecked.empty()) seen.checks.unchecked = words_for_report(port_filter_.lasting_failure());
   // A primary that was taken over from another agent serves until the administrator moves it.
   seen.tasks.awaits_restart =

@@ -52,6 +52,12 @@ agents::Fallbacks fallbacks_from(const std::vector<std::string>& options, const 
 
 Result<std::vector<std::string>> configured_options(const Settings& settings, const Environment& env,
                                                     Deadline deadline) {
+  auto read = read_configuration(settings, env, deadline);
+  if (!read) return read.error();
+  return std::move(read->options);
+}
+
+Result<Configuration> read_configuration(const Settings& settings, const Environment& env, Deadline deadline) {
   constexpr int killed = 128 + SIGKILL, tries_max = 3;
   std::vector<std::string> question{settings.binary, "--print-defaults"};
   // Without a file, the server reads all that it finds by itself.
@@ -62,10 +68,10 @@ Result<std::vector<std::string>> configured_options(const Settings& settings, co
   for (int tries = 1; ran && ran->code == killed && tries < tries_max; ++tries)
     ran = run_program(question, env, deadline.at());
   if (!ran) return ran.error();
-  if (ran->code == 0) return printed_options(ran->out);
-  const std::vector<std::string> lines = split(trim(ran->err), '\n');
-  return Error{Errc::invalid, fmt::format("'{}' cannot read its configuration '{}': {}", settings.binary,
-                                          settings.config, lines.front())};
+  const std::string said(trim(std::string_view(ran->err).substr(0, ran->err.find('\n', 1))));
+  if (ran->code == 0) return Configuration{printed_options(ran->out), said};
+  return Error{Errc::invalid,
+               fmt::format("'{}' cannot read its configuration '{}': {}", settings.binary, settings.config, said)};
 }
 
 Result<Dialect> dialect_of_program(const Settings& settings, const Environment& env, Deadline deadline) {

@@ -14,7 +14,15 @@
 
 namespace systole::mysql {
 
-/// Returns the options in the server's configuration, as its program prints them.
+struct Configuration {
+  std::vector<std::string> options;
+  /// What the program says about a file that it has skipped; "": nothing. A server may still read that file: MariaDB
+  /// skips a world-writable one, but not if its sandbox makes it read-only.
+  std::string complaint;
+};
+/// Returns the server's configuration, as its program prints it. Errc::invalid: that cannot read it.
+Result<Configuration> read_configuration(const Settings& settings, const Environment& env, Deadline deadline);
+/// Returns only the options.
 Result<std::vector<std::string>> configured_options(const Settings& settings, const Environment& env,
                                                     Deadline deadline);
 

@@ -24,8 +24,9 @@ struct ConfigurationResult {
   bool is_known = false;
   std::string fault = {};
   std::string accepted = {};  // a fingerprint of the options, if they have no fault
+  std::string complaint = {};
 
-  void fields(auto& archive) { archive(is_known)(fault)(accepted); }
+  void fields(auto& archive) { archive(is_known)(fault)(accepted)(complaint); }
 };
 
 /// Returns the options that load the running server's plugins, except those that `all` load already.
@@ -63,13 +64,14 @@ Result<std::string> why_start_would_fail(const Settings& settings, const std::ve
 /// The server's program is too expensive to be asked again about options that it has `accepted`.
 ConfigurationResult examine_configuration(const Settings& settings, const std::string& accepted) {
   const Deadline deadline = Deadline::in(configuration_timeout);
-  auto options = configured_options(settings, process_environment(), deadline);
-  if (!options) return {options.error().code == Errc::invalid, words_for_report(options.error().what)};
-  options->insert(options->end(), settings.additional.begin(), settings.additional.end());
-  const std::string fingerprint = std::to_string(text_fingerprint(join(*options, "\n")));
-  const auto why = fingerprint == accepted ? std::string() : why_start_would_fail(settings, *options, deadline);
+  auto read = read_configuration(settings, process_environment(), deadline);
+  if (!read) return {read.error().code == Errc::invalid, words_for_report(read.error().what)};
+  std::vector<std::string>& options = read->options;
+  options.insert(options.end(), settings.additional.begin(), settings.additional.end());
+  const std::string fingerprint = std::to_string(text_fingerprint(join(options, "\n")));
+  const auto why = fingerprint == accepted ? std::string() : why_start_would_fail(settings, options, deadline);
   if (!why) return {};
-  return {true, words_for_report(*why), why->empty() ? fingerprint : ""};
+  return {true, words_for_report(*why), why->empty() ? fingerprint : "", words_for_report(read->complaint)};
 }
 
 }  // namespace
@@ -79,6 +81,7 @@ const std::string& ConfigurationWatch::step() {
     if (const auto result = wire::decode<ConfigurationResult>(*answer ? **answer : ""); result && result->is_known) {
       fault_ = result->fault;
       accepted_ = result->accepted;
+      complaint_ = result->complaint;
     }
     next_ = boot_time() + (fault_.empty() ? configuration_every : faulty_configuration_every);
   }

@@ -17,11 +17,13 @@ class ConfigurationWatch {
 
   /// Returns CheckReport::start_fault. It never waits, and keeps the last result while the files cannot be examined.
   const std::string& step();
+  /// See Configuration::complaint.
+  const std::string& complaint() const { return complaint_; }
 
  private:
   const Settings& settings_;
   Worker worker_{30s};
-  std::string fault_, accepted_;
+  std::string fault_, accepted_, complaint_;
   Time next_ = boot_time() + 1s;  // after a change of role, and before the restart for a new parameter
 };
 

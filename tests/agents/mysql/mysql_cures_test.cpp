@@ -227,7 +227,10 @@ TEST_P(Cures, an_option_that_the_server_rejects_is_reported) {
   EXPECT_TRUE(reports("max_conections=5", "max_conections"));
   EXPECT_TRUE(reports("sql_mode=STRICTISH", "STRICTISH"));
   EXPECT_TRUE(reports("innodb_bufer_pool_size=1G", "innodb_bufer_pool_size"));
-  EXPECT_TRUE(reports("loose_no_such_option=1\nlower_case_table_names=0", ""));
+  ASSERT_TRUE(write_file(path + ".open.cnf", "[mysqld]\n"));
+  std::filesystem::permissions(path + ".open.cnf", std::filesystem::perms::all);
+  EXPECT_TRUE(reports("loose_no_such_option=1\nlower_case_table_names=0\n!include " + path + ".open.cnf", ""));
+  EXPECT_TRUE(has_facts(facts().reports["n2"].checks.unchecked, {"cannot be checked", ".open.cnf"}));
   EXPECT_EQ(rig_->call("n2", "stop").code, 0);
   EXPECT_EQ(rig_->call("n2", "start").code, 0) << "what was not reported must not prevent a start";
 }
