@@ -178,16 +178,18 @@ Result<History> state_at(sql::Connection& connection, const Coordinates& place, 
 Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline deadline, bool retries) {
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused
+  std::optional<LocalServer> without_rights;
   for (const sql::Account& account : accounts_of(settings)) {
     auto opened = retries ? open_with_retries(settings, account, deadline)
                           : sql::Connection::open(settings.local(), account, deadline);
     const auto dialect = opened ? dialect_of(*opened, deadline) : opened.error();
     const auto fit = dialect ? check_rights(*opened, *dialect, settings, account, deadline) : dialect.error();
-    if (fit) {
+    if (dialect) {
       LocalServer server(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder));
       server.account_ = account;
-      server.refusal_ = std::move(refusal);
-      return server;
+      server.refusal_ = refusal;
+      if (fit) return server;
+      if (!without_rights) without_rights.emplace(std::move(server));
     }
     if (fit.error().code != Errc::permission) return fit.error();
     if (refusal.empty())
@@ -195,6 +197,11 @@ Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline dead
     else
       others.push_back(account.user);
   }
+  if (without_rights)  // enough for a probe, which must not take a primary for a replica
+    if (const auto own = without_rights->variables(deadline); own && !own->read_only) {
+      without_rights->refusal_ = refusal;
+      return std::move(*without_rights);
+    }
   return Error{Errc::permission,
                others.empty() ? refusal : fmt::format("{} (also refused: {})", refusal, join(others, ", "))};
 }

@@ -91,7 +91,7 @@ TEST(LoginRelay, uses_the_account_that_the_agent_falls_back_to) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   Settings settings = settings_on(rig, "n1");
-  rig.run_in_session("n1", {fmt::format("CREATE USER {}@localhost IDENTIFIED VIA unix_socket", settings.user)});
+  rig.run_in_session("n1", {fmt::format("GRANT ALL ON *.* TO {}@localhost IDENTIFIED VIA unix_socket", settings.user)});
   settings.control = {.user = "refused", .password = "wrong"};
   const auto relay = LoginRelay::open(settings, settings.datadir);
   ASSERT_TRUE(relay) << relay.error().what;

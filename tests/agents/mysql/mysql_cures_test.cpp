@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "agents/mysql/server/manifest.hpp"
+#include "agents/mysql/server/server.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -287,6 +288,9 @@ TEST_P(Cures, an_account_without_rights_stops_no_replica) {
       return code == wanted || HasFailure();
     });
   };
+  Settings limited = settings_on(*rig_, "n1");
+  limited.control = {.user = "app", .password = {}};
+  EXPECT_TRUE(gather(limited, Deadline::in(1min)).is_writable()) << "a probe must still find the primary";
   for (const std::string& other : {user, std::string()}) {
     ASSERT_TRUE(change(fmt::format("DROP USER {}@localhost; CREATE USER '{}'@localhost", user, other)));
     EXPECT_TRUE(eventually([&] { return rig_->sql("n2", "SELECT CURRENT_USER()") == other + "@localhost"; }));

@@ -447,7 +447,9 @@ void mount_small_disk(const std::string& folder, const char* options) {
 void Rig::check_applier_waits_for_space(const std::string& primary, const std::string& replica) {
   const std::string small = folder(replica) + "/small";
   ASSERT_NO_FATAL_FAILURE(mount_small_disk(small, "size=24m"));
+  const std::string index = sql(replica, "SELECT @@log_bin_index");
   ASSERT_EQ(call(replica, "stop").code, 0);
+  ASSERT_TRUE(fs::remove(index)) << "or the start would keep that log";
   ASSERT_EQ(call(replica, "start", {{"additional_parameters", "--log-bin=" + small + "/bin"}}).code, 0);
   ASSERT_TRUE(has_in_sync(replica));
   const auto is_promotable = [&] { return parse_int<int>(attribute(replica, "master-db")).value_or(0) > 0; };
