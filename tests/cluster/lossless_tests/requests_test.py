@@ -270,10 +270,11 @@ class Requests(Case):
         self.assert_nothing_lost_or_left()
         self.assertIn(".systole-old", self.remove_old_databases(replica))
 
-    @unittest.skipIf("--mysql" in KIND, "MySQL's positions always have a common past")
     def test_a_start_that_fails_late_keeps_the_copy(self):
-        self.pair.sql(replica := self.replica,
-                      "STOP SLAVE; RESET MASTER; SET GLOBAL gtid_slave_pos = '0-777-5'; SHUTDOWN")
+        unrelated_history = (
+            "RESET BINARY LOGS AND GTIDS; SET GLOBAL gtid_purged = '77777777-7777-7777-7777-777777777777:1-5'"
+            if "--mysql" in KIND else "RESET MASTER; SET GLOBAL gtid_slave_pos = '0-777-5'")
+        self.pair.sql(replica := self.replica, f"STOP REPLICA; {unrelated_history}; SHUTDOWN")
         self.wait(lambda: "fail-count-db#start" in self.said(self.primary, "cibadmin", "--query"), "a failed start")
         self.pair.at(self.primary, self.pair.tool, "mysql", "reseed", "--node", replica, "--yes")
         self.pair.forget_failures(replica)  # another attempt, while the copy is being made
