@@ -69,7 +69,7 @@ void ChangeQueue::on(Now /*now*/, Submit submitted) {
 void ChangeQueue::on(Now now, CheckNext /*next*/) {
   if (queue_.empty() || checking_) return;
   checking_ = state_.known.status;
-  Situation present = state_.situation(now, *checking_);
+  ClusterSnapshot present = state_.snapshot(now, *checking_);
   present.document = sync_.head().document;
   out_.add(CheckChange{++last_check_, std::move(present), state_.header(), queue_.front().change});
 }

@@ -3,33 +3,33 @@
 
 namespace systole::controller {
 
-scheduler::View view_of(const cib::Configuration& configuration, const Situation& situation) {
+scheduler::View view_of(const cib::Configuration& configuration, const ClusterSnapshot& snapshot) {
   return {.configuration = &configuration,
-          .status = &situation.status,
+          .status = &snapshot.status,
           .quorate = true,
-          .dc = situation.dc,
-          .epoch_s = situation.epoch_s,
-          .utc_offset_s = situation.utc_offset_s};
+          .dc = snapshot.dc,
+          .epoch_s = snapshot.epoch_s,
+          .utc_offset_s = snapshot.utc_offset_s};
 }
 
-Result<scheduler::Transition> Decider::decide(const Situation& situation, const std::string& document) {
+Result<scheduler::Transition> Decider::decide(const ClusterSnapshot& snapshot, const std::string& document) {
   if (!configuration_ || document_ != document) {
     auto read = rules_.parse(document);
     if (!read) return read.error();
     configuration_ = std::move(*read);
     document_ = document;
   }
-  return scheduler::schedule(view_of(*configuration_, situation));
+  return scheduler::schedule(view_of(*configuration_, snapshot));
 }
 
 Decided Decider::answer(const Decide& question) {
-  auto transition = decide(question.situation, question.situation.document);
+  auto transition = decide(question.snapshot, question.snapshot.document);
   if (!transition) return {question.number, {}, transition.error().what};
   return {question.number, std::move(*transition), {}};
 }
 
 ChangeChecked Decider::answer(const CheckChange& question) {
-  const Situation& now = question.situation;
+  const ClusterSnapshot& now = question.snapshot;
   auto changed = rules_.apply(now.document, question.header, now.status, question.request, now.epoch_s);
   if (!changed) return {question.number, {}, changed.error().code, changed.error().what};
   if (changed->configuration)

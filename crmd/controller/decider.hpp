@@ -32,7 +32,7 @@ struct DocumentRules {
 };
 
 /// The state of the cluster when a question is asked.
-struct Situation {
+struct ClusterSnapshot {
   std::string document;
   cib::Status status;
   NodeName dc;
@@ -44,14 +44,14 @@ struct Situation {
 };
 
 /// The result points into the arguments.
-scheduler::View view_of(const cib::Configuration& configuration, const Situation& situation);
+scheduler::View view_of(const cib::Configuration& configuration, const ClusterSnapshot& snapshot);
 
 struct Decide {
   std::uint64_t number = 0;  // repeated in the answer
-  Situation situation;
+  ClusterSnapshot snapshot;
   template <class Archive>
   void fields(Archive& a) {
-    a(number)(situation);
+    a(number)(snapshot);
   }
 };
 struct Decided {
@@ -68,12 +68,12 @@ struct Decided {
 /// stored.
 struct CheckChange {
   std::uint64_t number = 0;
-  Situation situation;
+  ClusterSnapshot snapshot;
   cib::Header header;
   cib::Change request;
   template <class Archive>
   void fields(Archive& a) {
-    a(number)(situation)(header)(request);
+    a(number)(snapshot)(header)(request);
   }
 };
 struct ChangeChecked {
@@ -95,7 +95,7 @@ class Decider {
   ChangeChecked answer(const CheckChange& question);
 
  private:
-  Result<scheduler::Transition> decide(const Situation& situation, const std::string& document);
+  Result<scheduler::Transition> decide(const ClusterSnapshot& snapshot, const std::string& document);
 
   DocumentRules rules_;
   std::string document_;  // parsed last

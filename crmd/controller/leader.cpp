@@ -468,8 +468,8 @@ void Leader::let_empty_nodes_go(Now now) {
       if (peer.leaving) let_go(id, true);
     return;
   }
-  const Situation situation = state_.situation(now, known_.status);
-  const auto active = scheduler::observe_active(view_of(*state_.configuration, situation));
+  const ClusterSnapshot snapshot = state_.snapshot(now, known_.status);
+  const auto active = scheduler::observe_active(view_of(*state_.configuration, snapshot));
   for (const auto& [id, peer] : state_.peers) {
     if (!peer.leaving || !peer.joined) continue;
     const NodeName name = state_.name_of(id);
@@ -587,7 +587,7 @@ void Leader::proceed(Now now) {
     absent_.rule_out_what_runs_here(busy);
     why_next_.clear();
     deciding_ = Deciding{std::exchange(why_due_, {}), status_for_decisions(), std::move(busy)};
-    out_.add(Decide{++last_question_, state_.situation(now, deciding_->status)});
+    out_.add(Decide{++last_question_, state_.snapshot(now, deciding_->status)});
   }
   show_progress(now);
 }

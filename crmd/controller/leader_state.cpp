@@ -34,7 +34,7 @@ const cib::Primitive* LeaderState::configured(const ResourceId& history_id) cons
   return found == primitives.end() ? nullptr : found->second;
 }
 
-Situation LeaderState::situation(Now now, cib::Status status) const {
+ClusterSnapshot LeaderState::snapshot(Now now, cib::Status status) const {
   return {document, std::move(status), self_name(), now.epoch_s(),
           rules.utc_offset ? rules.utc_offset(now.epoch_s()) : 0};
 }

@@ -58,7 +58,7 @@ struct LeaderState {
   /// Returns nullptr for a deleted resource. The history ids of a globally unique clone's instances end with a number.
   const cib::Primitive* configured(const ResourceId& history_id) const;
   bool fencing_is_enabled() const { return configuration && fencer::is_enabled(*configuration); }
-  Situation situation(Now now, cib::Status status) const;
+  ClusterSnapshot snapshot(Now now, cib::Status status) const;
   cib::Header header() const { return {true, std::to_string(self().value), known.num_updates}; }
   /// Orders and questions are numbered from here, so that no answer from an earlier term matches one.
   std::uint64_t first_number() const { return term.number << 32; }

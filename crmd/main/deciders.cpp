@@ -100,7 +100,7 @@ void Deciders::ask(const controller::Decide& question) {
 }
 
 void Deciders::ask(const controller::CheckChange& question) {
-  TryAs whole{question, cib::may_be_restricted(question.situation.document, question.request.user), {}};
+  TryAs whole{question, cib::may_be_restricted(question.snapshot.document, question.request.user), {}};
   if (whole.restricted) whole.groups = local_groups_of(question.request.user);
   const auto answered = [this, number = question.number,
                          user = question.request.user](const Result<std::string>& answer) {

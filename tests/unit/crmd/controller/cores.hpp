@@ -151,7 +151,7 @@ class Cores {
                      },
                      [&](const CheckChange& change) {
                        if (no_changes) return later(id, ChangeChecked{change.number, {}, Errc::refused, "it crashed"});
-                       cib::ChangeResult changed{change.situation.document + change.request.xml, true, {}, {}};
+                       cib::ChangeResult changed{change.snapshot.document + change.request.xml, true, {}, {}};
                        later(id, ChangeChecked{change.number, std::move(changed), {}, {}});
                      },
                      [&](const Reply& reply) { replies[reply.client] = reply.reply; },

@@ -192,7 +192,7 @@ TEST_F(QueuedChanges, checks_each_against_the_result_of_the_last) {
   const CheckChange first = check_next().at(0);
   EXPECT_TRUE(check_next().empty());
   accept(first);
-  EXPECT_EQ(check_next().at(0).situation.document, "new");
+  EXPECT_EQ(check_next().at(0).snapshot.document, "new");
 }
 
 TEST_F(QueuedChanges, root_overtakes_and_the_outdated_check_is_ignored) {
