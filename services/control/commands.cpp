@@ -235,9 +235,11 @@ int check_move(ToolContext& context, Result<health::Situation> situation, const 
   return arrives ? exit_code::ok : ask_for_force(context, arrives.error());
 }
 
-/// Waits until the cluster is idle and everything that worked before works again.
-int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::StatusView& before) {
+/// Waits until the cluster is idle and everything that worked before works again, unless the user `accepts_outage`.
+int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::StatusView& before,
+                     bool accepts_outage) {
   return wait_until(context, timeout, pause, [&](const health::StatusView& now) -> std::string {
+    if (accepts_outage) return {};
     for (const health::Finding& outage : now.findings.all()) {
       if (outage.severity() < health::Health::out_of_service) continue;
       const auto is_same = [&](const health::Finding& old) {
@@ -420,7 +422,8 @@ int move_resource(ToolContext& context, const MoveOptions& options, const Pause&
   context.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
                              options.lasts > Duration{} ? fmt::format("for {} s, or ", lasts_s) : "", target->id);
   if (!options.wait) return 0;
-  if (const int code = wait_for_service(context, options.timeout, pause, before); code != 0) return code;
+  const bool ends = options.force && !health::endings_with(*situation, constraint(*target, options)).empty();
+  if (const int code = wait_for_service(context, options.timeout, pause, before, ends); code != 0) return code;
   const auto status = gather_status(*context.daemon);
   if (!status) return fail(context, systole_tool, status.error());
   const std::string home = home_of(*status, target->id, target->promotable);
@@ -459,11 +462,11 @@ int standby(ToolContext& context, const StandbyOptions& options, const Pause& pa
   });
   if (!kept) return ask_for_force(context, kept.error());
   if (*kept != exit_code::ok) return *kept;
-  context.out += options.off
-                     ? fmt::format("{} may run resources again.\n", attribute.node)
-                     : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",
-                                   attribute.node);
-  return options.wait ? wait_for_service(context, options.timeout, pause, health::make_status(*situation)) : 0;
+  const bool ends = options.force && !options.off && !health::endings_in_standby(*situation, attribute.node).empty();
+  context.out += options.off ? fmt::format("{} may run resources again.\n", attribute.node)
+                             : fmt::format("{0} goes to standby: {1}. Undo: systole standby {0} --off\n",
+                                           attribute.node, ends ? "a service ends" : "its resources move away");
+  return options.wait ? wait_for_service(context, options.timeout, pause, health::make_status(*situation), ends) : 0;
 }
 
 int maintenance(ToolContext& context, bool off) {

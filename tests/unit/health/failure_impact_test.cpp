@@ -135,6 +135,13 @@ TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
   EXPECT_NE(wait_until_ready(context, 2s, [](Duration) {}), 0);
 }
 
+TEST_F(EndingTest, forced_standby_does_not_wait_for_the_service) {
+  record("-");
+  daemon.on_change = [this] { done("n1", "db", "demote"); };
+  EXPECT_EQ(to_standby("n1", true, true), 0) << context.err;
+  EXPECT_TRUE(has_facts(context.out, {"a service ends"}));
+}
+
 TEST_F(EndingTest, standby_that_waits_fails_when_the_service_ended) {
   record("n2");
   daemon.on_change = [this] { done("n1", "db", "demote"); };
