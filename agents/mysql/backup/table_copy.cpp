@@ -48,12 +48,19 @@ Result<void> run_on_primary(LocalServer& server, const std::string& statement) {
   return now ? server.run(statement, Deadline::in(table_write_timeout)) : now.error();
 }
 
-Result<LocalServer> connect_for_copy(const Settings& settings, const std::string& table, const std::string& copy) {
+/// A value can be larger than the server's present limit. That is raised only for a moment, and only if `writes`.
+Result<LocalServer> connect_for_copy(const Settings& settings, const std::string& table, const std::string& copy,
+                                     bool writes) {
   for (const std::string& name : {table, copy})
     if (table_named(name).schema.empty())
       return Error{Errc::invalid, fmt::format("'{}' does not have the form SCHEMA.TABLE", name)};
   const Deadline deadline = Deadline::in(1min);
   auto server = LocalServer::connect(settings, deadline);
+  if (server && writes) {
+    LocalServer first = std::move(*server);
+    const auto again = [&] { server = LocalServer::connect(settings, deadline); };
+    if (const auto raised = with_largest_packets(first.connection(), deadline, again); !raised) return raised.error();
+  }
   auto done = server ? run_on_primary(*server, exact_session()) : server.error();
   if (done) done = server->run("USE " + sql_identifier(table_named(copy).schema), deadline);
   if (!done) return done.error();
@@ -112,13 +119,13 @@ Result<std::uint64_t> fill_copy(LocalServer& old, const ComparedTable& table, Lo
 }  // namespace
 
 Result<void> check_table_copy(const Settings& settings, const std::string& table, const std::string& copy) {
-  const auto primary = connect_for_copy(settings, table, copy);
+  const auto primary = connect_for_copy(settings, table, copy, false);
   return primary ? Result<void>() : primary.error();
 }
 
 Result<std::string> copy_table(SideServer& side, const Settings& settings, const std::string& table,
                                const std::string& copy) {
-  auto primary = connect_for_copy(settings, table, copy);
+  auto primary = connect_for_copy(settings, table, copy, true);
   auto done = primary ? side.session.run(exact_session(), Deadline::in(1min)) : primary.error();
   if (!done) return done.error();
   const auto kind = describe_table(side.session,

@@ -239,19 +239,14 @@ class SqlFollowerPort : public FollowerPort {
   bool is_in_transaction_ = false, may_lack_transactions_ = true;
 };
 
-/// A changed row is larger as an event than in any statement of the source. A session gets its limit when it begins.
+/// A changed row is larger as an event than in any statement of the source.
 Result<sql::Connection> connect_for_large_rows(const Settings& settings) {
-  auto first = connect_to_primary(settings);
-  const Deadline deadline = Deadline::in(2 * short_statement);
-  const auto raised =
-      first
-          ? first->script("SET @usual = @@global.max_allowed_packet; SET GLOBAL max_allowed_packet = 1 << 30", deadline)
-          : sql::Failure(first.error());
-  if (!raised) return Error(raised.error());
-  auto second = connect_to_primary(settings);
-  const auto restored = first->query("SET GLOBAL max_allowed_packet = @usual", deadline);
-  if (!restored) return Error(restored.error());
-  return second;
+  auto session = connect_to_primary(settings);
+  if (!session) return session;
+  sql::Connection first = std::move(*session);
+  const auto done =
+      with_largest_packets(first, Deadline::in(2 * short_statement), [&] { session = connect_to_primary(settings); });
+  return done ? std::move(session) : done.error();
 }
 
 }  // namespace

@@ -162,6 +162,16 @@ Result<void> check_rights(sql::Connection& connection, const Dialect& dialect, c
 
 }  // namespace
 
+Result<void> with_largest_packets(sql::Connection& connection, Deadline deadline,
+                                  const std::function<void()>& connect) {
+  const auto raised =
+      connection.script("SET @usual = @@global.max_allowed_packet; SET GLOBAL max_allowed_packet = 1 << 30", deadline);
+  if (!raised) return Error(raised.error());
+  connect();
+  const auto restored = connection.query("SET GLOBAL max_allowed_packet = @usual", deadline);
+  return restored ? Result<void>() : Error(restored.error());
+}
+
 Result<History> state_at(sql::Connection& connection, const Coordinates& place, Deadline deadline) {
   const auto row =
       connection.query(fmt::format("SELECT IFNULL(BINLOG_GTID_POS({}, {}), '?'), @@global.gtid_binlog_state AS known",

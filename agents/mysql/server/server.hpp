@@ -21,6 +21,10 @@ Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline);
 /// `version` serves to deceive applications.
 Result<Version> running_version(sql::Connection& connection, Deadline deadline);
 
+/// Calls `connect` while the server's max_allowed_packet is as large as possible: a session gets its limit when it
+/// begins.
+Result<void> with_largest_packets(sql::Connection& connection, Deadline deadline, const std::function<void()>& connect);
+
 /// MariaDB: returns the gtid_binlog_state that belongs to a place in the connected server's binary log.
 Result<History> state_at(sql::Connection& connection, const Coordinates& place, Deadline deadline);
 

@@ -48,7 +48,8 @@ inline constexpr std::string_view session_settings =
     "wait_timeout = 28800 /*M! , max_statement_time = 0, tx_read_only = 0, old_passwords = 0, "
     "slow_query_log = 0 */ "
     "/*M!100300 , idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
-    "idle_write_transaction_timeout = 0 */ /*!50720 , max_execution_time = 0, transaction_read_only = 0 */";
+    "idle_write_transaction_timeout = 0, max_session_mem_used = 9223372036854775807 */ "
+    "/*!50720 , max_execution_time = 0, transaction_read_only = 0 */";
 
 /// A session needs this before it asks for a binary log.
 inline constexpr std::string_view log_reader_settings =

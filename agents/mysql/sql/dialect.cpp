@@ -292,7 +292,8 @@ const Traits& traits_of(Product product) {
       .trial_option = "--bootstrap",
       .side_options =
           "--skip-log-slave-updates --slave-parallel-threads=0 --innodb-force-primary-key=OFF "
-          "--slave-max-allowed-packet=1G --sync-relay-log-info=0 --sync-frm=OFF",
+          "--slave-max-allowed-packet=1G --sync-relay-log-info=0 --sync-frm=OFF "
+          "--max-session-mem-used=9223372036854775807",
       .logging_lines =
           "# Transactions that no replica received can be rolled back only from "
           "complete rows.\nbinlog-format = ROW\nbinlog-row-image = FULL\n",

@@ -96,6 +96,15 @@ class Tables(Case):
         self.assert_same("SELECT t, d, HEX(CONCAT(e)), j FROM ", "shop.zoned", "shop.zoned2")
         self.assertIn("root fetched shop.zoned from a backup", self.pair.at("n1", "systole", "events").stdout)
 
+    def test_values_may_exceed_todays_limits(self):
+        limits = "max_allowed_packet = {} /*M! , GLOBAL max_session_mem_used = {} */"
+        before = self.sql("n1", "SELECT @@global.max_allowed_packet")
+        self.sql("n1", "SET GLOBAL " + limits.format(4 << 20, 8 << 20))
+        self.addCleanup(self.sql, "n1", "SET GLOBAL " + limits.format(before, "DEFAULT"))
+        self.assertNotIn("no keys", self.systole("n1", "restore", "--table", ODD, "--as", "shop.large"))
+        self.assertEqual(self.sql("n1", "SELECT @@global.max_allowed_packet"), str(4 << 20))
+        self.assertEqual(self.sql("n1", "SELECT MAX(LENGTH(c19)) FROM shop.large"), "9000000")
+
     def test_keyless_table_is_fetched_where_a_key_is_required(self):
         for node in self.pair.names:
             self.sql(node, "/*M! SET GLOBAL innodb_force_primary_key = 1 */ /*!80000 DO 0 */")
