@@ -75,8 +75,13 @@ int mysql_restart(ToolContext& context, const MysqlOptions& options, const Mysql
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes};
   if (const auto serves = switch_target(view, view.record.primary); !serves)
     return refuse("restart", {serves.error().what});
-  if (const auto possible = may_begin(request, facts_of(view)); !possible)
-    return refuse("restart", {possible.error().what});
+  if (const auto possible = may_begin(request, facts_of(view)); !possible) {
+    const std::string with_outage = fmt::format(
+        ". To restart the primary anyway, with an outage, run 'systole standby {0} --force --wait', then 'systole "
+        "standby {0} --off'",
+        view.record.primary);
+    return refuse("restart", {possible.error().what + (view.record.in_sync.empty() ? with_outage : "")});
+  }
   const InterruptMark mark;
   if (const auto done = restart_in_turn(view, request, read_view); !done) {
     context.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",

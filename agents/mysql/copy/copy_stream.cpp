@@ -122,12 +122,7 @@ std::span<const std::byte> bytes_of(std::string_view text) {
 Result<std::string> backup_options(const Settings& settings, const LoginRelay& relay) {
   const auto configured = configured_options(settings, process_environment(), Deadline::in(silence_max));
   if (!configured) return configured.error();
-  std::string text = "[mysqld]\n";
-  for (const std::string& option : *configured) {
-    const std::size_t equals = option.find('=');
-    const std::string value = equals == std::string::npos ? "" : "=" + quoted_option(option.substr(equals + 1));
-    text += fmt::format("{}{}\n", option.substr(0, equals).substr(2), value);
-  }
+  std::string text = server_section(*configured);
   text += fmt::format("[mariadb-backup]\nsocket={}\ndatadir={}\nuser={}\n", quoted_option(relay.socket()),
                       quoted_option(settings.datadir), quoted_option(relay.account().user));
   if (!relay.account().password.empty()) text += fmt::format("password={}\n", quoted_option(relay.account().password));
@@ -151,24 +146,6 @@ std::string twin_tablespaces(const fs::path& datadir, const std::vector<std::str
     }
   }
   return {};
-}
-
-/// mariadb-backup fails at a folder that it cannot read, and does not name it. Such a folder may be a database, so it
-/// must not be left out. It also fails at a copy of a table's file, which it reports as damage.
-Error with_cause_in_datadir(Error error, const Settings& settings) {
-  const auto rights = Owner(settings).rights();
-  auto names = rights ? list_folder(settings.datadir) : rights.error();
-  if (!names) return error;
-  if (const std::string twins = twin_tablespaces(settings.datadir, *names); !twins.empty())
-    error.what = twins + " are the same tablespace: move the stray copy out of the datadir; " + error.what;
-  std::erase_if(*names, [&](const std::string& name) {
-    const std::string path = settings.datadir + "/" + name;
-    return name == "lost+found" || !is_folder(path) || list_folder(path);
-  });
-  if (!names->empty())
-    error.what += fmt::format("; user '{}' cannot read these folders of the datadir: {}", settings.user,
-                              without_controls(join(*names, ", ")).substr(0, 80));
-  return error;
 }
 
 /// mariadb-backup opens all of InnoDB's files at once, and a service's usual limit is 1,024. It inherits this one.
@@ -217,7 +194,9 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
   const auto deadline = meanwhile();
   if (!deadline) return deadline.error();
   const auto ended = await_exit(command.argv.front(), backup, *messages, *deadline);
-  return ended ? ended : with_cause_in_datadir(ended.error(), settings);
+  if (ended) return {};
+  const std::string obstacle = obstacle_to_copy(settings);
+  return Error{ended.error().code, obstacle + (obstacle.empty() ? "" : "; ") + ended.error().what};
 }
 
 /// Sends the program's output until it ends.
@@ -301,6 +280,22 @@ Result<std::uint64_t> await_chunks(Worker& worker, const CopyWatch& watch) {
 }
 
 }  // namespace
+
+std::string obstacle_to_copy(const Settings& settings) {
+  if (settings.traits().clones) return {};
+  const auto rights = Owner(settings).rights();
+  auto names = rights ? list_folder(settings.datadir) : rights.error();
+  if (!names) return names.error().what;
+  if (const std::string twins = twin_tablespaces(settings.datadir, *names); !twins.empty())
+    return twins + " are the same tablespace: move the stray copy out of the datadir";
+  std::erase_if(*names, [&](const std::string& name) {
+    const std::string path = settings.datadir + "/" + name;
+    return name == "lost+found" || !is_folder(path) || list_folder(path);
+  });
+  if (names->empty()) return {};
+  return fmt::format("user '{}' cannot read these folders of the datadir: {}", settings.user,
+                     without_controls(join(*names, ", ")).substr(0, 80));
+}
 
 std::string to_text(const CopyHead& head) {
   return fmt::format("{}{} {}\n", greeting, head.bytes, head.series);

@@ -6,6 +6,7 @@
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/lifecycle/cluster.hpp"
+#include "agents/mysql/policy/requests.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "common/base/text.hpp"
@@ -36,13 +37,12 @@ ServerView Observer::sample(bool is_alive, Duration timeout) {
   seen.pid = process_.pid();
   seen.checks.unit = unit_;
   profiles_.step(seen);
-  seen.checks.start_fault = configuration_.step();
-  if (const std::string why = definitions_.lasting_failure(); !why.empty() && seen.checks.unchecked.empty())
-    seen.checks.unchecked =
-        words_for_report("a power loss can damage new definitions, because they are not flushed: " + why);
-  if (const std::string& why = configuration_.complaint(); !why.empty() && seen.checks.unchecked.empty())
-    seen.checks.unchecked = words_for_report("a file of the server's configuration cannot be checked: " + why);
-  if (seen.checks.unchecked.empty()) seen.checks.unchecked = words_for_report(port_filter_.lasting_failure());
+  configuration_.step(requester_of_restart(sync_.reports()), seen.checks);
+  for (const auto& [what, why] : std::initializer_list<std::pair<const char*, std::string>>{
+           {"a power loss can damage new definitions, because they are not flushed: ", definitions_.lasting_failure()},
+           {"a file of the server's configuration cannot be checked: ", configuration_.complaint()},
+           {"", port_filter_.lasting_failure()}})
+    if (!why.empty() && seen.checks.unchecked.empty()) seen.checks.unchecked = words_for_report(what + why);
   // A primary that was taken over from another agent serves until the administrator moves it.
   seen.tasks.awaits_restart =
       awaits_restart_ || (seen.answers && !seen.writable && has_own_options_ && !*has_own_options_);

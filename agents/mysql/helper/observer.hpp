@@ -8,13 +8,13 @@
 
 #include "agents/mysql/helper/client_view.hpp"
 #include "agents/mysql/helper/client_watch.hpp"
+#include "agents/mysql/helper/configuration_watch.hpp"
 #include "agents/mysql/helper/publisher.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/workers/check_watch.hpp"
-#include "agents/mysql/workers/configuration_watch.hpp"
 #include "agents/mysql/workers/definition_flush.hpp"
 #include "agents/mysql/workers/port_filter.hpp"
 #include "agents/mysql/workers/profile_watch.hpp"
@@ -59,7 +59,7 @@ class Observer {
   NodeReaders readers_{instance_.cluster};
   CheckWatch checks_{settings_, sampler_};
   ProfileWatch profiles_{settings_};
-  ConfigurationWatch configuration_{settings_};
+  ConfigurationWatch configuration_{instance_};
   DefinitionFlush definitions_{settings_};
   Interval definitions_check_{5s};
   PortFilter port_filter_{call_, process_.pid(), settings_.promotable ? settings_.extra_port : 0};

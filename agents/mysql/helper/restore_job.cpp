@@ -10,6 +10,7 @@
 #include "agents/mysql/backup/table_copy.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/helper/watches.hpp"
+#include "agents/mysql/lifecycle/next_start.hpp"
 #include "agents/mysql/policy/restore.hpp"
 #include "agents/mysql/protocol/lock.hpp"
 #include "agents/mysql/protocol/record_access.hpp"
@@ -80,6 +81,7 @@ class RestoreJob {
       if (backups && !order_.table.empty()) return fetch_table(*backups);
       const auto plan = backups ? plan_with(*backups) : backups.error();
       if (!plan) return plan.error();
+      if (const auto fit = check_next_start(); !fit) return fit.error();
       if (!request_.skips_checks) return plan_in_words(*plan);
       if (const auto built = build(*backups, *plan); !built) return built.error();
       archive();  // so that little is left for the time in which clients wait
@@ -114,6 +116,20 @@ class RestoreJob {
       return Error{Errc::refused, "the backups no longer lead to what the plan has shown"};
     std::tie(order_.from, order_.state) = std::pair(plan->backup.path, to_string(plan->state));
     return plan;
+  }
+
+  /// A restore restarts this node's server. While no primary serves, there is nothing to lose by trying.
+  Result<void> check_next_start() {
+    const auto reports = manager_.reports(soon());
+    const auto serves = [](const auto& each) { return each.second.kind == Report::Kind::primary; };
+    if (reports && std::ranges::none_of(*reports, serves)) return {};
+    const Deadline deadline = Deadline::in(1min);
+    const auto options = configured_options(settings_, process_environment(), deadline);
+    if (!options) return options.error();
+    const auto why = why_next_start_would_fail(local_.call, settings_, local_.cluster, *options, deadline);
+    if (!why) instance_.warn("the server's configuration was not checked: " + why.error().what);
+    if (!why || why->empty()) return {};
+    return Error{Errc::refused, start_fault_words(self_, {.start_fault = *why})};
   }
 
   Result<std::string> fetch_table(const Backups& backups) {

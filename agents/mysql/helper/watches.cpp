@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/lifecycle/server_tls.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
@@ -190,8 +191,10 @@ void ServerGuard::restore_manifest(const ServerProcess& server, const ServerView
   manifest_error_ = restored ? std::string{} : restored.error().what;
   if (restored && *restored)
     log_.report_undone("the manifest in the data directory was removed or replaced, and is written again");
-  if (restored && (*restored || !is_log_noted_) && !server.ended_by(Deadline::in(0s)))
-    is_log_noted_ = note_log_place(instance_.settings, sampler_.log(), sampler_.log_index()).has_value();
+  if (!restored || (is_log_noted_ && !*restored) || server.ended_by(Deadline::in(0s))) return;
+  const auto noted = note_log_place(instance_.settings, sampler_.log(), sampler_.log_index());
+  is_log_noted_ = noted.has_value();
+  if (!noted && complaint_.is_due()) instance_.ports().warn_unless(noted, "the place of the binary log was not noted");
 }
 
 std::optional<Fault> ReplicationProbe::step(const ServerView& seen, const RepairProgress& repair) {
@@ -242,9 +245,11 @@ void ReplicationProbe::ask_primary(const ServerView& seen, bool is_rejoining) {
   next_question_ = boot_time() + question_again;
 }
 
-std::optional<std::string> LocalRequestPort::poll_check(const std::string& target) {
-  if (!worker_.is_busy()) {
-    const auto server = instance_.cluster.server_of(target);
+std::optional<std::string> LocalRequestPort::poll_check(const AdminRequest& request) {
+  if (!worker_.is_busy() && request.kind == AdminRequest::Kind::reseed) {
+    worker_.run([this] { return obstacle_to_copy(instance_.settings); });
+  } else if (!worker_.is_busy()) {
+    const auto server = instance_.cluster.server_of(request.node);
     if (!server) return server.error().what;
     worker_.run(
         [this, server] { return objection_to_switchover(instance_.settings, server->host, Deadline::in(30s)); });

@@ -128,11 +128,11 @@ class ReplicationProbe {
   Time next_question_{}, next_login_{};
 };
 
-/// The port RequestPort. It runs objection_to_switchover() in a child process, because that waits for the replica.
+/// The port RequestPort. It runs its checks in a child process, because they wait for the replica or the disk.
 class LocalRequestPort final : public RequestPort {
  public:
   explicit LocalRequestPort(LocalInstance& instance) : instance_(instance) {}
-  std::optional<std::string> poll_check(const std::string& target) override;
+  std::optional<std::string> poll_check(const AdminRequest& request) override;
   void cancel_check() override { worker_.end(); }
   Result<void> start_upgrade(const std::string& by) override;
   Result<void> clear_moves(Time deadline) override;

@@ -10,12 +10,12 @@
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/jobs/compare_process.hpp"
 #include "agents/mysql/jobs/proxy.hpp"
+#include "agents/mysql/lifecycle/next_start.hpp"
 #include "agents/mysql/lifecycle/server_tls.hpp"
 #include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/policy/init_file.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
-#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/log_place.hpp"
 #include "agents/mysql/server/log_stamp.hpp"
@@ -122,22 +122,6 @@ std::string certificate_for(Call& call, const Settings& settings, const std::vec
   return {};
 }
 
-/// The setup opens the server to the network by a file in its configuration, which a tool that manages that folder may
-/// remove. Any other loopback address is deliberate: one in or after that file, in a parameter, or of a server that was
-/// set up by hand.
-void reopen_to_network(Call& call, const std::vector<std::string>& configured, Cluster& cluster,
-                       ServerOptions& options) {
-  constexpr const char* of_setup = "--bind-address=*";
-  const bool has_file = has(configured, of_setup) || has(configured, "--skip-networking=0");
-  if (!options.replicates || !is_of_setup(call.params().text("credentials")) || has_file ||
-      sets_option(options.additional, "bind-address") || loopback_address_in(configured).empty())
-    return;
-  if (const auto own = cluster.own_address(); !own || is_loopback_host(*own)) return;
-  call.log().warning("the file that the setup has added to the server's configuration is gone: starting with {}",
-                     of_setup);
-  options.additional.emplace_back(of_setup);
-}
-
 std::vector<std::string> with_kept_log(std::vector<std::string> options, const LogKeeping& keeping) {
   options.insert(options.end(), keeping.options.begin(), keeping.options.end());
   return options;
@@ -178,13 +162,26 @@ Result<void> provide_start_script(const Settings& settings, const std::vector<st
   return write_file(options.init_files.emplace_back(datadir / start_script_file), script, false, 0600);
 }
 
-/// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
-Result<std::string> log_filter(LocalServer& server, Deadline deadline) {
+/// Returns why a running server must not join; "" if it may. It can have options that were never checked: it may have
+/// been started by hand, or have read a file that its program skips when the agent asks (Configuration::complaint).
+Result<std::string> why_server_is_unsafe(LocalServer& server, Deadline deadline) {
   const auto status = server.ask(std::string(server.dialect()[Phrase::show_log]), deadline);
   if (!status) return status.error();
   for (const auto& [column, option] :
        {std::pair{"Binlog_Do_DB", "binlog-do-db"}, std::pair{"Binlog_Ignore_DB", "binlog-ignore-db"}})
-    if (const std::string value = status->text(0, column); !value.empty()) return fmt::format("{}={}", option, value);
+    if (const std::string value = status->text(0, column); !value.empty())
+      return fmt::format(
+          "the server's binary log is filtered ({}={}), so replicas would lack writes: remove the option and restart "
+          "the server",
+          option, value);
+  const auto variables = server.ask("SHOW GLOBAL VARIABLES", deadline);
+  if (!variables && variables.error().lacks_file())
+    return std::string{};  // a full tmpdir must not keep it from serving
+  if (!variables) return variables.error();
+  for (std::size_t row = 0; row < variables->rows.size(); ++row)
+    if (std::string why = why_variable_is_unsafe(variables->text(row, "Variable_name"), variables->text(row, "Value"));
+        !why.empty())
+      return why;
   return std::string{};
 }
 
@@ -268,11 +265,11 @@ Reply SqlServer::prepare(const Lock& lock, const Record& record, Time deadline) 
       return {.code = OcfCode::not_installed, .reason = answers.error().what};
     }
   // A copy can replace a database whose manifest is damaged, and has no log yet.
-  const auto before = keep_log_place(settings_, program_.options);
+  auto keeping = keep_log_place(settings_, program_.options);
   const auto old =
-      CopyPlaces(settings_).adopt(lock, before ? with_kept_log(program_.options, *before) : program_.options);
+      CopyPlaces(settings_).adopt(lock, keeping ? with_kept_log(program_.options, *keeping) : program_.options);
   if (!old) return failure(old.error().what);
-  auto keeping = settings_.promotable ? keep_log_place(settings_, program_.options) : LogKeeping{};
+  keeping = keep_log_place(settings_, program_.options);
   if (!keeping) return failure(keeping.error().what);
   log_keeping_ = std::move(*keeping);
   const std::string log = binary_log_of(settings_, with_kept_log(program_.options, log_keeping_));
@@ -349,7 +346,11 @@ Result<void> SqlServer::launch(const Lock&, const Launch& launch, Time deadline)
     call_.log().warning("the disk has no room for the configured size of the redo log: starting with {}", limit);
     options.additional.push_back(limit);
   }
-  reopen_to_network(call_, configured, cluster_, options);
+  if (lacks_setups_address(call_, settings_, configured) && has_network_address(cluster_)) {
+    call_.log().warning("the file that the setup has added to the server's configuration is gone: starting with {}",
+                        setups_address);
+    options.additional.emplace_back(setups_address);
+  }
   const auto primary = [&] { return cluster_.server_of(launch.primary); };
   std::string script;
   const Preparation what{settings_, options, configured, primary, cluster_.archives(), script};
@@ -389,13 +390,9 @@ Reply SqlServer::make_ready(const Lock&, Time until) {
   if (!variables) return failure(variables.error().what);
   if (!variables->log_bin)
     return {OcfCode::bad_arguments, "the server writes no binary log: remove skip-log-bin from its configuration"};
-  const auto filter = log_filter(server, deadline.within(2s));
-  if (!filter) return failure(filter.error().what);
-  if (!filter->empty())
-    return {OcfCode::bad_arguments,
-            fmt::format("the server's binary log is filtered ({}), so replicas would lack writes: remove the option "
-                        "and restart the server",
-                        *filter)};
+  const auto unsafe = why_server_is_unsafe(server, deadline);
+  if (!unsafe) return failure(unsafe.error().what);
+  if (!unsafe->empty()) return {OcfCode::bad_arguments, *unsafe};
   if (const auto loaded = server.ask(
           fmt::format("SELECT @@global.{}_enabled, @@global.{}_enabled", server.dialect()[Phrase::semi_sync_source],
                       server.dialect()[Phrase::semi_sync_replica]),

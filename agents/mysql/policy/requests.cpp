@@ -259,6 +259,7 @@ class RequestSteps {
 
   /// Begins with a switchover, after which all servers must be able to follow.
   AdminRequest restart_primary() {
+    if (awaits_examination(facts_.self)) return request_;
     if (const std::string why = why_start_would_fail(facts_.self); !why.empty()) return wait(why);
     const Report* const target = report_from(database_, record_.in_sync);
     const Version series = target == nullptr ? Version{} : target->release.running.value_or(Version{}).series();
@@ -280,7 +281,13 @@ class RequestSteps {
     return {};
   }
 
+  /// The configuration was often edited a moment ago. If a node does not answer in time, its last result must do.
+  bool awaits_examination(const std::string& node) const {
+    return database_.reports.at(node).checks.examined_for != request_.by && !is_overdue();
+  }
+
   AdminRequest restart(const std::string& node) {
+    if (awaits_examination(node)) return request_;
     if (const std::string why = why_start_would_fail(node); !why.empty()) return wait(why);
     request_.subject = std::to_string(database_.reports.at(node).pid);
     return enter(Stage::restarting, node);
@@ -339,6 +346,9 @@ class RequestSteps {
 
   AdminRequest await_check() {
     if (!facts_.objection) return wait("the check of the servers has not ended");
+    if (request_.kind == AdminRequest::Kind::reseed)
+      return facts_.objection->empty() ? begin_copy()
+                                       : fail(fmt::format("{} cannot be copied: {}", facts_.self, *facts_.objection));
     if (!facts_.objection->empty()) return fail(*facts_.objection + how_to_skip());
     if (const std::string why = objection_of_data(request_.node); !why.empty()) return fail(why);
     if (!unproven_words(database_, request_.node).empty())
@@ -377,6 +387,10 @@ class RequestSteps {
 
   AdminRequest begin_copy() {
     if (const auto possible = may_reseed(database_, request_.node); !possible) return wait(possible.error().what);
+    // A sound replica is not given up for a copy that cannot be made.
+    if (request_.stage != Stage::checking && is_replicating(database_, request_.node) &&
+        !needs_copy(database_, request_.node))
+      return enter(Stage::checking, request_.node);
     request_.subject = identity_of(database_, request_.node);
     return enter(Stage::copying, request_.node);
   }
@@ -582,6 +596,14 @@ std::string node_that_restores(const DatabaseFacts& facts, std::int64_t now_s) {
   return !node.empty() && is_under_way(*facts.reports.at(node).tasks.request, {}, now_s) ? node : "";
 }
 
+std::string requester_of_restart(const std::map<std::string, Report>& reports) {
+  for (const auto& [node, report] : reports)
+    if (const auto& request = report.tasks.request;
+        request && (request->kind == AdminRequest::Kind::restart || request->kind == AdminRequest::Kind::upgrade))
+      return request->by;
+  return {};
+}
+
 Result<void> check_turn(const AdminRequest& wanted, const DatabaseFacts& facts) {
   for (const auto& [node, report] : facts.reports)
     if (const auto turn = check_turn(wanted, report.tasks.request); !turn) return turn;
@@ -725,7 +747,7 @@ void RequestPolicy::advance() {
   AdminRequest next = request_->stage == Stage::checking ? *request_ : next_step(*request_, facts);
   if (next.stage == Stage::waiting) next = next_step(next, facts);
   if (next.stage == Stage::checking) {  // the check changes nothing, so it may begin before its stage is stored
-    facts.objection = port_.poll_check(next.node);
+    facts.objection = port_.poll_check(next);
     next = next_step(next, facts);
   }
   const bool is_new = next != *request_;

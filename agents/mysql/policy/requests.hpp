@@ -38,7 +38,7 @@ struct RequestFacts {
   std::string self;  // the node that has the request
   DatabaseFacts database;
   std::int64_t now_s = 0;
-  /// In Stage::checking: why a switchover would disturb clients now; "": it would not; nullopt: not known yet.
+  /// In Stage::checking: what speaks against the switchover or the copy; "": nothing; nullopt: not known yet.
   std::optional<std::string> objection = {};
 };
 
@@ -52,6 +52,8 @@ AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>
 bool is_under_way(const AdminRequest& request, const Record& record, std::int64_t now_s);
 /// Returns restoring_node() if its request is under way, or else "".
 std::string node_that_restores(const DatabaseFacts& facts, std::int64_t now_s);
+/// Returns AdminRequest::by of a reported request that restarts servers, or else "". See CheckReport::examined_for.
+std::string requester_of_restart(const std::map<std::string, Report>& reports);
 
 /// Errc::exists: a node reports a request that is in the way of `wanted`.
 Result<void> check_turn(const AdminRequest& wanted, const DatabaseFacts& facts);
@@ -62,9 +64,10 @@ Result<void> may_begin(AdminRequest request, const DatabaseFacts& facts);
 class RequestPort {
  public:
   virtual ~RequestPort() = default;
-  /// Checks whether a switchover would be short, and would end no long transaction. Begins the check unless it is
-  /// running, and does not wait. Returns RequestFacts::objection, and is then complete.
-  virtual std::optional<std::string> poll_check(const std::string& target) = 0;
+  /// Checks whether the request's switchover would be short and would end no long transaction, or whether its copy can
+  /// be made. Begins the check unless it is running, and does not wait. Returns RequestFacts::objection, and is then
+  /// complete.
+  virtual std::optional<std::string> poll_check(const AdminRequest& request) = 0;
   virtual void cancel_check() = 0;
   /// Starts the job `upgrade`. If that fails, it stores `by` and the reason in the RepairRequest.
   virtual Result<void> start_upgrade(const std::string& by) = 0;

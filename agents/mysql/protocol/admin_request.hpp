@@ -45,7 +45,7 @@ struct AdminRequest {
     waiting,      // until the cluster can bear the next step
     restarting,   // `node`, until it is in sync again
     syncing,      // until `node` is in sync instead of another replica
-    checking,     // whether a switchover would disturb clients for longer than usual
+    checking,     // whether a switchover would disturb clients for longer than usual, or a copy would fail
     switching,    // to `node`
     following,    // until `node` replicates, and a replica is in sync
     copying,      // until `node` has accepted that it gets a new copy

@@ -102,7 +102,8 @@ std::string uncovered_words(std::string_view tables) {
 }
 
 std::string start_fault_words(const std::string& node, const CheckReport& checks) {
-  return fmt::format("the server on {} would not start again: {}. Correct its configuration", node, checks.start_fault);
+  return fmt::format("the server on {} would not work after a restart: {}. Correct its configuration", node,
+                     checks.start_fault);
 }
 
 std::string outside_replication_words(const DatabaseFacts& facts) {

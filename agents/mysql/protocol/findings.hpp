@@ -80,7 +80,8 @@ struct CheckReport {
   std::string keyless = {};         // replica: the large tables without a primary key
   std::string no_collation = {};    // replica: see lost_collations()
   std::string unchecked = {};       // why its tables or settings have not been checked for some time
-  std::string start_fault = {};     // why the next start would refuse the server's configuration
+  std::string start_fault = {};     // why the next start would fail, or leave the server unreachable
+  std::string examined_for = {};    // AdminRequest::by of a restart: start_fault was examined after its filing
   std::string other_settings = {};  // replica: the names of those in which it behaves differently from its primary
   std::string unit = {};            // the text of a UnitSummary
   std::string dependencies = {};    // see dependencies_text()

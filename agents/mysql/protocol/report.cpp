@@ -24,6 +24,36 @@ constexpr std::array<std::string_view, 3> report_kinds{"down", "replica", "prima
 constexpr std::array<std::string_view, 11> fault_kinds{"other",  "applier", "login",  "unjoined", "network", "disk",
                                                        "folder", "stalled", "rejoin", "manifest", "sample"};
 
+void for_fields_of_checks(auto& report, auto& field) {
+  field("unproven", report.checks.data.unproven);
+  field("why-unproven", report.checks.data.why_unproven);
+  field("damaged", report.checks.data.damaged);
+  field("primary-damaged", report.checks.data.damaged_on_primary);
+  field("definitions", report.checks.data.other_definitions);
+  field("uncovered", report.uncovered);
+  field("keyless", report.checks.keyless);
+  field("no-collation", report.checks.no_collation);
+  field("unchecked", report.checks.unchecked);
+  field("start-fault", report.checks.start_fault);
+  field("examined-for", report.checks.examined_for);
+  field("settings", report.checks.other_settings);
+  field("cpu", report.checks.capacity.millicores);
+  field("pool", report.checks.capacity.buffer_pool_mib);
+  field("disk-size", report.checks.capacity.disk_gib);
+  field("clients", report.checks.clients.list);
+  field("more-clients", report.checks.clients.has_more);
+  field("clients-address", report.checks.clients.address);
+  field("clients-unknown", report.checks.clients.unknown);
+  field("privileged", report.checks.clients.privileged);
+  field("shut-out", report.checks.clients.shut_out);
+  field("backup-at", report.checks.backups.backup_s);
+  field("backup-proven", report.checks.backups.proven_s);
+  field("backup-takes", report.checks.backups.restore_s);
+  field("backup-room", report.checks.backups.room_bytes);
+  field("backup-due", report.checks.backups.is_due);
+  field("following", report.checks.following);
+}
+
 /// Calls `field` with the word and the value of each field that is a flag, a number or a text.
 template <class AnyReport, class Field>
 void for_plain_fields(AnyReport& report, Field field) {
@@ -52,32 +82,7 @@ void for_plain_fields(AnyReport& report, Field field) {
   field("id", report.identity);
   field("compared", report.compared);
   field("omits", report.omitted);
-  field("unproven", report.checks.data.unproven);
-  field("why-unproven", report.checks.data.why_unproven);
-  field("damaged", report.checks.data.damaged);
-  field("primary-damaged", report.checks.data.damaged_on_primary);
-  field("definitions", report.checks.data.other_definitions);
-  field("uncovered", report.uncovered);
-  field("keyless", report.checks.keyless);
-  field("no-collation", report.checks.no_collation);
-  field("unchecked", report.checks.unchecked);
-  field("start-fault", report.checks.start_fault);
-  field("settings", report.checks.other_settings);
-  field("cpu", report.checks.capacity.millicores);
-  field("pool", report.checks.capacity.buffer_pool_mib);
-  field("disk-size", report.checks.capacity.disk_gib);
-  field("clients", report.checks.clients.list);
-  field("more-clients", report.checks.clients.has_more);
-  field("clients-address", report.checks.clients.address);
-  field("clients-unknown", report.checks.clients.unknown);
-  field("privileged", report.checks.clients.privileged);
-  field("shut-out", report.checks.clients.shut_out);
-  field("backup-at", report.checks.backups.backup_s);
-  field("backup-proven", report.checks.backups.proven_s);
-  field("backup-takes", report.checks.backups.restore_s);
-  field("backup-room", report.checks.backups.room_bytes);
-  field("backup-due", report.checks.backups.is_due);
-  field("following", report.checks.following);
+  for_fields_of_checks(report, field);
   field("held", report.held_up_by);
   field("off", report.events_off);
   field("replaced", report.release.replaced);

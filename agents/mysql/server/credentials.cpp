@@ -162,11 +162,18 @@ bool is_of_setup(std::string_view path) {
 
 std::string quoted_option(std::string_view text) {
   std::string quoted = "\"";
-  for (const char c : text) {
-    if (c == '\\' || c == '"') quoted += '\\';
-    quoted += c;
-  }
+  for (const char c : text) quoted += c == '\n' ? "\\n" : std::string(c == '"' || c == '\\', '\\') + c;
   return quoted + '"';
+}
+
+std::string server_section(const std::vector<std::string>& options) {
+  std::string text = "[mysqld]\n";
+  for (const std::string& option : options) {
+    const std::size_t equals = option.find('=');
+    const std::string value = equals == std::string::npos ? "" : "=" + quoted_option(option.substr(equals + 1));
+    text += fmt::format("{}{}\n", option.substr(0, equals).substr(2), value);
+  }
+  return text;
 }
 
 std::string client_options(const std::string& socket, const sql::Account& account) {

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
@@ -52,6 +53,9 @@ bool shows_new_machine(const std::string& path, const Error& fault);
 
 /// Puts the text in quotes and escapes it, so that each character stands for itself.
 std::string quoted_option(std::string_view text);
+
+/// Returns a [mysqld] section with these options, each of which begins with "--".
+std::string server_section(const std::vector<std::string>& options);
 
 /// Returns a [client] section with the local server's socket and the account.
 std::string client_options(const std::string& socket, const sql::Account& account);

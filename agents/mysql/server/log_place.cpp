@@ -29,15 +29,14 @@ std::string portable(const Settings& settings, const fs::path& file) {
   return (folder.lexically_relative(real_path(settings.datadir)) / file.filename()).lexically_normal();
 }
 
-/// Returns "" if the server chooses the name.
-std::string configured_index(const Settings& settings, const std::vector<std::string>& configured) {
+}  // namespace
+
+std::string configured_log_index(const Settings& settings, const std::vector<std::string>& configured) {
   const char* const usual = settings.product == Product::mysql ? "binlog" : "mysql-bin";
   const std::string log = option_value(configured, "log-bin").value_or(sets_option(configured, "log-bin") ? "" : usual);
   fs::path index = option_value(configured, "log-bin-index").value_or(log);
   return index.has_filename() ? index.replace_extension("index").string() : "";
 }
-
-}  // namespace
 
 Result<void> note_log_place(const Settings& settings, const std::string& log, const std::string& index) {
   if (log.empty() || index.empty()) return {};
@@ -47,17 +46,21 @@ Result<void> note_log_place(const Settings& settings, const std::string& log, co
 }
 
 Result<LogKeeping> keep_log_place(const Settings& settings, const std::vector<std::string>& configured) {
+  if (!settings.promotable) return LogKeeping{};
   const auto noted = place_mark(settings).text();
   if (!noted) return noted.error().code == Errc::not_found ? Result<LogKeeping>(LogKeeping{}) : noted.error();
   const std::vector<std::string> place = split(*noted, '\n');
-  if (place.size() != 2) return LogKeeping{};
+  if (place.size() != 2)
+    return LogKeeping{.warning = "the manifest no longer says where its binary log is: starting as configured"};
   const auto rights = Owner(settings).rights();
   if (!rights) return rights.error();
   const fs::path datadir = settings.datadir;
-  const std::string &log = place[0], &index = place[1], wanted = configured_index(settings, configured);
-  if (!wanted.empty() && may_exist(datadir / wanted)) return LogKeeping{};
-  const auto is_there = path_exists(datadir / index);
-  if (!is_there || !*is_there) return is_there ? Result<LogKeeping>(LogKeeping{}) : is_there.error();
+  const std::string &log = place[0], &index = place[1], wanted = configured_log_index(settings, configured);
+  const auto has_wanted = wanted.empty() ? false : path_exists(datadir / wanted);
+  if (has_wanted && *has_wanted) return LogKeeping{};
+  const auto has_noted = path_exists(datadir / index);
+  if (!has_noted) return has_noted.error();
+  if (!*has_noted) return LogKeeping{};
 
   const char* const extension = fs::path(log).has_extension() ? ".log" : "";  // the server removes one
   LogKeeping keeping{.options = {fmt::format("--log-bin={}{}", log, extension), "--log-bin-index=" + index}};

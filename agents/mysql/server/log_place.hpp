@@ -11,6 +11,9 @@
 
 namespace systole::mysql {
 
+/// Returns the index of the binary log, which may be relative to the datadir; "" if the server chooses the name.
+std::string configured_log_index(const Settings& settings, const std::vector<std::string>& configured);
+
 /// Notes the running server's log_bin_basename and log_bin_index, unless the manifest has them already.
 Result<void> note_log_place(const Settings& settings, const std::string& log, const std::string& index);
 
@@ -19,7 +22,7 @@ struct LogKeeping {
   std::string warning = {};               // "": they may mean the same files, by a name that the server chooses
 };
 /// Returns how a start continues the database's binary log, although it is `configured` otherwise. That is not needed
-/// if the log's index is gone, or if the configured one exists.
+/// if the log's index is gone, or if the configured one is known to exist.
 Result<LogKeeping> keep_log_place(const Settings& settings, const std::vector<std::string>& configured);
 
 }  // namespace systole::mysql

@@ -146,8 +146,9 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   argv.insert(argv.end(), fixed.begin(), fixed.end());
   if (options.replicates) {
     for (std::string& option : overruling_options()) argv.push_back(std::move(option));
-    argv.emplace_back("--event-scheduler=OFF");    // see events.hpp
-    argv.emplace_back("--skip-grant-tables=OFF");  // even if the configuration has changed since its check
+    argv.emplace_back("--event-scheduler=OFF");  // see events.hpp
+    // The server may read more than what was checked, and no variable shows these on every release.
+    argv.insert(argv.end(), {"--skip-grant-tables=OFF", "--debug-no-sync=OFF"});
   }
   argv.emplace_back("--gtid-strict-mode=ON");
   return argv;
@@ -206,20 +207,24 @@ struct Refusal {
   std::string_view why;
 };
 
-std::vector<Refusal> refusals() {
+/// Without the guarded settings.
+std::vector<Refusal> plain_refusals() {
   constexpr std::string_view unflushed =
       "the server would not flush, so a power failure could remove acknowledged writes";
-  std::vector<Refusal> all{
-      {"binlog-storage-engine", has_value,
-       "with the binary log in InnoDB, clients would read writes that no replica has"},
-      {"skip-grant-tables", is_switched_on, "anyone on the network could read and change all data"},
-      {"wsrep-on", is_switched_on, "Galera replicates by itself"},
-      {"debug-no-sync", is_switched_on, unflushed},
-      {"innodb-flush-method", skips_flushes, unflushed},
-      {"innodb-force-recovery", has_value, "the server would run with damaged or incomplete data"},
-      {"tc-heuristic-recover", has_value, "crash recovery would commit or roll back regardless of the binary log"},
-      {"secure-timestamp", forbids_timestamps,
-       "with YES, unlike REPLICATION, replicas and restores would store other times than the primary"}};
+  return {{"binlog-storage-engine", has_value,
+           "with the binary log in InnoDB, clients would read writes that no replica has"},
+          {"skip-grant-tables", is_switched_on, "anyone on the network could read and change all data"},
+          {"wsrep-on", is_switched_on, "Galera replicates by itself"},
+          {"debug-no-sync", is_switched_on, unflushed},
+          {"innodb-flush-method", skips_flushes, unflushed},
+          {"innodb-force-recovery", has_value, "the server would run with damaged or incomplete data"},
+          {"tc-heuristic-recover", has_value, "crash recovery would commit or roll back regardless of the binary log"},
+          {"secure-timestamp", forbids_timestamps,
+           "with YES, unlike REPLICATION, replicas and restores would store other times than the primary"}};
+}
+
+std::vector<Refusal> refusals() {
+  std::vector<Refusal> all = plain_refusals();
   for (const GuardedSetting& setting : guarded_settings())
     if (setting.at_start == AtStart::refused) all.push_back({setting.option, sets_option, setting.why});
   return all;
@@ -289,6 +294,10 @@ bool sets_option(const std::vector<std::string>& options, std::string_view name)
   return std::ranges::any_of(options, [&](const std::string& word) { return option_of(word).name == wanted; });
 }
 
+std::string as_loose(const std::string& option) {
+  return option.starts_with("--loose") ? option : "--loose-" + option.substr(2);
+}
+
 std::vector<std::string> printed_options(std::string_view output) {
   std::vector<std::string> options;
   for (std::string& word : words(output)) {
@@ -297,6 +306,13 @@ std::vector<std::string> printed_options(std::string_view output) {
     else if (!options.empty())  // the output begins with a sentence
       options.back() += " " + word;
   }
+  // MariaDB accepts each beginning of a name that is unique, and no server starts with one that is not.
+  for (std::string& word : options)
+    for (const std::string_view name : {"datadir", "socket", "pid-file", "log-error", "user", "extra-port",
+                                        "bind-address", "skip-networking", "init-file", "tmpdir"})
+      if (const Option option = option_of(word);
+          name.starts_with(option.name) && option.name != name && option.name.size() > 2 && option.name != "log")
+        word = fmt::format("--{}{}", name, option.value ? "=" + *option.value : "");
   return options;
 }
 
@@ -372,6 +388,12 @@ std::vector<std::string> unsafe_options(const std::vector<std::string>& options)
   for (const Refusal& each : refused)
     if (each.applies(spelled, each.option)) refuse(each.option, each.why);
   return all;
+}
+
+std::string why_variable_is_unsafe(const std::string& name, const std::string& value) {
+  const std::vector<std::string> option{name + "=" + value};
+  const auto is_it = [&](const Refusal& each) { return sets_option(option, each.option); };
+  return std::ranges::any_of(plain_refusals(), is_it) ? join(unsafe_options(option), "; ") : "";
 }
 
 bool is_safe_wrapper(std::string_view binary) {

@@ -67,8 +67,11 @@ bool sets_option(const std::vector<std::string>& options, std::string_view name)
 // The functions below take options as words, "--name=value" or "--name". They follow the server's rules: the last of
 // equal options counts, "_" is the same as "-", "--loose-name" the same as "--name", and a name's case is ignored.
 
-/// Returns the options in the output of `mariadbd --print-defaults`. A value may contain spaces.
+/// Returns the options in the output of `mariadbd --print-defaults`. A value may contain spaces. Abbreviated names of
+/// the server's places are spelled out.
 std::vector<std::string> printed_options(std::string_view output);
+/// Returns the option with the prefix that makes a server ignore it if it is unknown.
+std::string as_loose(const std::string& option);
 /// Returns nullopt if the option is not set or has no value.
 std::optional<std::string> option_value(const std::vector<std::string>& options, std::string_view name);
 /// Returns whether the option is off: by --skip-NAME, --disable-NAME, or the value 0, OFF or FALSE.
@@ -86,6 +89,8 @@ bool is_switched_on(const std::vector<std::string>& options, std::string_view na
 
 /// Returns one sentence for each option that is unsafe on a primary with replicas, however it is abbreviated.
 std::vector<std::string> unsafe_options(const std::vector<std::string>& options);
+/// The same for a variable of a running server; "" if it is safe. It leaves out the guarded_settings().
+std::string why_variable_is_unsafe(const std::string& name, const std::string& value);
 
 /// Returns whether it is mysqld_safe (mariadbd-safe, safe_mysqld), which restarts a dead server without the cluster's
 /// knowledge.

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/protocol/exit_reasons.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -43,25 +44,13 @@ Result<Fd> make_private_folder(const std::string& folder, const Owner& owner) {
 /// lacks the plugins and components that know them. Returns the file.
 Result<std::string> write_lenient_configuration(const Settings& settings, const std::string& folder,
                                                 Deadline deadline) {
-  const auto options = configured_options(settings, process_environment(), deadline);
+  auto options = configured_options(settings, process_environment(), deadline);
   if (!options) return options.error();
-  std::string text = "[mysqld]\n";
-  for (const std::string& option : *options) {
-    const std::size_t sign = option.find('=');
-    text += (option.starts_with("--loose") ? "" : "loose-") + option.substr(0, sign).substr(2);
-    if (sign != option.npos) {
-      text += "=\"";
-      for (const char c : option.substr(sign + 1))
-        text += c == '\n' ? "\\n" : std::string(c == '"' || c == '\\', '\\') + c;
-      text += '"';
-    }
-    text += '\n';
-  }
+  std::ranges::transform(*options, options->begin(), as_loose);
+  options->emplace_back("--log-error-services=log_filter_internal;log_sink_internal");
   const std::string path = folder + "/server.cnf";
   const auto rights = Owner(settings).rights();
-  const auto written =
-      rights ? write_file(path, text + "log-error-services=log_filter_internal;log_sink_internal\n", false, 0600)
-             : rights.error();
+  const auto written = rights ? write_file(path, server_section(*options), false, 0600) : rights.error();
   return written ? Result<std::string>(path) : written.error();
 }
 

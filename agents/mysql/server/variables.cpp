@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/profile.hpp"
@@ -236,14 +237,25 @@ Result<ServerHelp> ask_help(const Settings& settings, const std::vector<std::str
                            help.errors.empty() ? without_controls(trim(ran->err)) : help.errors.front())};
 }
 
-Result<std::string> why_options_are_rejected(const Settings& settings, const std::vector<std::string>& options,
-                                             const std::vector<std::string>& all, Deadline deadline) {
+Result<std::string> why_options_are_rejected(const Settings& settings, std::vector<std::string> configured,
+                                             std::vector<std::string> options, Deadline deadline) {
   const bool is_mysql = settings.product == Product::mysql;
-  // Only a start loads components, whose options have a dot in their names.
-  const auto is_of_component = [](const std::string& word) { return word.find('.') < word.find('='); };
-  if (is_mysql && std::ranges::any_of(all, is_of_component)) return std::string();
+  // Only a start loads MySQL's components, whose options have a dot in their names. So these must be tolerated.
+  const auto is_of_component = [&](const std::string& word) {
+    return is_mysql && word.starts_with("--") && word.find('.') < word.find('=');
+  };
+  const bool needs_copy = std::ranges::any_of(configured, is_of_component);
+  std::vector<std::string> all;
+  for (std::vector<std::string>* const part : {&configured, &options})
+    for (std::string& word : *part) all.push_back(word = is_of_component(word) ? as_loose(word) : word);
   auto command = reading_command(settings, options, all);
   if (!command) return command.error();
+  const auto copy = SecretText::of(server_section(configured), command->as);
+  if (!copy) return copy.error();
+  if (needs_copy) {
+    command->argv[1] = "--defaults-file=" + copy->path();
+    command->inherits = {copy->fd()};
+  }
   for (std::string& word : words(is_mysql ? "--validate-config" : "--verbose --help"))
     command->argv.push_back(std::move(word));
   const auto ran = run_program(*command, deadline.at());

@@ -52,10 +52,11 @@ struct ServerHelp {
 };
 /// Asks the server's program what it makes of its configuration, followed by `options`.
 Result<ServerHelp> ask_help(const Settings& settings, const std::vector<std::string>& options, Deadline deadline);
-/// Returns what the server's program says about an unknown option or an invalid value in its configuration, followed by
-/// `options`; "" if it finds none. `all` are both. It knows only those plugins that they load.
-Result<std::string> why_options_are_rejected(const Settings& settings, const std::vector<std::string>& options,
-                                             const std::vector<std::string>& all, Deadline deadline);
+/// Returns what the server's program says about an unknown option or an invalid value in its configuration, which has
+/// the options `configured`, or in the `options` after it; "" if it finds none. It knows only the plugins that they
+/// load.
+Result<std::string> why_options_are_rejected(const Settings& settings, std::vector<std::string> configured,
+                                             std::vector<std::string> options, Deadline deadline);
 
 /// Returns the value that a start would give to a variable that is `running` now; nullopt: the built-in default.
 /// `printed` and `configured` are from the ServerHelp for that start.

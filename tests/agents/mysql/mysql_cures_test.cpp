@@ -228,12 +228,31 @@ TEST_P(Cures, an_option_that_the_server_rejects_is_reported) {
   EXPECT_TRUE(reports("max_conections=5", "max_conections"));
   EXPECT_TRUE(reports("sql_mode=STRICTISH", "STRICTISH"));
   EXPECT_TRUE(reports("innodb_bufer_pool_size=1G", "innodb_bufer_pool_size"));
+  const std::string dotted = is_mysql() ? "validate_password.length=9\n" : "hot.key_buffer_size=1M\n";
+  EXPECT_TRUE(reports(dotted + "thread_cash_size=5", "thread_cash_size"));
+  EXPECT_TRUE(reports("skip_networking", "no other machine could connect"));
   ASSERT_TRUE(write_file(path + ".open.cnf", "[mysqld]\n"));
   std::filesystem::permissions(path + ".open.cnf", std::filesystem::perms::all);
-  EXPECT_TRUE(reports("loose_no_such_option=1\nlower_case_table_names=0\n!include " + path + ".open.cnf", ""));
+  const std::string harmless = "loose_no_such_option=1\nlower_case_table_names=0\n!include " + path + ".open.cnf";
+  EXPECT_TRUE(reports(dotted + harmless, ""));
   EXPECT_TRUE(has_facts(facts().reports["n2"].checks.unchecked, {"cannot be checked", ".open.cnf"}));
+  EXPECT_TRUE(reports(harmless, "")) << "this server lacks the component";
   EXPECT_EQ(rig_->call("n2", "stop").code, 0);
   EXPECT_EQ(rig_->call("n2", "start").code, 0) << "what was not reported must not prevent a start";
+}
+
+TEST_P(Cures, an_unsafe_option_that_only_the_server_reads_is_refused) {
+  const std::string real = is_mysql() ? mysql_prefix() + "/bin/mysqld" : "/usr/sbin/mariadbd";
+  const std::string program = rig_->folder("n2") + "/" + last_part(real);
+  ASSERT_TRUE(write_file(program,
+                         fmt::format("#!/bin/sh\ncase $* in *--pid-file*) set -- \"$@\" --innodb-flush-method=nosync;; "
+                                     "esac\nexec {} \"$@\"\n",
+                                     real),
+                         false, 0755));
+  ASSERT_EQ(rig_->call("n2", "stop").code, 0);
+  const Answer started = rig_->call("n2", "start", {{"OCF_RESKEY_binary", program}});
+  EXPECT_EQ(started.code, 2) << started.err;
+  EXPECT_TRUE(has_facts(started.err, {"innodb-flush-method"}));
 }
 
 TEST_P(Cures, a_new_name_does_not_cost_the_binary_log) {

@@ -89,6 +89,14 @@ class Short(RestoreCase):
         self.assertIn("agent's account", said)
         self.assertEqual(self.await_pair(), "n1")
 
+    def test_no_restore_into_a_server_that_clients_could_not_reach(self):
+        self.systole("n2", "backup", "--to", DIR)
+        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.conf.d/99-local.cnf")
+        path.write_text("[mysqld]\nbind-address = 127.0.0.1\n")
+        self.addCleanup(path.unlink)
+        self.assertIn("bind-address=127.0.0.1", self.systole("n2", "restore", "--from", DIR, "--yes", code=1))
+        self.assertEqual(self.await_pair(), "n1")
+
     def test_dropped_table_is_back_after_a_switchover(self):
         """Only n2 has backups, and the command is typed on n1."""
         self.start_writers()

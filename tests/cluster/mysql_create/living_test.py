@@ -81,16 +81,49 @@ class Living(PairTest, Scenarios):
         self.addCleanup(path.write_text, sound)
         for line, words in (("!includedir /etc/mysql/gone.d", "cannot read its configuration"),
                             ("max_conections = 500", "unknown variable"),
-                            ("skip-grant-tables", "skip-grant-tables is set")):
+                            ("skip-grant-tables", "skip-grant-tables is set"),
+                            ("bind = 127.0.0.1", "bind-address=127.0.0.1"),
+                            ("port = 3316", "from port 3306 to 3316")):
             path.write_text(f"{sound}[mysqld]\n{line}\n")
+            code, said = self.pair.systole("n2", "restart")  # at once, as people and their scripts do
+            self.assertNotEqual(code, 0, said)
+            self.assertIn("n1 would not work after a restart", said)
             wait_until(lambda: words in self.cluster_status()[1], 60, words, state=lambda: self.cluster_status()[1])
             self.assertNotIn("All is well", self.cluster_status()[1])
-            code, said = self.pair.systole("n2", "restart")
-            self.assertNotEqual(code, 0, said)
-            self.assertIn("n1 would not start again", said)
-        path.write_text(sound)
-        self.wait_for_cluster(0, "All is well.", 60)
+            path.write_text(sound)
+            self.wait_for_cluster(0, "All is well.", 60)
         self.assertEqual(self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout, pid)
+
+    def test_no_sound_replica_is_given_up_for_an_impossible_copy(self):
+        folder = self.pair.rig.disk("n2", f"{DATADIR}/private")
+        folder.mkdir(mode=0)
+        self.addCleanup(folder.rmdir)
+        code, said = self.pair.systole("n1", "reseed", "--yes")
+        self.assertNotEqual(code, 0, said)
+        self.assertIn("private", said)
+        self.assertEqual(self.pair.redundant(), "n2")
+
+    @given(NEW, leaves=SPENT)
+    def test_the_port_can_be_changed_as_advised(self):
+        for node in self.pair.names:
+            path = self.pair.rig.disk(node, DROP_IN)
+            path.write_text(f"{path.read_text()}port = 3316\n")
+        self.wait_for_cluster(0, "set the parameter replication_port", 60)
+        self.pair.at("n2", "systole", "config", "set", "db.replication_port=3316", "--yes")
+        for node in self.pair.names:
+            wait_until(lambda: self.pair.sql(node, "SELECT @@port") == [["3316"]], 120, "the new port")
+        self.wait_for_cluster(0, "All is well.", 120)
+
+    @given(NEW, leaves=SPENT)
+    def test_a_lone_primary_can_be_restarted_as_advised(self):
+        self.pair.at("n1", "systole", "standby", "n1", "--wait")
+        pid = self.pair.at("n2", "cat", "/run/mysqld/mysqld.pid").stdout
+        advice = re.findall(r"'(systole standby n2 .*?)'", " ".join(self.pair.systole("n2", "restart")[1].split()))
+        self.assertEqual(len(advice), 2)
+        for command in advice:
+            self.pair.at("n2", *command.split())
+        wait_until(lambda: self.pair.sql("n2", "SELECT @@read_only") == [["0"]], 120, "a primary")
+        self.assertNotEqual(self.pair.at("n2", "cat", "/run/mysqld/mysqld.pid").stdout, pid)
 
     @given(NEW, leaves=SPENT)
     def test_a_new_parameter_stops_no_server_that_cannot_start(self):
@@ -100,7 +133,7 @@ class Living(PairTest, Scenarios):
                            check=False)
         self.assertIn("cannot restart db on n1", ran.stderr)
         self.assertEqual(self.servers(), servers, "a server was stopped")
-        self.assertIn("n1 would not start again", self.cluster_status()[1])
+        self.assertIn("n1 would not work after a restart", self.cluster_status()[1])
 
     @given(NEW, leaves=SPENT)
     def test_a_deliberate_loopback_address_is_not_overridden(self):

@@ -194,7 +194,7 @@ FIELDS(mysql::Timeline, rewinds, span, state, last_log, cause, untimed, host, fi
 FIELDS(mysql::ClientReport, list, has_more, address, unknown, privileged, shut_out)
 FIELDS(mysql::DataReport, unproven, why_unproven, other_definitions, damaged, damaged_on_primary)
 FIELDS(mysql::CheckReport, keyless, no_collation, unchecked, other_settings, unit, dependencies, capacity.millicores,
-       capacity.buffer_pool_mib, capacity.disk_gib, clients, data, backups, following, start_fault)
+       capacity.buffer_pool_mib, capacity.disk_gib, clients, data, backups, following, start_fault, examined_for)
 FIELDS(mysql::Version, major, minor, patch, product)
 FIELDS(mysql::Release, running, replaced, installed, old_tables, is_installing)
 FIELDS(mysql::Fault, kind, text)

@@ -22,6 +22,7 @@
 #include <functional>
 
 #include "agents/mysql/protocol/high_water.hpp"
+#include "agents/mysql/server/log_place.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/own_copy.hpp"
 #include "cib/model/digest.hpp"
@@ -319,6 +320,8 @@ TEST_F(Formats, stored_state_of_a_database_is_stable) {
   ASSERT_TRUE(mark_as_copied(settings, settings.datadir, parse_history("0-1-20").value().list));
   ASSERT_TRUE(ReadOnlyIds(settings).add({7, 8}) && identity_mark(settings).set("1d"));
   check_constant("systole_manifest", read_file("systole_manifest").value());
+  ASSERT_TRUE(note_log_place(settings, "logs/db-bin", "/srv/db.index"));
+  check_constant("mark of the binary log's place", ManifestEntry(settings, "binary_log").text().value());
   EXPECT_EQ(database_identity(settings).value(), "1d");
   EXPECT_EQ(to_string(copied_at(settings).value().value()), "0-1-20");
   EXPECT_EQ(ReadOnlyIds(settings).all().value(), words("8 7"));

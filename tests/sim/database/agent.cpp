@@ -74,6 +74,7 @@ void PortProcess::supervise() {
     seen.pid = static_cast<int>(life) + 1;
     seen.release = world_.release_on(n_);
     seen.tasks.awaits_restart = database().parameters != world_.parameters_;
+    seen.checks.examined_for = mysql::requester_of_restart(driver.sync().reports());
     requests.step(seen, driver.sync().reports());
     passwords.step(seen, driver.sync().reports());
     driver.step(seen);

@@ -195,7 +195,7 @@ Result<void> PortProcess::store_admin_request(const std::string& node, mysql::Re
       deadline);
 }
 
-std::optional<std::string> PortProcess::poll_check(const std::string&) {
+std::optional<std::string> PortProcess::poll_check(const mysql::AdminRequest&) {
   if (world_.dice_.chance(1, 2)) return std::nullopt;
   return world_.storming_ && !world_.is_aiming_ && world_.dice_.chance(1, 8) ? "a transaction is too long" : "";
 }

@@ -158,7 +158,7 @@ class PortProcess final : public Process,
   Result<void> kill_jobs(const std::vector<mysql::Job>& jobs) override;
 
   // mysql::RequestPort
-  std::optional<std::string> poll_check(const std::string& target) override;
+  std::optional<std::string> poll_check(const mysql::AdminRequest& request) override;
   void cancel_check() override {}
   Result<void> start_upgrade(const std::string& by) override;
   Result<void> clear_moves(Time deadline) override;

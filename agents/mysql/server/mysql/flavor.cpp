@@ -11,6 +11,7 @@
 #include "agents/mysql/binlog/mysql_log.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/log_place.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "agents/mysql/server/variables.hpp"
@@ -57,13 +58,9 @@ Result<void> clean_persisted(const Preparation& what, Log& log) {
   return rights ? write_file(path, *text, true, 0640) : rights.error();
 }
 
-std::string index_of_binary_logs(const std::vector<std::string>& configured) {
-  const std::string base = option_value(configured, "log-bin").value_or("binlog");
-  if (const auto index = option_value(configured, "log-bin-index"))
-    return std::filesystem::path(*index).replace_extension(".index");
-  if (sets_option(configured, "log-bin") && !option_value(configured, "log-bin"))
-    return host_name().substr(0, host_name().find('.')) + "-bin.index";
-  return std::filesystem::path(base).replace_extension(".index");
+std::string index_of_binary_logs(const Settings& settings, const std::vector<std::string>& configured) {
+  const std::string index = configured_log_index(settings, configured);
+  return index.empty() ? host_name().substr(0, host_name().find('.')) + "-bin.index" : index;
 }
 
 Result<void> truncate_log(const Settings& settings, const LogPlace& at) {
@@ -112,7 +109,7 @@ Result<void> protect_relay_log(const Preparation& what) {
 /// removes those from the log that the primary lacks. One that was committed already keeps its GTID, and stays errant.
 Result<void> cut_tail(const Preparation& what, Deadline deadline, Log& log) {
   const Settings& settings = what.settings;
-  const auto logs = map_logs(index_of_binary_logs(what.configured), settings);
+  const auto logs = map_logs(index_of_binary_logs(settings, what.configured), settings);
   if (!logs) return logs.error();
   if (logs->files.empty() || !is_in_use(logs->files.back())) return {};
   const auto version = installed_version(settings, deadline);

@@ -123,6 +123,12 @@ TEST(Options, are_read_from_what_the_server_prints) {
   EXPECT_TRUE(printed_options("error: Found option without preceding group in config file: x").empty());
 }
 
+TEST(Options, of_places_are_spelled_out) {
+  EXPECT_EQ(
+      join(printed_options("--data=/d --loose_pid=/p --bind=::1 --skip-net --log=x --log-bin --pid_file=/q"), " "),
+      "--datadir=/d --pid-file=/p --bind-address=::1 --skip-networking --log=x --log-bin --pid_file=/q");
+}
+
 TEST(Options, that_come_last_count) {
   EXPECT_EQ(option_value({"--port=1", "--port=2"}, "port"), "2");
   EXPECT_EQ(option_value({"--pid_file=/a"}, "pid-file"), "/a");

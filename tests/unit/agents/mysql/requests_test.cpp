@@ -17,6 +17,8 @@ class AdminRequests : public testing::Test {
     facts.database = {.record = parse_record(record).value()};
     for (const auto& [node, text] : {std::pair{"n1", n1}, {"n2", n2}})
       if (const auto report = parse_report(text)) facts.database.reports[node] = *report;
+    for (auto& [node, report] : facts.database.reports)
+      if (report.checks.examined_for.empty()) report.checks.examined_for = request.by;
     request = next_step(request, facts);
     EXPECT_EQ(parse_admin_request(to_string(request)), request);
     return request.stage;
@@ -145,6 +147,18 @@ TEST_F(AdminRequests, restart_each_server_once_and_one_at_a_time) {
   EXPECT_EQ(step(after, "replica 4.1 streams pid=4", "primary 4.1 pid=3"), Stage::done);
 }
 
+TEST_F(AdminRequests, for_a_restart_await_a_check_of_the_latest_edit) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  const AdminRequest waiting = request;
+  const char* const unaware = "replica 3.1 streams examined-for=root@n2:6";
+  EXPECT_EQ(step(before, "primary 3.1", unaware), Stage::waiting);
+  facts.now_s += 11;
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 streams start-fault=typo"), Stage::failed);
+  request = waiting;
+  EXPECT_EQ(step(before, "primary 3.1", unaware), Stage::restarting) << "a check that hangs must not prevent it";
+}
+
 TEST_F(AdminRequests, for_a_restart_never_switch_to_a_closed_port) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
@@ -247,6 +261,7 @@ TEST_F(AdminRequests, are_voided_by_any_promotion_of_another_cause) {
 TEST_F(AdminRequests, for_a_copy_end_with_the_replicas_answer) {
   request.kind = AdminRequest::Kind::reseed;
   request.node = "n2";
+  facts.objection = "";
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::copying));
   EXPECT_EQ(step_while_healthy(), Stage::copying);
   RequestProgress& tasks = facts.database.reports.at("n2").tasks;
@@ -256,6 +271,17 @@ TEST_F(AdminRequests, for_a_copy_end_with_the_replicas_answer) {
   EXPECT_EQ(next_step(request, facts).stage, Stage::done);
   tasks.refusal = "no room";
   EXPECT_EQ(next_step(request, facts).why, "no room");
+}
+
+TEST_F(AdminRequests, for_an_impossible_copy_spare_a_sound_replica) {
+  request.kind = AdminRequest::Kind::reseed;
+  request.skips_checks = true;
+  request.node = "n2";
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::checking));
+  EXPECT_EQ(step_while_healthy(), Stage::checking);
+  facts.objection = "a stray file";
+  EXPECT_EQ(step_while_healthy(), Stage::failed);
+  EXPECT_TRUE(request.why.ends_with("a stray file"));
 }
 
 TEST_F(AdminRequests, for_a_copy_reach_a_node_without_a_server) {

@@ -7,8 +7,8 @@
 
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
-#include "common/tls/certificate.hpp"
 #include "common/base/handles.hpp"
+#include "common/tls/certificate.hpp"
 
 namespace systole::mysql {
 namespace {
