@@ -235,17 +235,21 @@ int check_move(ToolContext& context, Result<health::Situation> situation, const 
   return arrives ? exit_code::ok : ask_for_force(context, arrives.error());
 }
 
-/// Waits until the cluster is idle and everything that worked before works again, unless the user `accepts_outage`.
-int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::StatusView& before,
-                     bool accepts_outage) {
+/// Waits until the cluster is idle and everything that worked `before` works again, except what is `given_up`.
+int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::Situation& before,
+                     const std::vector<health::Ending>& given_up) {
+  const health::StatusView status = health::make_status(before);
+  const auto top_of = [&](const std::string& id) { return cib::find_top(before.configuration, ResourceId{id}); };
   return wait_until(context, timeout, pause, [&](const health::StatusView& now) -> std::string {
-    if (accepts_outage) return {};
     for (const health::Finding& outage : now.findings.all()) {
-      if (outage.severity() < health::Health::out_of_service) continue;
+      const auto has_ended = [&](const health::Ending& each) {
+        return top_of(each.resource) == top_of(outage.resource);
+      };
+      if (outage.severity() < health::Health::out_of_service || std::ranges::any_of(given_up, has_ended)) continue;
       const auto is_same = [&](const health::Finding& old) {
         return old.kind == outage.kind && old.resource == outage.resource && old.node == outage.node;
       };
-      if (std::ranges::none_of(before.findings.all(), is_same)) return outage.text;
+      if (std::ranges::none_of(status.findings.all(), is_same)) return outage.text;
     }
     return {};
   });
@@ -386,7 +390,6 @@ int move_resource(ToolContext& context, const MoveOptions& options, const Pause&
                                systole_tool, target->id);
     return exit_code::no_such;
   }
-  const health::StatusView before = health::make_status(*situation);
   const cib::Location wanted = constraint(*target, options);
   if (const int code = options.force ? 0 : check_move(context, situation, *target, options); code != 0) return code;
   const auto moves = [&](const std::string& id, const std::string& primary) {
@@ -422,8 +425,8 @@ int move_resource(ToolContext& context, const MoveOptions& options, const Pause&
   context.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
                              options.lasts > Duration{} ? fmt::format("for {} s, or ", lasts_s) : "", target->id);
   if (!options.wait) return 0;
-  const bool ends = options.force && !health::endings_with(*situation, constraint(*target, options)).empty();
-  if (const int code = wait_for_service(context, options.timeout, pause, before, ends); code != 0) return code;
+  const auto given_up = options.force ? health::endings_with(*situation, wanted) : std::vector<health::Ending>();
+  if (const int code = wait_for_service(context, options.timeout, pause, *situation, given_up); code != 0) return code;
   const auto status = gather_status(*context.daemon);
   if (!status) return fail(context, systole_tool, status.error());
   const std::string home = home_of(*status, target->id, target->promotable);
@@ -462,11 +465,13 @@ int standby(ToolContext& context, const StandbyOptions& options, const Pause& pa
   });
   if (!kept) return ask_for_force(context, kept.error());
   if (*kept != exit_code::ok) return *kept;
-  const bool ends = options.force && !options.off && !health::endings_in_standby(*situation, attribute.node).empty();
-  context.out += options.off ? fmt::format("{} may run resources again.\n", attribute.node)
-                             : fmt::format("{0} goes to standby: {1}. Undo: systole standby {0} --off\n",
-                                           attribute.node, ends ? "a service ends" : "its resources move away");
-  return options.wait ? wait_for_service(context, options.timeout, pause, health::make_status(*situation), ends) : 0;
+  const auto given_up = options.force && !options.off ? health::endings_in_standby(*situation, attribute.node)
+                                                      : std::vector<health::Ending>();
+  context.out += options.off
+                     ? fmt::format("{} may run resources again.\n", attribute.node)
+                     : fmt::format("{0} goes to standby: {1}. Undo: systole standby {0} --off\n", attribute.node,
+                                   given_up.empty() ? "its resources move away" : "a service ends");
+  return options.wait ? wait_for_service(context, options.timeout, pause, *situation, given_up) : 0;
 }
 
 int maintenance(ToolContext& context, bool off) {

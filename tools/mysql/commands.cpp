@@ -237,6 +237,7 @@ void describe_backups(CLI::App& verb, MysqlOptions& options) {
   table->needs(restore->add_option("--as", own.copy, "the new SCHEMA.TABLE that gets its rows")->needs(table));
   // An empty name must not turn this into a restore of the whole database.
   table->excludes("--beside", "--list")->check([](const std::string& name) { return name.empty() ? "is empty" : ""; });
+  restore->add_flag("--force", own.forces, "do without a node that is offline (only if it is off and stays off)");
   restore->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   for (auto* const each : {backup, restore})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");

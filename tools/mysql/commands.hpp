@@ -51,6 +51,7 @@ struct BackupOptions {
   std::vector<std::string> skipped;  // GTIDs
   std::string table, copy;           // --table and --as
   bool beside = false, list = false;
+  bool forces = false;  // a restore does without the nodes that are offline
 };
 
 struct MysqlOptions {

@@ -35,6 +35,18 @@ bool explain_wait(const MysqlView& view, const std::string& node) {
   return true;
 }
 
+/// Returns a further sentence for a refusal; "" if a replica is in sync, or if the restart would be an upgrade.
+std::string how_to_restart_alone(const MysqlView& view) {
+  const std::string& primary = view.record.primary;
+  if (!view.record.in_sync.empty() || !mysql::why_no_restart(releases_of(facts_of(view))).empty()) return {};
+  if (const mysql::CheckReport& checks = view.reports.at(primary).checks; !checks.start_fault.empty())
+    return ". Also, " + start_fault_words(primary, checks);
+  return fmt::format(
+      ". To restart the primary anyway, with an outage, check that 'systole status' names no fault in its "
+      "configuration. Then run 'systole standby {0} --force --wait' and 'systole standby {0} --off'",
+      primary);
+}
+
 }  // namespace
 
 Result<void> restart_in_turn(const MysqlView& view, mysql::AdminRequest wanted, const ViewReader& read_view) {
@@ -75,13 +87,8 @@ int mysql_restart(ToolContext& context, const MysqlOptions& options, const Mysql
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes};
   if (const auto serves = switch_target(view, view.record.primary); !serves)
     return refuse("restart", {serves.error().what});
-  if (const auto possible = may_begin(request, facts_of(view)); !possible) {
-    const std::string with_outage = fmt::format(
-        ". To restart the primary anyway, with an outage, run 'systole standby {0} --force --wait', then 'systole "
-        "standby {0} --off'",
-        view.record.primary);
-    return refuse("restart", {possible.error().what + (view.record.in_sync.empty() ? with_outage : "")});
-  }
+  if (const auto possible = may_begin(request, facts_of(view)); !possible)
+    return refuse("restart", {possible.error().what + how_to_restart_alone(view)});
   const InterruptMark mark;
   if (const auto done = restart_in_turn(view, request, read_view); !done) {
     context.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",

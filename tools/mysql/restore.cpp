@@ -140,8 +140,13 @@ int mysql_restore(const MysqlOptions& options, const std::string& resource, cons
                       view->self));
     return code;
   }
-  const auto known = check_accounted_for(check_cluster(manager, mysql::OwnCopy(agents::paths_from(env), resource),
-                                                       boot_time() + tool_timeout, mysql::Asker::command));
+  const mysql::ClusterView cluster = check_cluster(manager, mysql::OwnCopy(agents::paths_from(env), resource),
+                                                   boot_time() + tool_timeout, mysql::Asker::command);
+  std::vector<std::string> offline;
+  for (const std::string& each : {view->record.primary, view->record.in_sync})
+    if (wanted.forces && !each.empty() && !has(cluster.members, each)) offline.push_back(each);
+  order.given_up = join(offline, " ");
+  const auto known = check_accounted_for(cluster, order);
   const auto node = known ? find_plan(*view, manager, options, order) : known.error();
   if (!node) return refuse("restore", {node.error().what});
   if (const auto free = check_not_banned({resource}, *node); !free) return refuse("restore", {free.error().what});
@@ -150,6 +155,8 @@ int mysql_restore(const MysqlOptions& options, const std::string& resource, cons
                 "all servers are closed to writers",
                 *node + " becomes the primary with the restored database: clients no longer see any later write",
                 "each other node gets a new copy; the present databases are kept beside the datadirs"}));
+  for (const std::string& each : offline)
+    say(fmt::format("You confirm that {} is off and stays off. If it still runs, all writes there are lost.\n", each));
   if (!options.yes) return end_dry_run("restore");
   const int code = show_answer(ask_job(*view, manager, *node, order, true));
   for (const auto& [other, report] : view->reports)

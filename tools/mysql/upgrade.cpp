@@ -185,8 +185,11 @@ class Upgrade {
       return view.says(view.self, [](const mysql::Report& own) { return own.release.running.has_value(); });
     };
     const auto started = await_cluster(names_, standby_timeout, read_view_, runs, "start");
-    if (started)
-      return await_cluster(names_, standby_timeout, read_view_, [](const MysqlView& view) { return is_primary(view); });
+    // Without a primary, waiting helps only if this node can become that.
+    const auto is_decided = [](const MysqlView& view) {
+      return is_primary(view) || !has(holders(facts_of(view)), view.self);
+    };
+    if (started) return await_cluster(names_, standby_timeout, read_view_, is_decided);
     if (InterruptMark::is_set()) return started;
     return Error{started.error().code,
                  fmt::format("the server does not start ({}). Correct the cause, such as an option in my.cnf that "

@@ -283,14 +283,18 @@ Result<std::uint64_t> await_chunks(Worker& worker, const CopyWatch& watch) {
 
 std::string obstacle_to_copy(const Settings& settings) {
   if (settings.traits().clones) return {};
+  const Deadline deadline = Deadline::in(settings.sql_timeout);
+  auto server = LocalServer::connect(settings, deadline);
+  const auto ignored = server ? server->ask("SELECT @@global.ignore_db_dirs", deadline) : sql::Failure(server.error());
   const auto rights = Owner(settings).rights();
   auto names = rights ? list_folder(settings.datadir) : rights.error();
-  if (!names) return names.error().what;
+  if (!ignored || !names) return {};
+  std::erase_if(*names, [&](const std::string& name) { return has(split(ignored->value(), ','), name); });
   if (const std::string twins = twin_tablespaces(settings.datadir, *names); !twins.empty())
     return twins + " are the same tablespace: move the stray copy out of the datadir";
   std::erase_if(*names, [&](const std::string& name) {
     const std::string path = settings.datadir + "/" + name;
-    return name == "lost+found" || !is_folder(path) || list_folder(path);
+    return !is_folder(path) || list_folder(path);
   });
   if (names->empty()) return {};
   return fmt::format("user '{}' cannot read these folders of the datadir: {}", settings.user,

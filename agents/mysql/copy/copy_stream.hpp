@@ -32,7 +32,7 @@ std::string to_text(const CopyHead& head);
 /// nullopt: the line is not valid, or from a later version.
 std::optional<CopyHead> parse_copy_head(std::string_view line);
 
-/// Returns what in the datadir makes mariadb-backup fail without a helpful message; "" if nothing does. That is a
+/// Returns what in the datadir makes mariadb-backup fail without a helpful message; "" if none is found. That is a
 /// folder which it cannot read, and which may be a database, or a copy of a table's file.
 std::string obstacle_to_copy(const Settings& settings);
 

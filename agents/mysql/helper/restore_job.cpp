@@ -210,7 +210,7 @@ class RestoreJob {
   Result<bool> decide() {
     if (!request_.why.empty() && order_.dropped.empty()) return false;
     const ClusterView seen = check_cluster(manager_, instance_.state, soon(), Asker::command);
-    auto done = check_accounted_for(seen);
+    auto done = check_accounted_for(seen, order_);
     if (!seen.shared) return done.error();
     const Record& before = newer(*seen.shared, seen.own);
     Result<Record> next = *seen.shared;

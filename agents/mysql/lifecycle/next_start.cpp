@@ -34,7 +34,6 @@ Result<std::vector<std::string>> loading_of_plugins(const Settings& settings, co
   return options;
 }
 
-/// All servers must have the same port: clients know only one, and each server looks for the others at its own.
 std::string why_unreachable(const agents::Call& call, const Settings& settings, Cluster& cluster,
                             const std::vector<std::string>& all) {
   if (!settings.promotable) return {};
@@ -42,12 +41,7 @@ std::string why_unreachable(const agents::Call& call, const Settings& settings, 
   if (const std::string address = loopback_address_in(all);
       !address.empty() && !lacks_setups_address(call, settings, all) && has_network_address(cluster))
     return fmt::format("with bind-address={}, no other machine could connect to it", address);
-  if (call.params().given("replication_port") || sets_option(settings.additional, "port")) return {};
-  unsigned port = parse_int<unsigned>(option_value(all, "port").value_or("")).value_or(0);
-  if (port == 0) port = Settings{}.replication_port;
-  if (port == settings.replication_port) return {};
-  return fmt::format("it would move from port {} to {}; to move all servers, set the parameter replication_port",
-                     settings.replication_port, port);
+  return {};
 }
 
 }  // namespace

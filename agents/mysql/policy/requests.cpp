@@ -21,7 +21,7 @@ constexpr Duration request_read_every = 1s, open_request_read_every = 200ms, rep
 constexpr Duration repeat_after = 10s, upgrade_again = 5s;
 constexpr Duration reload_timeout = 5s;   // until all nodes have the same parameters
 constexpr std::int64_t late_step_s = 10;  // a running helper notices a timeout within this time
-constexpr std::int64_t long_lag_s = 10, demotion_due_s = 20, refused_login_s = 60;
+constexpr std::int64_t long_lag_s = 10, demotion_due_s = 20, lasting_fault_s = 60;
 constexpr std::string_view helper_user = "systole@";
 
 /// The helper files no request while the result of another one is kept, so this delays the repetition of its own.
@@ -450,12 +450,17 @@ class RequestSteps {
 
   AdminRequest wait(const std::string& why) { return is_overdue() ? fail(why) : request_; }
 
-  /// A replica may need long to catch up, but no waiting cures a login that is still refused after a minute.
+  /// A replica may need long to catch up, but no waiting cures a fault that is still there after a minute.
   AdminRequest wait_for_replica(const std::string& why) {
     if (is_replicating(database_, request_.node) && database_.reports.at(request_.node).behind_s > 0) return wait(why);
     for (const std::string& node : {request_.node, record_.primary})
-      if (is_refused_login(node) && facts_.now_s - request_.since_s > refused_login_s)
+      if (is_refused_login(node) && facts_.now_s - request_.since_s > lasting_fault_s)
         return fail(fmt::format("{}, because {} cannot log in to the other server: see 'systole status'", why, node));
+    // The cure is a new copy, which this request would keep out.
+    const Report* const report = report_from(database_, request_.node);
+    if (report != nullptr && needs_copy(database_, request_.node) && !report->repairs_itself &&
+        facts_.now_s - request_.since_s > lasting_fault_s)
+      return fail(why + ", and needs a new copy: see 'systole status'");
     return wait(why);
   }
 

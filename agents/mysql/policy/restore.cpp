@@ -10,8 +10,8 @@ namespace systole::mysql {
 namespace {
 
 auto order_fields(auto& order) {
-  return std::array{&order.from,    &order.until,    &order.skipped, &order.table,   &order.copy,  &order.state,
-                    &order.rewinds, &order.identity, &order.epoch,   &order.dropped, &order.answer};
+  return std::array{&order.from,    &order.until,    &order.skipped, &order.table,   &order.copy,   &order.state,
+                    &order.rewinds, &order.identity, &order.epoch,   &order.dropped, &order.answer, &order.given_up};
 }
 
 }  // namespace
@@ -24,7 +24,8 @@ std::string to_string(const RestoreOrder& order) {
 
 std::optional<RestoreOrder> parse_restore_order(std::string_view word) {
   RestoreOrder order;
-  const std::vector<std::string> parts = split(word, ';');
+  std::vector<std::string> parts = split(word, ';');
+  if (parts.size() == order_fields(order).size()) parts.emplace_back();  // the last field is optional
   if (parts.size() != order_fields(order).size() + 1) return std::nullopt;
   for (auto part = parts.begin(); std::string* const field : order_fields(order)) *field = percent_decoded(*part++);
   return order;
@@ -42,21 +43,22 @@ std::string closing_restore(const std::map<std::string, Report>& reports, bool i
   return {};
 }
 
-Result<void> check_accounted_for(const ClusterView& cluster) {
+Result<void> check_accounted_for(const ClusterView& cluster, const RestoreOrder& order) {
   if (!cluster.shared) return Error{Errc::not_connected, "the cluster's primary record cannot be read"};
   const Record& record = newer(*cluster.shared, cluster.own);
   for (const std::string& node : {record.primary, record.in_sync}) {
     const OtherNode other = what_is_known_of(node, cluster, record);
-    if (node.empty() || (other.member ? other.agrees : cluster.majority || other.fenced)) continue;
+    const bool is_off = cluster.majority || other.fenced || has(words(order.given_up), node);
+    if (node.empty() || (other.member ? other.agrees : is_off)) continue;
     return Error{Errc::refused, node + (other.member ? " has not confirmed the primary record"
                                                      : " is offline, and its server may still be running: switch it "
-                                                       "on, or run 'systole mysql force' if it is gone for good")};
+                                                       "on, or add --force if it is off and stays off")};
   }
   return {};
 }
 
 Result<Record> restored_record(const ClusterView& cluster, const AdminRequest& request, const RestoreOrder& order) {
-  if (const auto known = check_accounted_for(cluster); !known) return known.error();
+  if (const auto known = check_accounted_for(cluster, order); !known) return known.error();
   const Record& record = newer(*cluster.shared, cluster.own);
   // No helper answers during a promotion, and its last answer has an earlier epoch.
   for (const auto& [node, report] : cluster.reports)

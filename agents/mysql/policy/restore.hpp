@@ -15,6 +15,7 @@ struct RestoreOrder {
   std::string epoch = {};     // of the record in it. On new machines, that is ahead of the cluster's
   std::string dropped = {};   // where the dropped writes are; set before the record is changed
   std::string answer = {};    // the plan, the result, or why it has failed
+  std::string given_up = {};  // offline nodes, separated by blanks, which the administrator has confirmed to stay off
   bool operator==(const RestoreOrder&) const = default;
 };
 /// Returns one word.
@@ -25,7 +26,7 @@ std::optional<RestoreOrder> parse_restore_order(std::string_view word);
 /// last to give way, so that no replica is promoted in its place.
 std::string closing_restore(const std::map<std::string, Report>& reports, bool is_primary, std::int64_t now_s);
 /// Fails if a node that the record names may acknowledge writes without this node's knowledge.
-Result<void> check_accounted_for(const ClusterView& cluster);
+Result<void> check_accounted_for(const ClusterView& cluster, const RestoreOrder& order);
 /// Returns the record that decides the restore, or why it must not replace the cluster's yet.
 Result<Record> restored_record(const ClusterView& cluster, const AdminRequest& request, const RestoreOrder& order);
 

@@ -43,7 +43,7 @@ class UpgradePlanner {
     const bool has_work = std::ranges::any_of(
         releases_, [&](const auto& each) { return each.second.old_tables || !has(wanted.restarted, each.first); });
     if (!has_work) return is_behind ? take_out({{enter_standby}, true}) : UpgradePlan{};
-    if (const auto possible = may_begin(wanted, facts_of(view_)); !possible) return possible.error();
+    if (const auto possible = may_begin(wanted, facts_of(view_)); !possible) return with_last_resort(possible.error());
     return UpgradePlan{{request}};
   }
 
@@ -113,6 +113,16 @@ class UpgradePlanner {
     return std::nullopt;
   }
 
+  /// A replica may be unable to get in sync before the upgrade.
+  Error with_last_resort(Error refused) const {
+    if (is_primary(view_) && view_.record.in_sync.empty())
+      refused.what += fmt::format(
+          ". To upgrade {0} without a replica, with an outage, run 'systole standby --force --wait' there, replace its "
+          "packages if necessary, and run '{1}'",
+          view_.record.primary, command(""));
+    return refused;
+  }
+
   Error replicas_first(const std::string& node, std::string_view option = "") const {
     return refusal("{} is the primary, and is upgraded last. Run this on {} first: {}", view_.self, node,
                    command(option));
@@ -131,7 +141,7 @@ class UpgradePlanner {
     }
     if (const auto first = unfinished_replica()) return replicas_first(*first);
     const auto target = switch_target(view_, "");
-    if (!target) return target.error();
+    if (!target) return with_last_resort(target.error());
     const auto theirs = releases_.at(*target).running;
     if (!theirs) return refusal("the server's version on {} is unknown: see 'systole mysql status' there", *target);
     // The first node with new packages must be a replica, so that the clients stay on a release that is known to work.

@@ -188,6 +188,7 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
   needs.lacks_tls = profile.variables.contains("have_ssl") && profile.variables.at("have_ssl") != "YES";
   if (const auto bound = profile.variables.find("bind_address"); bound != profile.variables.end())
     needs.binds_all = binds_all_addresses(bound->second);
+  if (profile.variables.contains("port")) needs.port = profile.variables.at("port");
   if (server.dialect.is_mysql()) needs.x_protocol = x_protocol_state(profile);
   std::erase_if(needs.files, [&](const auto& each) { return each.second == settings.peers.server_file(); });
   if (needs.files.contains("init_file") && last_part(needs.files["init_file"]) == start_script_file) {
@@ -224,6 +225,7 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
 Result<Dependencies> examine_needs(const ServerNeeds& needs, const std::string& pam_folder) {
   Dependencies all{{"TLS", {needs.lacks_tls ? "off" : "on"}}};
   all["bind_address"] = {needs.binds_all ? "open to every address" : "limited to some addresses"};
+  if (!needs.port.empty()) all["port"] = {needs.port};
   if (!needs.x_protocol.empty()) all["the X Protocol (mysqlx_bind_address)"] = {needs.x_protocol};
   for (const auto& [variable, path] : needs.files) {
     const auto state = state_of_file(variable, path);

@@ -20,6 +20,7 @@ struct ServerNeeds {
   std::optional<std::string> mapped = {};                   // the process's files, if the kernel shows them
   bool lacks_tls = false;
   bool binds_all = true;        // so clients reach it at the cluster's address
+  std::string port = {};        // clients know only one
   std::string x_protocol = {};  // see x_protocol_state(); "" on MariaDB
 };
 

@@ -353,7 +353,12 @@ bool is_loopback_host(std::string_view host) {
 }
 
 std::string loopback_address_in(const std::vector<std::string>& options) {
-  const std::string addresses = option_value(options, "bind-address").value_or("");
+  std::string addresses;
+  for (const std::string& word : options)
+    if (const Option option = option_of(word); option.name == "bind-address")
+      addresses = option.value.value_or("");
+    else if (option.name == "skip-bind-address" || option.name == "disable-bind-address")
+      addresses.clear();
   return std::ranges::all_of(split(addresses, ','), is_loopback_host) ? addresses : "";
 }
 

@@ -164,11 +164,20 @@ Result<void> check_rights(sql::Connection& connection, const Dialect& dialect, c
 
 Result<void> with_largest_packets(sql::Connection& connection, Deadline deadline,
                                   const std::function<void()>& connect) {
-  const auto raised =
-      connection.script("SET @usual = @@global.max_allowed_packet; SET GLOBAL max_allowed_packet = 1 << 30", deadline);
-  if (!raised) return Error(raised.error());
+  const Duration timeout = deadline.left();
+  const auto usual = connection.query("SELECT @@global.max_allowed_packet", deadline);
+  if (!usual) return Error(usual.error());
+  const auto bytes = parse_int<std::uint64_t>(usual->value());
+  if (!bytes) return Error{Errc::invalid, "the server does not report its max_allowed_packet"};
+  if (*bytes >= 1 << 30) {  // perhaps by another caller, which will also set it back
+    connect();
+    return {};
+  }
+  if (const auto raised = connection.query("SET GLOBAL max_allowed_packet = 1 << 30", deadline); !raised)
+    return Error(raised.error());
   connect();
-  const auto restored = connection.query("SET GLOBAL max_allowed_packet = @usual", deadline);
+  const auto restored =
+      connection.query(fmt::format("SET GLOBAL max_allowed_packet = {}", *bytes), Deadline::in(timeout));
   return restored ? Result<void>() : Error(restored.error());
 }
 

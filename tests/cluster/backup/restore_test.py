@@ -113,6 +113,26 @@ class Short(RestoreCase):
         self.assertIn("kept on n2 in /var/lib/mysql.systole-old", said)
 
 
+class Survivor(RestoreCase):
+    def test_a_damaged_survivor_is_restored_without_its_partner(self):
+        self.sql("n1", "CREATE TABLE demo.kept SELECT 7 AS a")
+        wait_until(lambda: self.pair.sql("n2", "SELECT a FROM demo.kept"), PATIENCE, "the table")
+        self.systole("n2", "backup", "--to", DIR)
+        self.pair.at("n2", "systole", "standby", "n2", "--wait")
+        self.pair.rig.poweroff("n1")
+        self.pair.rig.disk("n2", "var/lib/mysql/ibdata1").write_bytes(os.urandom(100000))
+        wait_until(lambda: self.pair.at("n2", "systole", "standby", "--off", check=False).returncode == 0, PATIENCE,
+                   "n2 to lead")
+        wait_until(lambda: "ended while starting" in self.events(), PATIENCE, "the failed start", 0.5, self.events)
+        self.assertIn("add --force", " ".join(self.systole("n2", "restore", "--from", DIR, "--yes", code=1).split()))
+        self.systole("n2", "restore", "--from", DIR, "--force", "--yes")
+        self.assertEqual(self.sql("n2", "SELECT a, @@read_only FROM demo.kept"), "7\t0")
+        self.sql("n2", "UPDATE demo.kept SET a = 8")
+        self.pair.rig.poweron("n1")  # against the promise: it must follow all the same
+        self.assertEqual(self.await_pair(), "n2", self.events())
+        self.assertEqual(self.sql("n1", "SELECT a FROM demo.kept"), "8")
+
+
 class Story(Scenarios, RestoreCase):
     witness = "n3"
 

@@ -82,8 +82,7 @@ class Living(PairTest, Scenarios):
         for line, words in (("!includedir /etc/mysql/gone.d", "cannot read its configuration"),
                             ("max_conections = 500", "unknown variable"),
                             ("skip-grant-tables", "skip-grant-tables is set"),
-                            ("bind = 127.0.0.1", "bind-address=127.0.0.1"),
-                            ("port = 3316", "from port 3306 to 3316")):
+                            ("bind = 127.0.0.1", "bind-address=127.0.0.1")):
             path.write_text(f"{sound}[mysqld]\n{line}\n")
             code, said = self.pair.systole("n2", "restart")  # at once, as people and their scripts do
             self.assertNotEqual(code, 0, said)
@@ -95,29 +94,27 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout, pid)
 
     def test_no_sound_replica_is_given_up_for_an_impossible_copy(self):
-        folder = self.pair.rig.disk("n2", f"{DATADIR}/private")
-        folder.mkdir(mode=0)
-        self.addCleanup(folder.rmdir)
+        for name in ("private", "lost+found"):  # the server ignores the second
+            folder = self.pair.rig.disk("n2", f"{DATADIR}/{name}")
+            folder.mkdir(mode=0)
+            self.addCleanup(folder.rmdir)
         code, said = self.pair.systole("n1", "reseed", "--yes")
         self.assertNotEqual(code, 0, said)
         self.assertIn("private", said)
+        self.assertNotIn("lost+found", said)
         self.assertEqual(self.pair.redundant(), "n2")
-
-    @given(NEW, leaves=SPENT)
-    def test_the_port_can_be_changed_as_advised(self):
-        for node in self.pair.names:
-            path = self.pair.rig.disk(node, DROP_IN)
-            path.write_text(f"{path.read_text()}port = 3316\n")
-        self.wait_for_cluster(0, "set the parameter replication_port", 60)
-        self.pair.at("n2", "systole", "config", "set", "db.replication_port=3316", "--yes")
-        for node in self.pair.names:
-            wait_until(lambda: self.pair.sql(node, "SELECT @@port") == [["3316"]], 120, "the new port")
-        self.wait_for_cluster(0, "All is well.", 120)
 
     @given(NEW, leaves=SPENT)
     def test_a_lone_primary_can_be_restarted_as_advised(self):
         self.pair.at("n1", "systole", "standby", "n1", "--wait")
         pid = self.pair.at("n2", "cat", "/run/mysqld/mysqld.pid").stdout
+        path = self.pair.rig.disk("n2", DROP_IN)
+        sound = path.read_text()
+        path.write_text(f"{sound}max_conections = 500\n")
+        self.wait_for_cluster(1, "n2 would not work after a restart", 60)
+        self.assertNotIn("--force", self.pair.systole("n2", "restart")[1])
+        path.write_text(sound)
+        wait_until(lambda: "--force" in self.pair.systole("n2", "restart")[1], 60, "the advice")
         advice = re.findall(r"'(systole standby n2 .*?)'", " ".join(self.pair.systole("n2", "restart")[1].split()))
         self.assertEqual(len(advice), 2)
         for command in advice:
@@ -147,12 +144,13 @@ class Living(PairTest, Scenarios):
                        state=lambda: self.pair.sql("n1", "SELECT @@bind_address"))
 
     @given(NEW, leaves=SPENT)
-    def test_a_replica_bound_to_one_address_is_named(self):
+    def test_a_replica_that_listens_elsewhere_is_named(self):
         own = self.pair.at("n1", "sh", "-c", f"ip -o route get {VIP} | sed 's/.* src //; s/ .*//'").stdout.strip()
         path = self.pair.rig.disk("n1", DROP_IN)
-        path.write_text(f"{path.read_text()}bind-address = {own}\n")
+        path.write_text(f"{path.read_text()}bind-address = {own}\nport = 3316\n")
         self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
         self.wait_for_cluster(0, "bind_address is open to every address on n2, but limited", 180)
+        self.wait_for_cluster(0, "port is 3306 on n2, but 3316", 60)
 
     @given(NEW, leaves=SPENT)
     def test_a_server_without_the_setups_file_stays_reachable(self):

@@ -181,7 +181,8 @@ ENUMERATORS(mysql::StepList, queue, accounts, removal, opening, reopening, setti
 ENUMERATORS(mysql::SyncState, replica, in_sync, solo, joining, sync, stalled, outdated)
 FIELDS(mysql::Record, epoch, sequence, primary, in_sync, primary_id, in_sync_id, rewinds, forced)
 FIELDS(mysql::AdminRequest, kind, stage, by, epoch, since_s, skips_checks, node, subject, restarted, why)
-FIELDS(mysql::RestoreOrder, from, until, skipped, table, copy, state, rewinds, identity, epoch, dropped, answer)
+FIELDS(mysql::RestoreOrder, from, until, skipped, table, copy, state, rewinds, identity, epoch, dropped, answer,
+       given_up)
 FIELDS(mysql::CopyRequest, donor, host, port, half)
 FIELDS(mysql::FollowReport, name, is_remote, stage, as_of_s, delay_s, fault, defect)
 FIELDS(mysql::SourcePosition, origin, place.file, place.position, gtids)

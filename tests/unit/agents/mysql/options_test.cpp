@@ -174,6 +174,8 @@ TEST(Options, show_a_server_that_only_this_machine_reaches) {
     EXPECT_EQ(loopback_address_in({"--bind_address=" + address}), address);
   for (const std::string address : {"*", "::", "192.0.2.1", "127.0.0.1,192.0.2.1", "127.example.org", ""})
     EXPECT_EQ(loopback_address_in({"--bind-address=" + address}), "");
+  for (const char* const later : {"--skip-bind-address", "--disable_bind_address", "--bind-address="})
+    EXPECT_EQ(loopback_address_in({"--bind-address=127.0.0.1", later}), "") << later;
 }
 
 TEST(Options, know_the_wrapper_by_its_name) {

@@ -227,6 +227,17 @@ TEST_F(AdminRequests, do_not_wait_long_for_a_refused_login) {
   EXPECT_EQ(step(alone, "primary 3.2", refused), Stage::failed);
 }
 
+TEST_F(AdminRequests, do_not_wait_long_for_a_stopped_applier) {
+  request.kind = AdminRequest::Kind::upgrade;
+  request.stage = Stage::following;
+  request.restarted = {request.node = "n2"};
+  const char *const alone = "e=3 q=2 p=n1 s=-", *const stopped = "replica 3.2 fault=applier%201062";
+  EXPECT_EQ(step(alone, "primary 3.2", stopped), Stage::following);
+  facts.now_s += 61;
+  EXPECT_EQ(step(alone, "primary 3.2", "replica 3.2 repairs fault=applier%201062"), Stage::following);
+  EXPECT_EQ(step(alone, "primary 3.2", stopped), Stage::failed);
+}
+
 TEST_F(AdminRequests, restart_a_replica_that_refuses_the_primary) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));

@@ -61,6 +61,14 @@ TEST_F(RestoreRequest, needs_evidence_against_a_silent_node) {
   EXPECT_EQ(decision(""), decided);
 }
 
+TEST_F(RestoreRequest, gives_up_a_node_only_while_it_is_offline) {
+  order.given_up = "n1";
+  EXPECT_EQ(decision("primary 3.1"), "");
+  cluster.members = {"n2"};
+  cluster.seen = {"n1"};
+  EXPECT_EQ(decision(""), decided);
+}
+
 TEST_F(RestoreRequest, continues_the_epochs_of_other_machines) {
   order.epoch = "70";
   EXPECT_EQ(decision("down 3.1"), "e=71 q=0 p=n2 s=- i=new r=2");

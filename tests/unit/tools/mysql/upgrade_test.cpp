@@ -137,7 +137,7 @@ TEST(MysqlUpgrade, switches_over_only_to_a_complete_replica) {
   EXPECT_TRUE(has_facts(refusal_for(with_begin(facts)), {"on n2"}));
   facts = pair_on("n1", v10, v11);
   facts.view.record.in_sync.clear();
-  EXPECT_TRUE(has_facts(refusal_for(facts), {"in sync"}));
+  EXPECT_TRUE(has_facts(refusal_for(facts), {"in sync", "with an outage", "standby --force"}));
 }
 
 TEST(MysqlUpgrade, names_the_node_that_is_next) {
