@@ -53,30 +53,6 @@ Places present(const Situation& each) {
   return places;
 }
 
-/// Returns whether `id` cannot run without `on`, because of a colocation or their order in a group.
-bool depends(const cib::Configuration& configuration, const std::string& id, const std::string& on) {
-  const auto is = [&](const ResourceId& named, const std::string& resource) {
-    const cib::Resource* const top = cib::find_top(configuration, ResourceId{resource});
-    return named.value == resource || (top != nullptr && cib::id_of(*top) == named);
-  };
-  const auto has_member = [&](const cib::ResourceSet& set, const std::string& resource) {
-    return std::ranges::any_of(set.members, [&](const ResourceId& member) { return is(member, resource); });
-  };
-  for (const cib::Colocation& each : configuration.colocations) {
-    const auto in_sets = [&](const std::string& resource) {
-      return std::ranges::any_of(each.sets, [&](const cib::ResourceSet& set) { return has_member(set, resource); });
-    };
-    if (each.score.points > 0 && is(each.resource, id) && is(each.with, on)) return true;
-    if (!each.sets.empty() && in_sets(id) && in_sets(on)) return true;
-  }
-  const auto* const group = std::get_if<cib::Group>(cib::find_top(configuration, ResourceId{id}));
-  if (group == nullptr) return false;
-  const auto place = [&](const std::string& resource) {
-    return std::ranges::find(group->members, ResourceId{resource}, &cib::Primitive::id);
-  };
-  return place(on) < place(id);
-}
-
 /// Returns why resources cannot run on the node; nullopt if they can.
 std::optional<mysql::Obstacle> why_unfit(const Situation& now, const std::string& node) {
   for (const wire::ipc::NodeInfo& info : now.cluster.nodes) {
@@ -454,6 +430,29 @@ std::vector<Ending> endings_by_failures(const Situation& now, const Places& plac
 }
 
 }  // namespace
+
+bool depends(const cib::Configuration& configuration, const std::string& id, const std::string& on) {
+  const auto is = [&](const ResourceId& named, const std::string& resource) {
+    const cib::Resource* const top = cib::find_top(configuration, ResourceId{resource});
+    return named.value == resource || (top != nullptr && cib::id_of(*top) == named);
+  };
+  const auto has_member = [&](const cib::ResourceSet& set, const std::string& resource) {
+    return std::ranges::any_of(set.members, [&](const ResourceId& member) { return is(member, resource); });
+  };
+  for (const cib::Colocation& each : configuration.colocations) {
+    const auto in_sets = [&](const std::string& resource) {
+      return std::ranges::any_of(each.sets, [&](const cib::ResourceSet& set) { return has_member(set, resource); });
+    };
+    if (each.score.points > 0 && is(each.resource, id) && is(each.with, on)) return true;
+    if (!each.sets.empty() && in_sets(id) && in_sets(on)) return true;
+  }
+  const auto* const group = std::get_if<cib::Group>(cib::find_top(configuration, ResourceId{id}));
+  if (group == nullptr) return false;
+  const auto place = [&](const std::string& resource) {
+    return std::ranges::find(group->members, ResourceId{resource}, &cib::Primitive::id);
+  };
+  return place(on) < place(id);
+}
 
 scheduler::View view_of(const Situation& now) {
   return {.configuration = &now.configuration,

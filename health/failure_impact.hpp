@@ -34,6 +34,9 @@ scheduler::View view_of(const Situation& now);
 /// Returns the primary records, as the CIB has them. What the servers report is not in the CIB.
 std::map<std::string, mysql::DatabaseFacts> recorded_databases(const cib::Configuration& configuration);
 
+/// Returns whether `id` cannot run without `on`, because of a colocation or their order in a group.
+bool depends(const cib::Configuration& configuration, const std::string& id, const std::string& on);
+
 /// A resource that works now and would stop working.
 struct Ending {
   std::string resource;             // id of the primitive

@@ -546,6 +546,9 @@ or a machine restarts. Ctrl-C withdraws it, unless the database is being replace
 *--beside*
 	Leave the cluster as it is, and run a read-only server with the database of that moment until Ctrl-C.
 
+*--force*
+	Do without a node that is offline. Use it only if that node is switched off and stays off.
+
 *--table* _SCHEMA_._TABLE_
 	Restore only this table, as a new table on the primary. Nothing is replaced, so *--yes* is not needed.
 

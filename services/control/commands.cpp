@@ -235,7 +235,8 @@ int check_move(ToolContext& context, Result<health::Situation> situation, const 
   return arrives ? exit_code::ok : ask_for_force(context, arrives.error());
 }
 
-/// Waits until the cluster is idle and everything that worked `before` works again, except what is `given_up`.
+/// Waits until the cluster is idle and everything that worked `before` works again, except what is `given_up` or
+/// depends on that.
 int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::Situation& before,
                      const std::vector<health::Ending>& given_up) {
   const health::StatusView status = health::make_status(before);
@@ -243,7 +244,8 @@ int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause,
   return wait_until(context, timeout, pause, [&](const health::StatusView& now) -> std::string {
     for (const health::Finding& outage : now.findings.all()) {
       const auto has_ended = [&](const health::Ending& each) {
-        return top_of(each.resource) == top_of(outage.resource);
+        return top_of(each.resource) == top_of(outage.resource) ||
+               health::depends(before.configuration, outage.resource, each.resource);
       };
       if (outage.severity() < health::Health::out_of_service || std::ranges::any_of(given_up, has_ended)) continue;
       const auto is_same = [&](const health::Finding& old) {
