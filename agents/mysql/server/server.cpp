@@ -478,7 +478,32 @@ Result<void> LocalServer::kill_threads(std::string_view condition, Deadline dead
 }
 
 Result<void> LocalServer::kill_appliers(Deadline deadline) {
-  return kill_threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
+  return kill_threads(dialect_.is_mysql() ? "COMMAND = 'Slave_SQL'" : "COMMAND IN ('Slave_SQL', 'Slave_worker')",
+                      deadline);
+}
+
+/// A worker that awaits its turn to commit ends with the one before it. If only such workers are left, they have missed
+/// that.
+static Result<void> kill_lingering_workers(LocalServer& server, Deadline deadline) {
+  const std::string workers = "COMMAND = 'Slave_worker'";
+  const auto others = server.threads(workers + " AND IFNULL(STATE, '') NOT LIKE 'Waiting for preceding%'", deadline);
+  if (!others) return others.error();
+  return server.kill_threads(workers + (others->empty() ? "" : " AND IFNULL(STATE, '') NOT LIKE '%commit'"), deadline);
+}
+
+sql::Reply LocalServer::abort_replication(const Settings& settings, Deadline deadline) {
+  if (const auto killed = kill_appliers(deadline); !killed) return sql::Failure(killed.error());
+  constexpr Duration grace = 500ms;
+  Deadline next = deadline.within(grace);
+  const auto push = [&] {
+    if (meanwhile_) meanwhile_();
+    if (!next.over()) return;
+    const Deadline soon = deadline.within(1s);
+    if (auto second = connect(settings, soon))
+      static_cast<void>(kill_lingering_workers(*second, soon));  // or next time
+    next = deadline.within(grace);
+  };
+  return connection_.query(std::string(dialect_[Phrase::stop_both]), deadline, 10ms, push);
 }
 
 Result<void> LocalServer::stop_receiver(Deadline deadline) {

@@ -86,8 +86,12 @@ class LocalServer {
   Result<void> stop_receiver(Deadline deadline);
   /// Ends the threads that meet a condition on Phrase::sessions, without waiting for them.
   Result<void> kill_threads(std::string_view condition, Deadline deadline);
-  /// Interrupts the threads that apply, for which STOP SLAVE would wait.
+  /// Interrupts the threads that apply, for which STOP SLAVE would wait. On MySQL, that is only the coordinator: a KILL
+  /// of busy workers can crash the server, or leave one of them waiting for ever.
   Result<void> kill_appliers(Deadline deadline);
+  /// MySQL: runs STOP REPLICA after kill_appliers(). Workers are killed only if they do not end soon, and never while
+  /// they commit.
+  sql::Reply abort_replication(const Settings& settings, Deadline deadline);
   /// Sets whether this replica acknowledges on connections that it makes from now on.
   Result<void> set_may_acknowledge(bool may, Deadline deadline);
   /// Turns the source side of semi-sync on or off. On means AFTER_SYNC, and that a commit waits even if no replica is

@@ -10,6 +10,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/server/flavor.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/sql/process_list.hpp"
@@ -135,6 +136,40 @@ TEST(KeyringOfMysql, a_second_server_does_not_load_it) {
   EXPECT_TRUE(has_facts(run_program(server_in("/a"), boot_time() + 5min).value().err, {"manifest"}));
   const Ran second = run_program(without_keyring(server_in("/b"), settings), boot_time() + 5min).value();
   EXPECT_EQ(second.code, 0) << second.err;
+}
+
+/// If all workers are killed, about one stop in fifty hangs or crashes the server.
+TEST_F(OnMysql, busy_workers_always_stop) {
+  ASSERT_TRUE(rig().has_in_sync("n2"));
+  run("n2", "STOP REPLICA");
+  rig().release("n2");
+  run("n1", "CREATE PROCEDURE d.fill(n INT) WHILE n > 0 DO INSERT d.t VALUES (1000 + n); SET n = n - 1; END WHILE");
+  run("n1", "CALL d.fill(5000)");
+  const Settings settings = settings_on(rig(), "n2");
+  auto server = LocalServer::connect(settings, Deadline::in(1min));
+  ASSERT_TRUE(server) << server.error().what;
+  Log log;
+  for (int round = 0; round < 300; ++round) {
+    ASSERT_TRUE(server->run("START REPLICA", Deadline::in(1min)));
+    pause_for(std::chrono::milliseconds(round % 20), never);
+    const auto stopped = flavor_of(*server).stop_replication(*server, settings, Deadline::in(1min), log);
+    ASSERT_TRUE(stopped) << "round " << round << ": " << stopped.error().what;
+  }
+  run("n2", "START REPLICA");
+  EXPECT_TRUE(shows("n2", "SELECT COUNT(*) FROM d.t WHERE k > 1000", "5000"));
+}
+
+TEST_F(OnMysql, blocked_workers_are_interrupted) {
+  const Settings settings = settings_on(rig(), "n2");
+  auto server = LocalServer::connect(settings, Deadline::in(1min));
+  auto locker = LocalServer::connect(settings, Deadline::in(1min));
+  ASSERT_TRUE(server && locker && locker->run("LOCK TABLES d.t READ", Deadline::in(1min)));
+  for (const char* const statement : {"INSERT d.t VALUES (1001)", "INSERT d.t VALUES (1002)"}) run("n1", statement);
+  ASSERT_TRUE(
+      shows("n2", "SELECT COUNT(*) > 0 FROM performance_schema.threads WHERE PROCESSLIST_STATE LIKE '% lock'", "1"));
+  Log log;
+  const auto stopped = flavor_of(*server).stop_replication(*server, settings, Deadline::in(1min), log);
+  EXPECT_TRUE(stopped) << stopped.error().what;
 }
 
 TEST_F(OnMysql, a_former_primary_rejoins_without_a_copy) {

@@ -289,10 +289,9 @@ class MysqlFlavor final : public Flavor {
     const auto status = server.replication(deadline);
     if (!status || !*status) return status ? Result<void>() : status.error();
     if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
-    if (const auto killed = server.kill_appliers(deadline); !killed) return killed;
     // A backup's lock makes the statement fail instead of wait, so no guard of sessions would notice it.
     for (const Deadline end = deadline.within(backup_ends_within);;) {
-      const auto stopped = server.ask(std::string(server.dialect()[Phrase::stop_both]), deadline);
+      const auto stopped = server.abort_replication(settings, deadline);
       if (stopped) return {};
       if (stopped.error().number != er_locked_for_backup) return stopped.error();
       SessionGuard guard(settings, log, "the stop of replication");
