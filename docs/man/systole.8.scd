@@ -619,7 +619,7 @@ all running servers use the new one. A node that is off takes the new one when i
 Restarts all servers of the database, for example after a change of _my.cnf_. The
 cluster restarts the replica, waits until it is in sync, makes it the primary, and then restarts the former primary. Clients notice only
 the switchover. The command refuses to start if an upgrade to a new release series has begun, or if no replica is in sync, unless
-that is because the primary cannot log in to it. Ctrl-C
+that is because the primary cannot log in to it. It stops no server whose configuration has a known fault. Ctrl-C
 withdraws the request; if the command is killed, the cluster finishes it.
 
 *--yes*

@@ -144,13 +144,20 @@ class Living(PairTest, Scenarios):
                        state=lambda: self.pair.sql("n1", "SELECT @@bind_address"))
 
     @given(NEW, leaves=SPENT)
-    def test_a_replica_that_listens_elsewhere_is_named(self):
+    def test_a_replica_bound_to_one_address_is_named(self):
         own = self.pair.at("n1", "sh", "-c", f"ip -o route get {VIP} | sed 's/.* src //; s/ .*//'").stdout.strip()
         path = self.pair.rig.disk("n1", DROP_IN)
-        path.write_text(f"{path.read_text()}bind-address = {own}\nport = 3316\n")
+        path.write_text(f"{path.read_text()}bind-address = {own}\n")
         self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
         self.wait_for_cluster(0, "bind_address is open to every address on n2, but limited", 180)
-        self.wait_for_cluster(0, "port is 3306 on n2, but 3316", 60)
+
+    @given(NEW, leaves=SPENT)
+    def test_ports_that_differ_are_named(self):
+        path = self.pair.rig.disk("n1", DROP_IN)
+        path.write_text(f"{path.read_text()}port = 3316\n")
+        self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
+        wait_until(lambda: "port is 3306 on n2, but 3316 on n1" in self.cluster_status()[1], 180, "the ports",
+                   state=lambda: self.cluster_status()[1])
 
     @given(NEW, leaves=SPENT)
     def test_a_server_without_the_setups_file_stays_reachable(self):
