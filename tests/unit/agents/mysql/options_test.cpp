@@ -8,6 +8,8 @@
 #include <string>
 #include <tuple>
 
+#include "common/base/text.hpp"
+
 namespace systole::mysql {
 namespace {
 
