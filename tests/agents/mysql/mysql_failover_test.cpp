@@ -166,7 +166,8 @@ TEST(MysqlFailover, a_shutdown_does_not_wait_for_a_dead_replica) {
   for (const char* const node : {"n1", "n2"}) rig.end_background(node);
   ASSERT_TRUE(rig.server("n2")->signal(SIGSTOP));
   rig.run_in_session("n1", {"SET GLOBAL rpl_semi_sync_master_enabled = 0", "CREATE TABLE d.big (x LONGTEXT)"});
-  rig.run_in_session("n1", std::vector<std::string>(20, "INSERT d.big VALUES (REPEAT('x', 1e6))"));
+  // The kernel's buffers of the two connections, to and from the proxy, can grow to 72 MB.
+  rig.run_in_session("n1", std::vector<std::string>(80, "INSERT d.big VALUES (REPEAT('x', 1e6))"));
   ASSERT_TRUE(eventually([&] {
     return rig.sql("n1",
                    "SELECT STATE FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump' AND TIME > 0") ==
