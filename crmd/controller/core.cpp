@@ -418,6 +418,10 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    run(now, marks, MarkExchange::From{from, theirs.marks});
                  },
                  [&](const CallDevice& call) { call_device(from, call); },
+                 [&](const Hears& hears) {
+                   if (!from_leader(from, hears.term)) return lead(now, FromMember{from, hears});
+                   if (members.hears(now.at, hears.node)) send(from, hears);
+                 },
                  [&](const Farewell&) { expect(from, false); },
                  [&](const ResetsItself&) { known.reset_themselves.insert(from); },
                  [&](const MayLeave& leave) { may_leave(now, from, leave); },

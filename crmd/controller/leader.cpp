@@ -287,6 +287,7 @@ void Leader::on(Now now, const membership::PeerUp& up) {
   status_.reset(peer);
   run(now, disks_, DiskWatch::Reset{peer});
   state_.unreleased.erase(peer);
+  lost_primaries_.erase(peer);
   if (state_.is_witness(peer)) {
     if (ready_) offer(now, peer);
     return;
@@ -325,6 +326,7 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
     state_.peers.erase(peer);
     return;
   }
+  if (promoted_nodes(now).contains(name)) lost_primaries_.insert(peer);
   const cib::NodeState& before = known_.status.nodes[name];
   // "down" after an orderly shutdown, "member" after any other loss
   const std::string expected = before.expected;
@@ -403,6 +405,8 @@ void Leader::on(Now now, const FromMember& said) {
     return proceed(now);
   }
   if (!state_.peers.at(from).joined) return;
+  if (const auto* hears = std::get_if<Hears>(&message); hears && hears->term == state_.term)
+    return step_back_for(hears->node, from);
   if (const auto* result_of = std::get_if<ResultOf>(&message)) handle_result(now, from, result_of->report);
   // Attributes from members are news; the fail counts of this leader are not.
   if (const auto* wanted = std::get_if<AttributesWanted>(&message);
@@ -500,6 +504,31 @@ void Leader::step_back_as_witness() {
   cover("witness resigns in favour of a node");
   out_.note(Level::notice,
             fmt::format("this witness resigns as leader in favour of {}", state_.name_of(successor->first).value));
+  out_.add(Resign{});
+}
+
+std::set<NodeName> Leader::promoted_nodes(Now now) const {
+  std::set<NodeName> nodes;
+  if (!state_.configuration) return nodes;
+  const ClusterSnapshot snapshot = state_.snapshot(now, known_.status);
+  for (const scheduler::Active& each : scheduler::observe_active(view_of(*state_.configuration, snapshot)))
+    if (each.role == scheduler::Role::promoted) nodes.insert(each.node);
+  return nodes;
+}
+
+void Leader::ask_for_lost_primaries(Now now) {
+  if (lost_primaries_.empty()) return;
+  if (!promoted_nodes(now).empty()) return lost_primaries_.clear();
+  for (const NodeId lost : lost_primaries_)
+    for (const auto& [id, peer] : state_.peers)
+      if (peer.joined && id != state_.self()) out_.send(id, Hears{state_.term, lost});
+}
+
+void Leader::step_back_for(NodeId lost, NodeId heard_by) {
+  if (!settled_ || changes_.awaits_commit() || lost_primaries_.erase(lost) == 0) return;
+  out_.note(Level::warning, fmt::format("nothing can be promoted without {0}, which {1} still hears: this node resigns "
+                                        "as leader in favour of {0}",
+                                        state_.name_of(lost).value, state_.name_of(heard_by).value));
   out_.add(Resign{});
 }
 
@@ -685,6 +714,7 @@ void Leader::on(Now now, Decided answer) {
     settled_ = true;
     publish_version(now);
     let_empty_nodes_go(now);
+    ask_for_lost_primaries(now);
     return proceed(now);
   }
   if (++fruitless_ > fruitless_limit) not_before_ = now.at + 1s;

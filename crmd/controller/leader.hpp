@@ -118,6 +118,14 @@ class Leader {
   /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
   /// Changes that are being stored are answered first.
   void step_back_as_witness();
+  /// Returns the members on which an instance is promoted.
+  std::set<NodeName> promoted_nodes(Now now) const;
+  /// If only the link to a primary's node fails, the leader's side keeps the witness, even if it can promote nothing.
+  /// So a leader that has settled without any promoted instance asks the members whether they hear that node.
+  void ask_for_lost_primaries(Now now);
+  /// Resigns, so that this node can be elected. Only a loss within the term counts, so the lead does not go back and
+  /// forth.
+  void step_back_for(NodeId lost, NodeId heard_by);
 
   // ---- the configuration
   /// Bases all further decisions on CibSync's newest document, unless it cannot be parsed.
@@ -165,11 +173,12 @@ class Leader {
   StatusWriter status_{state_, known_, out_, [this](std::string why) { reschedule(std::move(why)); }};
 
   bool has_decided_ = false;
-  bool ready_ = false;            // the configuration is committed in this term
-  std::deque<FromTool> waiting_;  // requests that wait for ready_
-  cib::Status before_term_;       // the status when this term began
-  std::map<NodeId, Time> heard_;  // TermBegins::heard
-  Time confirmed_{};              // the newest Confirmed::sent
+  bool ready_ = false;               // the configuration is committed in this term
+  std::deque<FromTool> waiting_;     // requests that wait for ready_
+  cib::Status before_term_;          // the status when this term began
+  std::map<NodeId, Time> heard_;     // TermBegins::heard
+  std::set<NodeId> lost_primaries_;  // were lost with a promoted instance, and none is promoted since
+  Time confirmed_{};                 // the newest Confirmed::sent
   Time restarts_end_{};
   std::uint64_t offers_ = 0;  // the number of the newest JoinOffer
 

@@ -353,12 +353,21 @@ struct KnownMarks {
     a(marks);
   }
 };
+/// The leader asks whether a member hears a node that the leader has lost. If it does, it sends the message back.
+struct Hears {
+  Term term;
+  NodeId node;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term)(node);
+  }
+};
 
 using Message =
     std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
                  ForwardReply, Leaving, MayLeave, Expelled, cib_sync::Message, Restarting, RestartAgreed, Forgotten,
                  ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell, ResetsItself,
-                 StoppedHere, SettingsWanted, SettingsAnswered, KnownMarks, MachineAsked>;
+                 StoppedHere, SettingsWanted, SettingsAnswered, KnownMarks, MachineAsked, Hears>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.
 inline constexpr const char* disk_attribute = "systole-disk";

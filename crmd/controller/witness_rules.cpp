@@ -66,6 +66,7 @@ bool WitnessRules::may_say(NodeId from, const Message& message) const {
                         [](const KnownMarks&) { return true; },  // each needs a node's proof
                         [](const Restarting&) { return true; },  // it gets an answer, but no promise
                         [](const RestartAgreed&) { return true; },
+                        [](const Hears&) { return true; },  // it counts only while nothing is promoted
                         [](const cib_sync::Message&) { return true; },
                         [](const auto&) { return false; },
                     },

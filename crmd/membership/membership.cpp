@@ -638,11 +638,14 @@ Time Membership::confirmed_at() const {
   return impl_->config.mode == Mode::ping ? never : impl_->lease.confirmed();
 }
 
+bool Membership::hears(Time now, NodeId id) const {
+  const auto peer = std::ranges::find(impl_->peers, id, &Peer::id);
+  return peer != impl_->peers.end() && peer->session &&
+         std::ranges::any_of(peer->links, [&](const Link& link) { return link.health.state(now) == LinkState::up; });
+}
+
 bool Membership::any_peer_late(Time now) const {
-  return std::ranges::any_of(impl_->peers, [&](const Peer& peer) {
-    return !peer.session ||
-           std::ranges::none_of(peer.links, [&](const Link& link) { return link.health.state(now) == LinkState::up; });
-  });
+  return std::ranges::any_of(impl_->peers, [&](const Peer& peer) { return !hears(now, peer.id); });
 }
 
 std::vector<PeerView> Membership::peers(Time now) const {

@@ -221,7 +221,8 @@ class Membership {
   /// Leader: returns the send time of the newest packet that a majority has confirmed. A lease that ends at T is
   /// certainly over only if this time is not before T; see lease.hpp.
   Time confirmed_at() const;
-  bool any_peer_late(Time now) const;  // another node is lost, or late on all its links
+  bool any_peer_late(Time now) const;       // another node is lost, or late on all its links
+  bool hears(Time now, NodeId peer) const;  // it is up, and not late on all its links
   std::vector<PeerView> peers(Time now) const;
   const Counters& counters() const;
 

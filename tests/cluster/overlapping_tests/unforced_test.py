@@ -3,6 +3,7 @@
 """Faults at the worst moment cause no downtime that they do not force.
 
 usage: unforced_test.py BUILD_FOLDER [unittest's arguments]"""
+import json
 import os
 import shutil
 import signal
@@ -62,6 +63,21 @@ class Unforced(unittest.TestCase):
         pair.rig.poweroff(pair.other(primary))
         pair.signal_server(primary, signal.SIGKILL)
         self.await_write()
+
+    def test_the_only_copy_serves_when_its_link_fails(self):
+        pair = self.begin(Pair, "witness")
+        primary = self.primary()
+        leader = json.loads(pair.at(primary, "systole", "status", "--json", check=False).stdout)["leader"]
+        if leader == primary:
+            pair.switch_over("systole", primary, pair.other(primary))
+            primary = self.primary()
+        pair.at(leader, "systole", "standby", leader, "--wait")
+        pair.rig.block("n1", "n2")
+        pair.rig.block("n2", "n1")
+        self.wait(lambda: "resigns as leader" in pair.log_of(leader), "the leader to resign")
+        self.await_write()
+        pair.end_children("writers")
+        self.assertEqual(pair.verify(nodes=[primary])[primary]["lost"], 0)
 
     def test_a_backup_on_the_replica_fails_no_promotion(self):
         pair = self.begin(Pair, "witness", "mysql")

@@ -177,6 +177,55 @@ TEST_F(LastingTest, is_not_promoted_beside_an_absent_primary) {
   EXPECT_EQ(calls, Calls{"promote drbd n2"});
 }
 
+/// The guardian can stop the database, and the node that does not lead is its primary.
+struct PrimaryBesideLeader : LastingTest {
+  void begin_with_scores(const std::string& of_leader) {
+    begin({cib::Clone{ResourceId{"pair"},
+                      {{"", {}, {}, {{"promotable", "true"}}}},
+                      {},
+                      of_agent("db", "db", {{cib::guardian_can_stop, "true"}})}});
+    leader = cores.leader(), primary = 3 - leader;
+    for (const std::uint32_t node : {primary, leader}) {
+      wire::ipc::SetAttribute score;
+      score.name = "master-db";
+      score.value = node == primary ? "100" : of_leader;
+      cores.step(node, ClientRequest{3, score, "root"});
+      cores.run(3s);
+    }
+    ASSERT_EQ(std::exchange(calls, {}), Calls{fmt::format("promote db n{}", primary)});
+    term = cores.core(3).membership().term().number;
+  }
+  std::uint64_t elections() const { return cores.core(3).membership().term().number - term; }
+
+  std::uint32_t leader = 0, primary = 0;
+  std::uint64_t term = 0;
+};
+
+TEST_F(PrimaryBesideLeader, gets_the_lead_if_no_other_can_be_promoted) {
+  ASSERT_NO_FATAL_FAILURE(begin_with_scores("-INFINITY"));
+  cores.apart = {1, 2};
+  cores.run(5s);
+  EXPECT_EQ(cores.core(3).membership().leader().value, primary);
+  EXPECT_EQ((states[{primary, "db"}]), 8) << join(calls, ", ");
+  cores.run(60s);
+  EXPECT_EQ(elections(), 1U);
+}
+
+TEST_F(PrimaryBesideLeader, stays_out_if_another_one_is_promoted) {
+  ASSERT_NO_FATAL_FAILURE(begin_with_scores("10"));
+  cores.apart = {1, 2};
+  cores.run(60s);
+  EXPECT_EQ((states[{leader, "db"}]), 8);
+  EXPECT_EQ(elections(), 0U);
+}
+
+TEST_F(PrimaryBesideLeader, causes_no_election_by_its_death) {
+  ASSERT_NO_FATAL_FAILURE(begin_with_scores("-INFINITY"));
+  cores.kill(primary);
+  cores.run(60s);
+  EXPECT_EQ(elections(), 0U);
+}
+
 TEST_F(LastingTest, counts_towards_the_instances_of_its_clone) {
   begin({cib::Clone{ResourceId{"one"}, {{"", {}, {}, {{"clone-max", "1"}}}}, {}, of_agent("fs", "Filesystem")}});
   cores.kill(1);

@@ -106,6 +106,7 @@ TEST(Messages, every_kind_survives_the_wire) {
       KnownMarks{{{"n1 db", {7, "0-1-5", "proof"}}}},
       SettingsWanted{7, {.member = "n2", .words = {{"deadtime", "2000"}}}},
       MachineAsked{7, {"n2", "boot"}},
+      Hears{{}, NodeId{2}},
       SettingsAnswered{7, 78, "invalid"}};
   EXPECT_EQ(all.size(), std::variant_size_v<Message>);
   for (const Message& message : all) {
