@@ -126,6 +126,8 @@ Result<void> fill(const ArchivePlace& at, const std::string& folder, const Erran
 
 Result<std::string> save(const ArchivePlace& at, const std::string& name,
                          const std::function<Result<void>(const std::string& folder)>& write) {
+  if (!is_archive_name(name, at.resource))  // it may come from the manifest, which the server's user can write
+    return Error{Errc::corrupt, fmt::format("'{}' is not a valid name of an archive", without_controls(name))};
   const std::string folder = fmt::format("{}/{}", at.folder, name);
   const std::string unfinished = fmt::format("{}/unfinished-{}", at.folder, at.resource);
   std::error_code failed;

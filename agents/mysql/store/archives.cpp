@@ -21,14 +21,18 @@ std::string archives_folder(const agents::Paths& paths) {
   return paths.state_dir + "/rejoin";
 }
 
+bool is_archive_name(const std::string& name, const std::string& resource) {
+  const bool is_one_part = name.find('/') == std::string::npos && name == without_controls(name);
+  return is_one_part && !name.starts_with("unfinished-") && !name.starts_with('.') &&
+         (resource.empty() || name.ends_with("-" + resource));
+}
+
 Result<std::set<std::string>> archives_in(const std::string& folder, const std::string& resource) {
   const auto all = list_folder(folder);
   if (!all) return all.error();
   std::set<std::string> names;
-  for (const std::string& name : *all) {
-    const bool is_archive = !name.starts_with("unfinished-") && !name.starts_with('.');
-    if (is_archive && (resource.empty() || name.ends_with("-" + resource))) names.insert(name);
-  }
+  for (const std::string& name : *all)
+    if (is_archive_name(name, resource)) names.insert(name);
   return names;
 }
 

@@ -15,6 +15,8 @@ namespace systole::mysql {
 
 /// Returns the folder of all archives on this node.
 std::string archives_folder(const agents::Paths& paths);
+/// Returns whether an archive of the resource can have this name; "" is any resource.
+bool is_archive_name(const std::string& name, const std::string& resource);
 /// Returns the names of the archives below `folder`; "" is all resources.
 Result<std::set<std::string>> archives_in(const std::string& folder, const std::string& resource);
 /// Returns the name of an archive. `start` begins with the time.

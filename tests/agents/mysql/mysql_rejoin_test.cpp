@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "agents/mysql/server/archive_folder.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/archives.hpp"
 #include "agents/mysql/store/state_file.hpp"
@@ -88,6 +89,22 @@ TEST(MysqlRejoin, an_archive_is_applied_whatever_clients_have_written) {
   ASSERT_NO_FATAL_FAILURE(apply_again(rig, archives(rig, "n1").front()));
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t WHERE k > 1000"), "4");
   EXPECT_EQ(rig.sql("n2", "SHOW DATABASES LIKE 'injected'"), "");
+}
+
+TEST(MysqlRejoin, the_manifest_cannot_lead_an_archive_elsewhere) {
+  Rig rig({"n1"});
+  const std::string folder = rig.folder("n1") + "/archives", other = rig.folder("n1") + "/backups-db";
+  std::filesystem::create_directories(other + "/full");
+  const Settings settings;
+  const ErrantTransactions errant;
+  for (const std::string& name : {std::string("../backups-db"), std::string("..\0-db", 6), std::string("2027-other")}) {
+    const auto saved =
+        archive_errant({.folder = folder, .resource = "db", .node = {}, .env = {}}, name,
+                       {.settings = settings, .errant = errant, .files = {}, .primary = {}}, Deadline::in(60s));
+    ASSERT_FALSE(saved) << name;
+    EXPECT_EQ(saved.error().code, Errc::corrupt);
+  }
+  EXPECT_TRUE(std::filesystem::exists(other + "/full"));
 }
 
 TEST(MysqlRejoin, an_archive_is_unread_whatever_its_time_is) {
