@@ -3,7 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/algorithm/hex.hpp>
+#include <charconv>
+#include <map>
 
 #include "common/base/text.hpp"
 
@@ -17,7 +21,44 @@ std::string with_all_digits(const std::string& name, const std::string& type) {
   return sql_identifier(name) + (type == "float" || type == "double" ? " * 1e0" : "");
 }
 
+/// Returns whether MySQL prints a DOUBLE like this number, which has no exponent.
+bool is_printed_double(double value, std::string_view number) {
+  std::array<char, 400> digits{};
+  const auto end = std::to_chars(digits.begin(), digits.end(), value, std::chars_format::fixed).ptr;
+  const std::string printed(digits.begin(), end);
+  return number == (printed.find('.') == std::string::npos ? printed + ".0" : printed);
+}
+
 }  // namespace
+
+std::optional<std::string> json_with_decimals(std::string_view json) {
+  static const std::map<std::string_view, std::string_view> marks{
+      {"{", "JSON_OBJECT("}, {"[", "JSON_ARRAY("}, {"}", ")"},      {"]", ")"}, {":", ","}, {",", ","}, {" ", ""},
+      {"true", "TRUE"},      {"false", "FALSE"},   {"null", "NULL"}};
+  std::string sql;
+  bool has_decimal = false;
+  for (std::size_t size = 0; !json.empty(); json.remove_prefix(size)) {
+    if (json[0] == '"') {
+      for (size = 1; size < json.size() && json[size] != '"';) size += json[size] == '\\' ? 2 : 1;
+      if (++size > json.size()) return std::nullopt;
+      sql += "JSON_UNQUOTE(_utf8mb4 x'" + boost::algorithm::hex(std::string(json.substr(0, size))) + "')";
+      continue;
+    }
+    size = std::clamp<std::size_t>(json.find_first_of("{}[]:, \""), 1, json.size());
+    const std::string_view token = json.substr(0, size);
+    if (marks.contains(token)) {
+      sql += marks.at(token);
+      continue;
+    }
+    double value = 0;
+    if (std::from_chars(token.begin(), token.end(), value).ptr != token.end()) return std::nullopt;
+    const bool is_plain = token.find_first_of("eE") == token.npos;
+    const bool is_double = is_plain && is_printed_double(value, token);
+    has_decimal |= is_plain && !is_double && !parse_int<std::int64_t>(token) && !parse_int<std::uint64_t>(token);
+    sql += std::string(token) + (is_double ? "e0" : "");
+  }
+  return has_decimal ? std::optional("JSON_EXTRACT(JSON_ARRAY(" + sql + "), '$[0]')") : std::nullopt;
+}
 
 void RowCopy::add(const std::string& name, const std::string& type) {
   const bool is_number = type == "enum" || type == "set";
@@ -25,6 +66,7 @@ void RowCopy::add(const std::string& name, const std::string& type) {
   names.push_back(sql_identifier(name));
   values_ += ", " + (is_number ? "CAST(" + names.back() + " AS UNSIGNED)" : with_all_digits(name, type));
   casts_.emplace_back(is_number ? "CAST({} AS UNSIGNED)" : is_text ? "CONVERT({} USING utf8mb4)" : "{}");
+  is_json_.push_back(type == "json");
 }
 
 void RowCopy::add_to_sum(const std::string& name, const std::string& type) {
@@ -62,7 +104,8 @@ Result<void> RowCopy::send(sql::Connection& from, const std::string& table,
             pass(fmt::format("SET @v{} = CONCAT({}{})", i, at > 0 ? fmt::format("@v{}, ", i) : "",
                              literal(row[i]->substr(at, batch_bytes))));
           const std::string value = is_long ? fmt::format("@v{}", i) : row[i] ? literal(*row[i]) : "NULL";
-          rows += (i > 1 ? "," : "") + fmt::format(fmt::runtime(casts_[i - 1]), value);
+          const auto built = is_json_[i - 1] && row[i] && !is_long ? json_with_decimals(*row[i]) : std::nullopt;
+          rows += (i > 1 ? "," : "") + built.value_or(fmt::format(fmt::runtime(casts_[i - 1]), value));
           is_full |= is_long;
         }
         rows += ')';

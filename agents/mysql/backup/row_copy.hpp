@@ -15,6 +15,10 @@ inline constexpr const char* exact_writing =
     ", explicit_defaults_for_timestamp = 1, binlog_format = ROW /*M! , check_constraint_checks = 0 */ /*!80013 , "
     "sql_require_primary_key = 0 */ /*!80030 , sql_generate_invisible_primary_key = 0 */";
 
+/// Takes a value as MySQL prints it. If its parser would change a DECIMAL in it, such as 1.10, returns an expression
+/// that makes the value.
+std::optional<std::string> json_with_decimals(std::string_view json);
+
 class RowCopy {
  public:
   std::vector<std::string> names;  // quoted
@@ -32,6 +36,7 @@ class RowCopy {
  private:
   std::string values_, sums_;
   std::vector<std::string> casts_;  // formats that make each value from a binary string
+  std::vector<bool> is_json_;
 };
 
 }  // namespace systole::mysql

@@ -6,6 +6,7 @@
 
 #include "agents/mysql/backup/archiver.hpp"
 #include "agents/mysql/backup/plan.hpp"
+#include "agents/mysql/backup/row_copy.hpp"
 #include "agents/mysql/binlog/transactions.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/os/files.hpp"
@@ -15,6 +16,16 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::int64_t day_s = 24 * 3600;
+
+TEST(RowCopy, builds_only_json_that_the_parser_would_change) {
+  for (const char* const json : {R"({"a": [1.1, 2.0, -0.00001, 1e100, 18446744073709551615, "1.10"]})", "null", "",
+                                 "[1.10, DROP]", R"([1.10, "a\"])"})
+    EXPECT_EQ(json_with_decimals(json), std::nullopt) << json;
+  EXPECT_EQ(json_with_decimals(R"({"\"": [1.10, 0.5, true]})"),
+            "JSON_EXTRACT(JSON_ARRAY(JSON_OBJECT(JSON_UNQUOTE(_utf8mb4 x'225C2222'),JSON_ARRAY(1.10,0.5e0,TRUE))), "
+            "'$[0]')");
+  EXPECT_TRUE(json_with_decimals("18446744073709551616"));
+}
 
 class MysqlArchive : public ::testing::Test {
  protected:
