@@ -10,6 +10,8 @@
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -38,6 +40,17 @@ Result<bool> remove_links(const Settings& settings, const std::string& folder) {
   }
   if (failed) return errno_error("cannot remove the links in " + folder, failed.value());
   return has_removed;
+}
+
+/// The donor lacks these files, so it could create a database with the name of one.
+Result<void> remove_notes_of_tool(const Settings& settings, const std::string& folder) {
+  const auto rights = Owner(settings).rights();
+  const auto names = rights ? list_folder(folder) : rights.error();
+  if (!names) return names.error();
+  for (const std::string& name : *names)
+    if ((name.starts_with("xtrabackup_") || name.starts_with("mariadb_backup_")) && !is_folder(folder + "/" + name))
+      if (auto gone = remove_file(folder + "/" + name); !gone) return gone;
+  return {};
 }
 
 /// Makes those tables ordinary ones. Otherwise MariaDB would crash at the next ALTER TABLE that rebuilds one in place.
@@ -85,6 +98,7 @@ Result<CopyPosition> copy_by_backup(const Settings& settings, const std::string&
   const auto had_links = remove_links(settings, folder);
   if (!had_links) return had_links.error();
   if (const auto ready = prepare_copy(settings, folder, deadline.at()); !ready) return ready.error();
+  if (const auto gone = remove_notes_of_tool(settings, folder); !gone) return gone.error();
   if (const auto labelled = copy_label(settings.datadir, folder); !labelled) return labelled.error();
   if (const auto done = *had_links ? rebuild_linked_tables(settings, folder, deadline) : Result<void>(); !done)
     return done.error();

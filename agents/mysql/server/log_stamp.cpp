@@ -18,9 +18,10 @@ namespace {
 
 constexpr std::uint64_t garbled = UINT64_MAX;
 
-/// A name with a leading dot would escape `rm *`, and so outlast a restore.
+/// A name with a leading dot would escape `rm *`, and so outlast a restore. One without any dot could be that of a
+/// database.
 std::string range_in(const std::string& datadir) {
-  return datadir + "/systole_stamp";
+  return datadir + "/systole_stamp.range";
 }
 
 std::string stamp_beside(const std::string& log) {

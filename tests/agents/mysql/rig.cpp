@@ -429,8 +429,9 @@ void Rig::check_datadir_older_than_log(const std::string& primary, const std::st
   ASSERT_TRUE(eventually([&] { return std::filesystem::exists(stamp); }));
   ASSERT_EQ(restart_around("cp -a $0 $1; rm -r $0; cp -a $1 $0", true), 0) << log(primary);
   run_in_session(primary, {"CREATE DATABASE newer"});
-  ASSERT_TRUE(eventually(
-      [&] { return read_file(stamp).value() > words(read_file(saved + "/systole_stamp").value()).back() + "\n"; }));
+  ASSERT_TRUE(eventually([&] {
+    return read_file(stamp).value() > words(read_file(saved + "/systole_stamp.range").value()).back() + "\n";
+  }));
   for (int i = 0; i < 2; ++i) EXPECT_NE(restart_around("rm -r $0; cp -a $1 $0"), 0);
   EXPECT_NE(restart_around("true"), 0) << "the next start has forgotten it";
   force(primary);

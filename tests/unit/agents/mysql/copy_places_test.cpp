@@ -128,7 +128,8 @@ TEST_F(Replacement, is_completed_after_a_kill_at_each_step) {
 
 TEST_F(Replacement, by_hand_is_noticed_by_the_stamp_of_the_log) {
   const std::vector<std::string> options{"--log-bin=" + top_ + "/logs.d/bin.log"};
-  const std::string log = top_ + "/logs.d/bin", of_data = settings_.datadir + "/systole_stamp", of_log = log + ".stamp";
+  const std::string log = top_ + "/logs.d/bin", of_data = settings_.datadir + "/systole_stamp.range",
+                    of_log = log + ".stamp";
   const auto is_noticed = [&] {
     return !mark_partial_restore(settings_, binary_log_of(settings_, options)).value().empty();
   };
