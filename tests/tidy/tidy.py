@@ -62,7 +62,7 @@ DATABASE, RUNNER = ("agents/mysql", "agents/ocf/mysql", "tools/mysql"), "agents/
 CHANGES_SERVER = re.compile(
     r"\bPhrase::(?:start_\w+|stop_(?:receiver|applier|both)|change_primary|set_writable|reset_log)|"
     r"(?<!steps)(?<!steps_)"  # DrainSteps and FollowSteps exist only within a call of such a port
-    r"[.>](?:stop_receiver|stop_replication|kill_appliers|set_may_acknowledge|set_semi_sync|take_fresh_server_id|"
+    r"[.>](?:stop_receiver|stop_replication|abort_replication|set_may_acknowledge|set_semi_sync|take_fresh_server_id|"
     r"acknowledge|repair_history|follow|drain|rejoin|adopt_copy)(?=\()")
 IMPURE = [
     (re.compile(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\("), "sleeps"),

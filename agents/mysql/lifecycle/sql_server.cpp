@@ -145,8 +145,7 @@ Result<History> SqlServer::drain(const Lock&, Time deadline) {
 
 Result<Server::Abandoned> SqlServer::abandon_received(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<Abandoned> {
-    if (const auto killed = server.kill_appliers(end); !killed) return killed.error();
-    if (const auto stopped = flavor_.stop_replication(server, settings_, end, call_.log()); !stopped)
+    if (const auto stopped = flavor_.abort_replication(server, settings_, end, call_.log()); !stopped)
       return stopped.error();
     const auto own = server.variables(end);
     if (!own) return own.error();

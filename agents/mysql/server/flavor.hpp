@@ -65,6 +65,11 @@ class Flavor {
   /// Stops both threads at once, and keeps the relay log.
   virtual Result<void> stop_replication(LocalServer& server, const Settings& settings, Deadline deadline,
                                         Log& log) const = 0;
+  /// The same, but it does not wait for a transaction that is being applied.
+  virtual Result<void> abort_replication(LocalServer& server, const Settings& settings, Deadline deadline,
+                                         Log& log) const {
+    return stop_replication(server, settings, deadline, log);
+  }
 
   // See FollowSteps. `change` is the result of mysql::change_primary().
   virtual Result<void> convert_position(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,

@@ -152,12 +152,11 @@ Result<sql::Connection> open_with_retries(const Settings& settings, const sql::A
 }
 
 /// A login can succeed without any rights: as the anonymous user, or between CREATE USER and GRANT.
-Result<void> check_rights(sql::Connection& connection, const Dialect& dialect, const Settings& settings,
-                          const sql::Account& account, Deadline deadline) {
-  if (!settings.promotable || connection.is_privileged()) return {};
-  const auto shown = connection.query(std::string(dialect[Phrase::show_replication]), deadline);
-  if (shown || shown.error().code != Errc::permission) return shown ? Result<void>() : shown.error();
-  return Error{Errc::permission, fmt::format("'{}' has no rights on the server", account.user)};
+Result<void> check_rights(LocalServer& server, const Settings& settings, Deadline deadline) {
+  if (!settings.promotable || server.connection().is_privileged()) return {};
+  const auto shown = server.run(Phrase::show_replication, deadline);
+  if (shown || shown.error().code != Errc::permission) return shown;
+  return Error{Errc::permission, fmt::format("'{}' has no rights on the server", server.account().user)};
 }
 
 }  // namespace
@@ -194,23 +193,29 @@ Result<History> state_at(sql::Connection& connection, const Coordinates& place, 
                            place.position, place.file)};
 }
 
+Result<LocalServer> LocalServer::log_in(const Settings& settings, const sql::Account& account, Deadline deadline,
+                                        bool retries) {
+  auto opened = retries ? open_with_retries(settings, account, deadline)
+                        : sql::Connection::open(settings.local(), account, deadline);
+  if (!opened) return opened.error();
+  const auto dialect = dialect_of(*opened, deadline);
+  if (!dialect) return dialect.error();
+  return LocalServer(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder), account);
+}
+
 Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline deadline, bool retries) {
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused
   std::optional<LocalServer> without_rights;
   for (const sql::Account& account : accounts_of(settings)) {
-    auto opened = retries ? open_with_retries(settings, account, deadline)
-                          : sql::Connection::open(settings.local(), account, deadline);
-    const auto dialect = opened ? dialect_of(*opened, deadline) : opened.error();
-    const auto fit = dialect ? check_rights(*opened, *dialect, settings, account, deadline) : dialect.error();
-    if (dialect) {
-      LocalServer server(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder));
-      server.account_ = account;
-      server.refusal_ = refusal;
-      if (fit) return server;
-      if (!without_rights) without_rights.emplace(std::move(server));
+    auto server = log_in(settings, account, deadline, retries);
+    const auto fit = server ? check_rights(*server, settings, deadline) : server.error();
+    if (fit) {
+      server->refusal_ = refusal;
+      return server;
     }
     if (fit.error().code != Errc::permission) return fit.error();
+    if (server && !without_rights) without_rights.emplace(std::move(*server));
     if (refusal.empty())
       refusal = fit.error().what;
     else
@@ -228,6 +233,13 @@ Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline dead
 sql::Reply LocalServer::ask(const std::string& statement, Deadline deadline) {
   if (meanwhile_) meanwhile_();
   return connection_.query(statement, deadline, 10ms, meanwhile_);
+}
+
+sql::Reply LocalServer::ask(const std::string& statement, Deadline deadline, const std::function<void()>& push) {
+  return connection_.query(statement, deadline, 10ms, [&] {
+    if (meanwhile_) meanwhile_();
+    push();
+  });
 }
 
 Result<void> LocalServer::run(const std::string& statement, Deadline deadline) {
@@ -475,35 +487,6 @@ Result<void> LocalServer::kill_threads(std::string_view condition, Deadline dead
   if (!found) return found.error();
   for (const std::string& id : *found) static_cast<void>(run("KILL " + id, deadline));  // it may have ended already
   return {};
-}
-
-Result<void> LocalServer::kill_appliers(Deadline deadline) {
-  return kill_threads(dialect_.is_mysql() ? "COMMAND = 'Slave_SQL'" : "COMMAND IN ('Slave_SQL', 'Slave_worker')",
-                      deadline);
-}
-
-/// A worker that awaits its turn to commit ends with the one before it. If only such workers are left, they have missed
-/// that.
-static Result<void> kill_lingering_workers(LocalServer& server, Deadline deadline) {
-  const std::string workers = "COMMAND = 'Slave_worker'";
-  const auto others = server.threads(workers + " AND IFNULL(STATE, '') NOT LIKE 'Waiting for preceding%'", deadline);
-  if (!others) return others.error();
-  return server.kill_threads(workers + (others->empty() ? "" : " AND IFNULL(STATE, '') NOT LIKE '%commit'"), deadline);
-}
-
-sql::Reply LocalServer::abort_replication(const Settings& settings, Deadline deadline) {
-  if (const auto killed = kill_appliers(deadline); !killed) return sql::Failure(killed.error());
-  constexpr Duration grace = 500ms;
-  Deadline next = deadline.within(grace);
-  const auto push = [&] {
-    if (meanwhile_) meanwhile_();
-    if (!next.over()) return;
-    const Deadline soon = deadline.within(1s);
-    if (auto second = connect(settings, soon))
-      static_cast<void>(kill_lingering_workers(*second, soon));  // or next time
-    next = deadline.within(grace);
-  };
-  return connection_.query(std::string(dialect_[Phrase::stop_both]), deadline, 10ms, push);
 }
 
 Result<void> LocalServer::stop_receiver(Deadline deadline) {

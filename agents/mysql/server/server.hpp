@@ -65,6 +65,8 @@ class LocalServer {
   /// Does nothing if the server needs no such statement.
   Result<void> run(Phrase phrase, Deadline deadline);
   sql::Reply ask(const std::string& statement, Deadline deadline);
+  /// Calls `push` again and again while the statement runs. It must not use this connection.
+  sql::Reply ask(const std::string& statement, Deadline deadline, const std::function<void()>& push);
   sql::Connection& connection() { return connection_; }
   /// Has `task` called before each statement, and again and again while one runs. It must not use this connection.
   void meanwhile(std::function<void()> task) { meanwhile_ = std::move(task); }
@@ -86,12 +88,6 @@ class LocalServer {
   Result<void> stop_receiver(Deadline deadline);
   /// Ends the threads that meet a condition on Phrase::sessions, without waiting for them.
   Result<void> kill_threads(std::string_view condition, Deadline deadline);
-  /// Interrupts the threads that apply, for which STOP SLAVE would wait. On MySQL, that is only the coordinator: a KILL
-  /// of busy workers can crash the server, or leave one of them waiting for ever.
-  Result<void> kill_appliers(Deadline deadline);
-  /// MySQL: runs STOP REPLICA after kill_appliers(). Workers are killed only if they do not end soon, and never while
-  /// they commit.
-  sql::Reply abort_replication(const Settings& settings, Deadline deadline);
   /// Sets whether this replica acknowledges on connections that it makes from now on.
   Result<void> set_may_acknowledge(bool may, Deadline deadline);
   /// Turns the source side of semi-sync on or off. On means AFTER_SYNC, and that a commit waits even if no replica is
@@ -101,8 +97,13 @@ class LocalServer {
   Result<std::uint32_t> take_fresh_server_id(Deadline deadline);
 
  private:
-  LocalServer(sql::Connection connection, Dialect dialect, ProxyRoutes routes)
-      : connection_(std::move(connection)), dialect_(dialect), routes_(std::move(routes)) {}
+  LocalServer(sql::Connection connection, Dialect dialect, ProxyRoutes routes, sql::Account account)
+      : connection_(std::move(connection)),
+        dialect_(dialect),
+        routes_(std::move(routes)),
+        account_(std::move(account)) {}
+  static Result<LocalServer> log_in(const Settings& settings, const sql::Account& account, Deadline deadline,
+                                    bool retries);
   /// Like replication_in(), but with the primary's address in place of that of a proxy that runs.
   Result<std::optional<Replication>> replication(Phrase statement, Deadline deadline);
 

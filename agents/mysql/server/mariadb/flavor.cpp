@@ -363,6 +363,12 @@ class MariadbFlavor final : public Flavor {
     return server.run(Phrase::stop_both, deadline);
   }
 
+  Result<void> abort_replication(LocalServer& server, const Settings& settings, Deadline deadline,
+                                 Log& log) const override {
+    const auto killed = server.kill_threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", deadline);
+    return killed ? stop_replication(server, settings, deadline, log) : killed;
+  }
+
   Result<void> convert_position(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                                 Deadline deadline, Log& log) const override {
     return convert_to_gtids(server, settings, primary, deadline, log);

@@ -41,6 +41,32 @@ Result<Own> read_own(LocalServer& server, Deadline deadline) {
   return Own{std::move(*status), std::move(*variables)};
 }
 
+/// A worker that awaits its turn to commit ends with the one before it. If only such workers are left, they have missed
+/// that. The server has no codes for these states.
+Result<void> kill_lingering_workers(const Settings& settings, Deadline deadline) {
+  auto server = LocalServer::connect(settings, deadline);
+  if (!server) return server.error();
+  const std::string workers = "COMMAND = 'Slave_worker'";
+  const auto others = server->threads(workers + " AND IFNULL(STATE, '') NOT LIKE 'Waiting for preceding%'", deadline);
+  if (!others) return others.error();
+  return server->kill_threads(workers + (others->empty() ? "" : " AND IFNULL(STATE, '') NOT LIKE '%commit'"), deadline);
+}
+
+/// Kills the coordinator, and runs STOP REPLICA. A KILL of busy workers can crash the server, or leave one of them
+/// waiting for ever, so they are killed only if they do not end soon, and never while they commit.
+sql::Reply stop_appliers(LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
+  if (const auto killed = server.kill_threads("COMMAND = 'Slave_SQL'", deadline); !killed)
+    return sql::Failure(killed.error());
+  constexpr Duration grace = 500ms;
+  Deadline next = deadline.within(grace);
+  return server.ask(std::string(server.dialect()[Phrase::stop_both]), deadline, [&] {
+    if (!next.over()) return;
+    if (const auto killed = kill_lingering_workers(settings, deadline.within(1s)); !killed)
+      log.info("the replica's workers could not be interrupted: {}", killed.error().what);
+    next = deadline.within(grace);
+  });
+}
+
 // ---- Before the start
 
 Result<void> clean_persisted(const Preparation& what, Log& log) {
@@ -291,7 +317,7 @@ class MysqlFlavor final : public Flavor {
     if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
     // A backup's lock makes the statement fail instead of wait, so no guard of sessions would notice it.
     for (const Deadline end = deadline.within(backup_ends_within);;) {
-      const auto stopped = server.abort_replication(settings, deadline);
+      const auto stopped = stop_appliers(server, settings, deadline, log);
       if (stopped) return {};
       if (stopped.error().number != er_locked_for_backup) return stopped.error();
       SessionGuard guard(settings, log, "the stop of replication");
