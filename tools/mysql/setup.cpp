@@ -7,6 +7,7 @@
 #include <ctime>
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
+#include "agents/mysql/backup/backups.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
@@ -154,8 +155,7 @@ Result<void> provide_account(const MysqlClient& client, const OwnServer& server,
 }
 
 Result<LockFile> lock_command(std::string_view name, std::string_view description) {
-  // Not in /run/lock, where every user can create files.
-  auto lock = LockFile::take(fmt::format("/run/systole-mysql-{}.lock", name));
+  auto lock = LockFile::take(mysql::lock_file_of(name));
   if (lock || lock.error().code != Errc::exists) return lock;
   return Error{Errc::refused, fmt::format("another {} is running on this machine", description)};
 }

@@ -22,6 +22,7 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/lock_file.hpp"
 #include "common/base/text.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
@@ -215,6 +216,10 @@ Result<void> Backups::back_up(bool only_if_due, const std::function<Result<Timel
   if (auto named = alone ? write_file(run_path(resource_) + ".pid", self, false) : alone.error(); !named) return named;
   // If memory runs out, the kernel must choose the side server, and not the real one.
   static_cast<void>(write_all(Fd(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC)).get(), "", "1000"));
+  for (const std::string purpose : {"table", "beside"})  // after a power failure
+    if (may_exist(folder_ + "." + purpose))
+      if (const auto unused = LockFile::take(lock_file_of(purpose)))
+        if (const auto gone = remove_tree(folder_ + "." + purpose); !gone) progress_(gone.error().what);
   const std::string workspace = folder_ + ".work";
   const auto clean = [&] {
     const auto gone = remove_tree(workspace);
@@ -464,7 +469,7 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
 
 Result<std::string> Backups::fetch_table(const RestorePlan& plan, const std::string& table,
                                          const std::string& copy) const {
-  const auto alone = LockFile::take("/run/systole-mysql-table.lock");
+  const auto alone = LockFile::take(lock_file_of("table"));
   if (!alone) return alone.error();
   const auto copied = [&] {
     auto side = rebuild(plan, folder_ + ".table", "table");

@@ -10,6 +10,11 @@
 
 namespace systole::mysql {
 
+/// Returns the file that a command locks while it runs. It is not in /run/lock, where every user can create files.
+inline std::string lock_file_of(std::string_view command) {
+  return "/run/systole-mysql-" + std::string(command) + ".lock";
+}
+
 /// Returns the job or the command that has called Backups::back_up(), if it still runs.
 Result<std::optional<ProcessId>> find_running_backup(const std::string& resource);
 
