@@ -283,10 +283,11 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     DatabaseView database{.resource = id, .primary = primary, .copies = {primary}, .summary = {}, .risk = {}};
     const bool has_second = !in_sync.empty() && !mysql::obstacle_to_takeover(facts, id, in_sync);
     if (has_second) database.copies.push_back(in_sync);
-    // since_s is when the record last changed. That is not the time to show if its replica has failed since then.
-    const bool record_is_current = has_second || in_sync.empty();
-    if (const auto report = facts.reports.find(primary); report != facts.reports.end() && record_is_current)
-      database.since_s = report->second.metrics.since_s;
+    // since_s is when the record last changed. That is not the time to show if its replica has failed since then, or if
+    // the report is about another record.
+    const mysql::Report& report = reported->second;
+    const bool is_current = report.epoch == facts.record.epoch && report.sequence == facts.record.sequence;
+    if (is_current && (has_second || in_sync.empty())) database.since_s = report.metrics.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
     const auto is_needed = [&](const Ending& ending) {
