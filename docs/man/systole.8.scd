@@ -449,7 +449,7 @@ resource's parameter *direct_clients* names clients that find the primary by the
 	Default: the node of the replica in sync.
 
 *--yes*
-	Skip the checks for long transactions, the replica's delay, a newer release series, a closed port, and clients that would stay behind.
+	Skip the checks for long transactions, the replica's delay, a newer release series, a closed or different port, and clients that would stay behind.
 	Also accept the replica's rows in tables that could not be compared.
 
 ## systole mysql force [RESOURCE]
@@ -618,8 +618,8 @@ all running servers use the new one. A node that is off takes the new one when i
 
 Restarts all servers of the database, for example after a change of _my.cnf_. The
 cluster restarts the replica, waits until it is in sync, makes it the primary, and then restarts the former primary. Clients notice only
-the switchover. The command refuses to start if an upgrade to a new release series has begun, or if no replica is in sync, unless
-that is because the primary cannot log in to it. It stops no server whose configuration has a known fault. Ctrl-C
+the switchover. The command refuses to start if an upgrade to a new release series has begun, or while the only replica is catching up
+or needs a repair. It stops no server whose configuration has a known fault. Ctrl-C
 withdraws the request; if the command is killed, the cluster finishes it.
 
 *--yes*

@@ -35,10 +35,12 @@ bool explain_wait(const MysqlView& view, const std::string& node) {
   return true;
 }
 
-/// Returns a further sentence for a refusal; "" if a replica is in sync, or if the restart would be an upgrade.
+/// Returns a further sentence for a refusal; "" if a replica is in sync or catches up, or if the restart would be an
+/// upgrade.
 std::string how_to_restart_alone(const MysqlView& view) {
   const std::string& primary = view.record.primary;
-  if (!view.record.in_sync.empty() || !mysql::why_no_restart(releases_of(facts_of(view))).empty()) return {};
+  if (!view.record.in_sync.empty() || !next_primary(view).empty()) return {};
+  if (!mysql::why_no_restart(releases_of(facts_of(view))).empty()) return {};
   if (const mysql::CheckReport& checks = view.reports.at(primary).checks; !checks.start_fault.empty())
     return ". Also, " + start_fault_words(primary, checks);
   return fmt::format(
@@ -87,7 +89,9 @@ int mysql_restart(ToolContext& context, const MysqlOptions& options, const Mysql
   const mysql::AdminRequest request{.kind = mysql::AdminRequest::Kind::restart, .skips_checks = options.yes};
   if (const auto serves = switch_target(view, view.record.primary); !serves)
     return refuse("restart", {serves.error().what});
-  if (const auto possible = may_begin(request, facts_of(view)); !possible)
+  mysql::DatabaseFacts facts = facts_of(view);
+  for (auto& [node, report] : facts.reports) report.checks.start_fault.clear();  // the request has them examined again
+  if (const auto possible = may_begin(request, facts); !possible)
     return refuse("restart", {possible.error().what + how_to_restart_alone(view)});
   const InterruptMark mark;
   if (const auto done = restart_in_turn(view, request, read_view); !done) {

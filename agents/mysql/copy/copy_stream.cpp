@@ -195,8 +195,9 @@ Result<void> run_backup(const Settings& settings, const std::string& scratch, co
   if (!deadline) return deadline.error();
   const auto ended = await_exit(command.argv.front(), backup, *messages, *deadline);
   if (ended) return {};
-  const std::string obstacle = obstacle_to_copy(settings);
-  return Error{ended.error().code, obstacle + (obstacle.empty() ? "" : "; ") + ended.error().what};
+  const auto obstacle = obstacle_to_copy(settings);
+  if (!obstacle || obstacle->empty()) return ended.error();
+  return Error{ended.error().code, *obstacle + "; " + ended.error().what};
 }
 
 /// Sends the program's output until it ends.
@@ -281,14 +282,15 @@ Result<std::uint64_t> await_chunks(Worker& worker, const CopyWatch& watch) {
 
 }  // namespace
 
-std::string obstacle_to_copy(const Settings& settings) {
-  if (settings.traits().clones) return {};
+Result<std::string> obstacle_to_copy(const Settings& settings) {
+  if (settings.traits().clones) return std::string();
   const Deadline deadline = Deadline::in(settings.sql_timeout);
   auto server = LocalServer::connect(settings, deadline);
   const auto ignored = server ? server->ask("SELECT @@global.ignore_db_dirs", deadline) : sql::Failure(server.error());
+  if (!ignored) return Error(ignored.error());
   const auto rights = Owner(settings).rights();
   auto names = rights ? list_folder(settings.datadir) : rights.error();
-  if (!ignored || !names) return {};
+  if (!names) return names.error();
   std::erase_if(*names, [&](const std::string& name) { return has(split(ignored->value(), ','), name); });
   if (const std::string twins = twin_tablespaces(settings.datadir, *names); !twins.empty())
     return twins + " are the same tablespace: move the stray copy out of the datadir";
@@ -296,7 +298,7 @@ std::string obstacle_to_copy(const Settings& settings) {
     const std::string path = settings.datadir + "/" + name;
     return !is_folder(path) || list_folder(path);
   });
-  if (names->empty()) return {};
+  if (names->empty()) return std::string();
   return fmt::format("user '{}' cannot read these folders of the datadir: {}", settings.user,
                      without_controls(join(*names, ", ")).substr(0, 80));
 }

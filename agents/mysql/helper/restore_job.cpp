@@ -155,7 +155,6 @@ class RestoreJob {
     // The real server would not start with a zone that the restored tables lack.
     const auto zone =
         option_value(with_variables(*options, usable_variables(settings_.variables)), "default-time-zone");
-    constexpr unsigned er_unknown_time_zone = 1298;
     const char* const advice =
         ". Unset the server's time zone, and set it again when you have loaded the time zones into the restored "
         "database";

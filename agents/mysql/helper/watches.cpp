@@ -247,7 +247,10 @@ void ReplicationProbe::ask_primary(const ServerView& seen, bool is_rejoining) {
 
 std::optional<std::string> LocalRequestPort::poll_check(const AdminRequest& request) {
   if (!worker_.is_busy() && request.kind == AdminRequest::Kind::reseed) {
-    worker_.run([this] { return obstacle_to_copy(instance_.settings); });
+    worker_.run([this] {
+      const auto obstacle = obstacle_to_copy(instance_.settings);
+      return obstacle ? *obstacle : "the primary's datadir was not checked: " + obstacle.error().what;
+    });
   } else if (!worker_.is_busy()) {
     const auto server = instance_.cluster.server_of(request.node);
     if (!server) return server.error().what;

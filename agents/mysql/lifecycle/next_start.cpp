@@ -2,12 +2,15 @@
 #include "agents/mysql/lifecycle/next_start.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server.hpp"
+#include "agents/mysql/server/unit.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
 
@@ -44,6 +47,63 @@ std::string why_unreachable(const agents::Call& call, const Settings& settings, 
   return {};
 }
 
+/// The server's program opens these paths only when it really starts.
+Result<std::string> why_path_is_unusable(const Settings& settings, const std::vector<std::string>& all) {
+  std::vector<std::pair<std::string_view, int>> needed{
+      {"tmpdir", W_OK | X_OK}, {"secure-file-priv", F_OK}, {"init-file", R_OK}};
+  if (settings.product == Product::mariadb && !is_switched_off(all, "ssl"))  // MySQL would start without TLS
+    needed.insert(needed.end(), {{"ssl-cert", R_OK}, {"ssl-key", R_OK}, {"ssl-ca", R_OK}});
+  const auto context = prepare_context(settings);  // the unit may add groups and folders
+  const auto rights = context ? agents::Rights::of(context->user) : context.error();
+  if (!rights) return rights.error();
+  for (const auto& [option, access] : needed) {
+    const std::string value = option_value(all, option).value_or("");
+    for (const std::string& path : option == "tmpdir" ? split(value, ':') : std::vector{value})
+      if (path.starts_with('/') && ::eaccess(path.c_str(), access) != 0)
+        return errno_error(fmt::format("user '{}' cannot use {}={}", settings.user, option, path)).what;
+  }
+  return std::string();
+}
+
+/// Compares the options that must fit the database with the running server.
+Result<std::string> why_database_does_not_fit(const Settings& settings, const std::vector<std::string>& all,
+                                              Deadline deadline) {
+  const auto zone = option_value(with_variables(all, usable_variables(settings.variables)), "default-time-zone");
+  const bool is_mysql = settings.product == Product::mysql, would_fold = is_switched_on(all, "lower-case-table-names");
+  if (!zone && !is_mysql && !would_fold) return std::string();
+  auto server = LocalServer::connect(settings, deadline, false);
+  if (!server) return server.error();
+  if (zone) {
+    const auto set = server->ask("SET SESSION time_zone = " + server->quoted(*zone), deadline);
+    if (!set && set.error().number == er_unknown_time_zone)
+      return fmt::format("the time zone '{}' is not among those that were loaded into the database", *zone);
+    if (!set) return Error(set.error());
+  }
+  const auto folds = server->ask("SELECT @@lower_case_table_names = 1", deadline);
+  if (!folds) return Error(folds.error());
+  if ((folds->value() == "1") == would_fold) return std::string();
+  if (is_mysql) return std::string("MySQL cannot change lower_case_table_names of an existing database");
+  if (!would_fold) return std::string();
+  const auto hidden = server->ask(
+      "SELECT n FROM (SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS n FROM information_schema.TABLES WHERE "
+      "TABLE_SCHEMA <> 'information_schema') AS a WHERE BINARY n <> BINARY LOWER(n) LIMIT 1",
+      deadline);
+  if (!hidden) return Error(hidden.error());
+  if (hidden->rows.empty()) return std::string();
+  return fmt::format("with lower_case_table_names=1, it would not find tables such as {}", hidden->value());
+}
+
+/// An option may belong to a plugin that was installed by SQL, or that the agent loads.
+Result<std::string> why_program_refuses(const Settings& settings, const std::vector<std::string>& configured,
+                                        const std::vector<std::string>& all, Deadline deadline) {
+  const auto why = why_options_are_rejected(settings, configured, settings.additional, deadline);
+  if (!why || why->empty()) return why;
+  auto options = loading_of_plugins(settings, all, deadline);
+  if (!options || options->empty()) return options ? why : options.error();
+  options->insert(options->begin(), settings.additional.begin(), settings.additional.end());
+  return why_options_are_rejected(settings, configured, *options, deadline);
+}
+
 }  // namespace
 
 bool lacks_setups_address(const agents::Call& call, const Settings& settings, const std::vector<std::string>& options) {
@@ -63,13 +123,10 @@ Result<std::string> why_next_start_would_fail(const agents::Call& call, const Se
   all.insert(all.end(), settings.additional.begin(), settings.additional.end());
   if (const std::vector<std::string> unsafe = unsafe_options(all); !unsafe.empty()) return join(unsafe, "; ");
   if (std::string why = why_unreachable(call, settings, cluster, all); !why.empty()) return why;
-  const auto why = why_options_are_rejected(settings, configured, settings.additional, deadline);
-  if (!why || why->empty()) return why;
-  // An option may belong to a plugin that was installed by SQL, or that the agent loads.
-  auto options = loading_of_plugins(settings, all, deadline);
-  if (!options || options->empty()) return options ? why : options.error();
-  options->insert(options->begin(), settings.additional.begin(), settings.additional.end());
-  return why_options_are_rejected(settings, configured, *options, deadline);
+  auto why = why_path_is_unusable(settings, all);
+  if (why && why->empty()) why = why_program_refuses(settings, configured, all, deadline);
+  if (why && why->empty()) why = why_database_does_not_fit(settings, all, deadline);
+  return why;
 }
 
 }  // namespace systole::mysql

@@ -19,7 +19,7 @@ bool lacks_setups_address(const agents::Call& call, const Settings& settings, co
 bool has_network_address(Cluster& cluster);
 
 /// Returns why a server with the options `configured` and the additional ones would not start, or could not be reached;
-/// "" if no such reason is known. It runs the server's program, and may ask the running server for its plugins.
+/// "" if no such reason is known. It runs the server's program, and asks the running server.
 Result<std::string> why_next_start_would_fail(const agents::Call& call, const Settings& settings, Cluster& cluster,
                                               const std::vector<std::string>& configured, Deadline deadline);
 

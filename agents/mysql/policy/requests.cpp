@@ -184,17 +184,15 @@ class RequestSteps {
                                                                         : switch_target(database_, "", request_.node);
     if (!target) return wait(target.error().what);
     if (*target == facts_.self) return enter(Stage::done);
-    if (const std::string why = objection_of_clients(*target); !why.empty()) return fail(why);
+    if (const std::string why = request_.skips_checks ? "" : objection_of_port(*target); !why.empty()) return wait(why);
+    if (const std::string why = objection_of_clients(); !why.empty()) return fail(why);
     if (const std::string why = objection_of_data(*target); !why.empty()) return fail(why);
     if (*target != record_.in_sync) return enter(Stage::syncing, *target);
     if (const std::string why = request_.yields() ? objection_in_reports(*target) : ""; !why.empty()) return wait(why);
     return enter(request_.skips_checks ? switching() : Stage::checking, *target);
   }
 
-  std::string objection_of_clients(const std::string& target) const {
-    // A request that yields waits for the port instead.
-    if (const std::string why = objection_of_port(target); !why.empty() && !request_.skips_checks && !request_.yields())
-      return why;
+  std::string objection_of_clients() const {
     const std::string why = request_.skips_checks ? "" : why_clients_would_be_stranded(database_);
     return why.empty() ? why : why + how_to_skip();
   }
@@ -224,14 +222,16 @@ class RequestSteps {
   AdminRequest continue_restart() {
     if (const std::string why = why_no_restart(releases_); !why.empty()) return fail(why);
     if (needs_restart(facts_.self) && !request_.skips_checks)  // else the switchover asks, after the replica's restart
-      for (const std::string& why : {objection_of_clients(record_.in_sync), objection_of_data(record_.in_sync)})
+      for (const std::string& why : {objection_of_clients(), objection_of_data(record_.in_sync)})
         if (!why.empty()) return fail(why);
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     const auto target = switch_target(database_, "", "");
     for (const auto& [node, report] : database_.reports) {
       // Its old options or certificates may be what keeps it from getting in sync.
-      const bool may_be_stuck = record_.in_sync.empty() && report.streams &&
-                                (report.tasks.awaits_restart || is_refused_login(record_.primary));
+      const bool may_be_stuck =
+          record_.in_sync.empty() &&
+          (report.streams ? report.tasks.awaits_restart || is_refused_login(record_.primary)
+                          : is_detached(node) && !report.repairs_itself && !needs_copy(database_, node));
       if (report.kind == Report::Kind::replica && needs_restart(node) && (target || may_be_stuck)) return restart(node);
     }
     if (!target) return wait(target.error().what);
@@ -246,8 +246,7 @@ class RequestSteps {
       if (report.kind != Report::Kind::replica) continue;
       if (needs_restart(node)) {
         const auto target = switch_target(database_, "", "");
-        const bool is_detached = record_.in_sync != node && !report.streams && !fault_of_primary(database_);
-        return target || is_detached ? restart(node) : wait(target.error().what);
+        return target || is_detached(node) ? restart(node) : wait(target.error().what);
       }
       if (report.release.old_tables) return enter(Stage::upgrading, node);
       const bool can_follow = report.why_incomplete.empty() && !is_older(releases_, node, facts_.self);
@@ -259,8 +258,7 @@ class RequestSteps {
 
   /// Begins with a switchover, after which all servers must be able to follow.
   AdminRequest restart_primary() {
-    if (awaits_examination(facts_.self)) return request_;
-    if (const std::string why = why_start_would_fail(facts_.self); !why.empty()) return wait(why);
+    if (const auto held = hold_unless_it_would_start(facts_.self)) return *held;
     const Report* const target = report_from(database_, record_.in_sync);
     const Version series = target == nullptr ? Version{} : target->release.running.value_or(Version{}).series();
     for (const auto& [node, release] : releases_)
@@ -270,25 +268,23 @@ class RequestSteps {
     return begin_switchover();
   }
 
-  std::string why_start_would_fail(const std::string& node) const {
+  /// Returns the request, waiting or failed, unless this server may be stopped. Its configuration was often edited a
+  /// moment ago. If the node does not examine it in time, its last result must do.
+  std::optional<AdminRequest> hold_unless_it_would_start(const std::string& node) {
     const Report& report = database_.reports.at(node);
-    if (!report.checks.start_fault.empty()) return start_fault_words(node, report.checks);
+    if (report.checks.examined_for != request_.by && !is_overdue()) return request_;
+    if (!report.checks.start_fault.empty()) return fail(start_fault_words(node, report.checks));
     const Release& release = report.release;
-    if (release.is_installing) return fmt::format("the package manager was running on {} a moment ago", node);
-    if (release.replaced && !release.installed) return fmt::format("the new server program on {} does not run", node);
+    if (release.is_installing) return wait(fmt::format("the package manager was running on {} a moment ago", node));
+    if (release.replaced && !release.installed)
+      return wait(fmt::format("the new server program on {} does not run", node));
     if (release.installed && release.running && release.installed->series() < release.running->series())
-      return fmt::format("{} has an older series installed, which cannot use its data", node);
-    return {};
-  }
-
-  /// The configuration was often edited a moment ago. If a node does not answer in time, its last result must do.
-  bool awaits_examination(const std::string& node) const {
-    return database_.reports.at(node).checks.examined_for != request_.by && !is_overdue();
+      return wait(fmt::format("{} has an older series installed, which cannot use its data", node));
+    return std::nullopt;
   }
 
   AdminRequest restart(const std::string& node) {
-    if (awaits_examination(node)) return request_;
-    if (const std::string why = why_start_would_fail(node); !why.empty()) return wait(why);
+    if (const auto held = hold_unless_it_would_start(node)) return *held;
     request_.subject = std::to_string(database_.reports.at(node).pid);
     return enter(Stage::restarting, node);
   }
@@ -387,10 +383,12 @@ class RequestSteps {
 
   AdminRequest begin_copy() {
     if (const auto possible = may_reseed(database_, request_.node); !possible) return wait(possible.error().what);
-    // A sound replica is not given up for a copy that cannot be made.
+    // A sound replica is not given up for a copy that cannot be made, or started.
     if (request_.stage != Stage::checking && is_replicating(database_, request_.node) &&
-        !needs_copy(database_, request_.node))
-      return enter(Stage::checking, request_.node);
+        !needs_copy(database_, request_.node)) {
+      const auto held = hold_unless_it_would_start(request_.node);
+      return held ? *held : enter(Stage::checking, request_.node);
+    }
     request_.subject = identity_of(database_, request_.node);
     return enter(Stage::copying, request_.node);
   }
@@ -443,6 +441,11 @@ class RequestSteps {
   bool is_refused_login(const std::string& node) const {
     const Report* const report = report_from(database_, node);
     return report != nullptr && report->fault && report->fault->kind == Fault::Kind::login;
+  }
+  /// Returns whether the primary serves without this replica, whose restart therefore costs nothing.
+  bool is_detached(const std::string& node) const {
+    return record_.in_sync != node && !database_.reports.at(node).streams &&
+           switch_target(database_, "", record_.primary) && !fault_of_primary(database_);
   }
   bool has_caught_up(const std::string& node) const { return is_replicating(database_, node) && is_redundant(); }
   bool is_redundant() const { return switch_target(database_, "", "").has_value(); }
@@ -602,9 +605,10 @@ std::string node_that_restores(const DatabaseFacts& facts, std::int64_t now_s) {
 }
 
 std::string requester_of_restart(const std::map<std::string, Report>& reports) {
+  using enum AdminRequest::Kind;
   for (const auto& [node, report] : reports)
     if (const auto& request = report.tasks.request;
-        request && (request->kind == AdminRequest::Kind::restart || request->kind == AdminRequest::Kind::upgrade))
+        request && (request->kind == restart || request->kind == upgrade || request->kind == reseed))
       return request->by;
   return {};
 }

@@ -396,9 +396,9 @@ std::vector<std::string> unsafe_options(const std::vector<std::string>& options)
 }
 
 std::string why_variable_is_unsafe(const std::string& name, const std::string& value) {
-  const std::vector<std::string> option{name + "=" + value};
-  const auto is_it = [&](const Refusal& each) { return sets_option(option, each.option); };
-  return std::ranges::any_of(plain_refusals(), is_it) ? join(unsafe_options(option), "; ") : "";
+  static const std::vector<Refusal> refused = plain_refusals();
+  const bool is_known = std::ranges::count(refused, option_of(name).name, &Refusal::option) > 0;
+  return is_known ? join(unsafe_options({name + "=" + value}), "; ") : "";
 }
 
 bool is_safe_wrapper(std::string_view binary) {

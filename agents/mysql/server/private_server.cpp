@@ -47,7 +47,8 @@ Result<std::string> write_lenient_configuration(const Settings& settings, const 
   auto options = configured_options(settings, process_environment(), deadline);
   if (!options) return options.error();
   std::ranges::transform(*options, options->begin(), as_loose);
-  options->emplace_back("--log-error-services=log_filter_internal;log_sink_internal");
+  if (settings.traits().has_components)
+    options->emplace_back("--log-error-services=log_filter_internal;log_sink_internal");
   const std::string path = folder + "/server.cnf";
   const auto rights = Owner(settings).rights();
   const auto written = rights ? write_file(path, server_section(*options), false, 0600) : rights.error();
@@ -96,7 +97,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   auto log = make_private_folder(wanted.folder, owner);
   if (!log) return log.error();
   const std::string& datadir = wanted.datadir.empty() ? settings.datadir : wanted.datadir;
-  const auto config = settings.traits().has_components
+  const auto config = settings.traits().has_components || !wanted.datadir.empty()
                           ? write_lenient_configuration(settings, wanted.folder, Deadline::in(wanted.timeout))
                           : settings.config;
   if (!config) return config.error();
@@ -185,17 +186,19 @@ Command without_keyring(Command server, const Settings& settings) {
 std::string reason_in_log(std::string_view text) {
   std::string last, error, innodb;
   for (const std::string& line : split(text, '\n')) {
-    // These follow the real error. The numbers are MySQL's for "the new data directory is unusable".
+    // These follow the real error. The numbers are MySQL's for an unusable data directory or dictionary, and its end.
+    static constexpr std::array consequences{"Aborting",  "MY-013455", "MY-013236",
+                                             "MY-010020", "MY-010910", "MY-015016"};
     const auto is_in_line = [&](std::string_view each) { return line.find(each) != std::string::npos; };
-    if (trim(line).empty() || std::ranges::any_of(std::array{"Aborting", "MY-013455", "MY-013236"}, is_in_line))
-      continue;
+    if (trim(line).empty() || std::ranges::any_of(consequences, is_in_line)) continue;
     last = trim(line);
     const std::size_t at = line.find("[ERROR]");
     if (at == std::string::npos) continue;
     error = trim(line.substr(at + 7));
-    if (innodb.empty() && error.find("InnoDB: ") != error.npos) innodb = error;  // some begin with the program's name
+    if (innodb.empty() && (is_in_line("InnoDB: ") || is_in_line("[InnoDB]"))) innodb = error;
   }
-  if (error.ends_with("storage engine: InnoDB") && !innodb.empty()) return innodb;
+  const bool innodb_gave_up = error.ends_with("storage engine: InnoDB") || error.starts_with("[MY-010334]");
+  if (innodb_gave_up && !innodb.empty()) return innodb;
   return error.empty() ? last : error;
 }
 

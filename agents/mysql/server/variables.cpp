@@ -250,9 +250,11 @@ Result<std::string> why_options_are_rejected(const Settings& settings, std::vect
     for (std::string& word : *part) all.push_back(word = is_of_component(word) ? as_loose(word) : word);
   auto command = reading_command(settings, options, all);
   if (!command) return command.error();
-  const auto copy = SecretText::of(server_section(configured), command->as);
-  if (!copy) return copy.error();
+  std::optional<SecretText> copy;
   if (needs_copy) {
+    auto made = SecretText::of(server_section(configured), command->as);
+    if (!made) return made.error();
+    copy.emplace(std::move(*made));
     command->argv[1] = "--defaults-file=" + copy->path();
     command->inherits = {copy->fd()};
   }
@@ -263,8 +265,8 @@ Result<std::string> why_options_are_rejected(const Settings& settings, std::vect
   if (ran->code == 0) return std::string();
   if (ran->code >= 128) return Error{Errc::io, fmt::format("'{}' was ended by a signal", settings.binary)};
   const std::vector<std::string> errors = errors_in(ran->err);
-  if (!errors.empty()) return errors.front();
-  return fmt::format("'{}' exits with {}: {}", settings.binary, ran->code, without_controls(trim(ran->err)));
+  if (errors.size() > 1) return errors.front();  // the last one only says that it gives up
+  return fmt::format("'{}' exits with {}: {}", settings.binary, ran->code, without_controls(reason_in_log(ran->err)));
 }
 
 std::optional<std::string> value_at_start(const std::string& name, const std::string& running,

@@ -13,6 +13,8 @@
 
 namespace systole::mysql {
 
+inline constexpr unsigned er_unknown_time_zone = 1298;
+
 struct Settings;
 using VariableValues = std::map<std::string, std::string>;
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agents/mysql/protocol/source_report.hpp"
+#include "agents/mysql/server/dependency_check.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
@@ -92,6 +93,23 @@ std::string let_catch_up(LocalServer& server, const std::string& host, const Set
   }
 }
 
+/// Returns why the present clients might not reach the replica; "" if it listens wherever this server does.
+std::string listens_elsewhere(LocalServer& server, const std::string& host, const Settings& settings,
+                              Deadline deadline) {
+  const std::string question = "SELECT @@global.port, @@global.bind_address AS bound";
+  auto replica = sql::Connection::open(settings.peer(host, settings.peer_port()), settings.replication, deadline);
+  const auto there = replica ? replica->query(question, deadline) : sql::Failure(replica.error());
+  const auto here = there ? server.ask(question, deadline) : there;
+  if (!here) return fmt::format("it is unknown where {} listens: {}", host, here.error().what);
+  if (there->value() != here->value())
+    return fmt::format("clients use port {}, but {} listens on port {}: correct its configuration", here->value(), host,
+                       without_controls(there->value()));
+  const std::string bound = there->text(0, "bound");
+  if (binds_all_addresses(bound) || !binds_all_addresses(here->text(0, "bound"))) return {};
+  return fmt::format("clients might not reach {}, which has bind-address={}: correct its configuration", host,
+                     without_controls(bound));
+}
+
 }  // namespace
 
 std::string objection_to_switchover(const Settings& settings, const std::string& host, Deadline deadline) {
@@ -103,6 +121,7 @@ std::string objection_to_switchover(const Settings& settings, const std::string&
   std::vector faults{long_transactions(*server, deadline.within(settings.sql_timeout)),
                      let_catch_up(*server, host, settings, deadline.within(catch_up_timeout))};
   std::erase(faults, "");
+  if (faults.empty()) return listens_elsewhere(*server, host, settings, deadline.within(settings.sql_timeout));
   return join(faults, "; ");
 }
 

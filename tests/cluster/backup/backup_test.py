@@ -252,6 +252,9 @@ class Defects(Inspected):
                    self.pair.summary)
         self.await_pair()
         self.pair.at("n1", "systole", "config", "set", "db.server.time_zone=Shop/Town", "--yes")
+        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.cnf")
+        self.addCleanup(path.write_text, path.read_text())
+        path.write_text(f"{path.read_text()}[mysqld]\noption_of_a_later_plugin = 1\n")
         with self.beside(DIR) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.wide")
 

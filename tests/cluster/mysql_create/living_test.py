@@ -75,13 +75,29 @@ class Living(PairTest, Scenarios):
         self.assertEqual(self.servers(), servers, "a server was restarted")
         wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to be in sync")
 
+    def test_databases_may_be_named_like_files_of_the_agent(self):
+        for name in ("systole_stamp", "xtrabackup_info"):
+            self.assertIsNotNone(self.pair.sql("n2", f"CREATE DATABASE {name}; CREATE TABLE {name}.t (id SERIAL)"))
+        wait_until(lambda: self.pair.sql("n1", "SHOW TABLES IN xtrabackup_info"), 60, "the table")
+        self.assertFalse(self.pair.rig.disk("n1", f"{DATADIR}/xtrabackup_checkpoints").exists())
+        for command in (("n1", "--wait"), ("n1", "--off")):
+            self.pair.at("n1", "systole", "standby", *command)
+        wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to start again", state=self.pair.summary)
+
     def test_no_restart_while_the_configuration_prevents_a_start(self):
         path = self.pair.rig.disk("n1", "etc/mysql/mariadb.cnf")
         sound, pid = path.read_text(), self.pair.at("n1", "cat", "/run/mysqld/mysqld.pid").stdout
         self.addCleanup(path.write_text, sound)
+        self.pair.sql("n2", "CREATE TABLE demo.Users (id INT PRIMARY KEY)")
+        wait_until(lambda: self.pair.sql("n1", "SHOW TABLES IN demo LIKE 'Users'"), 60, "the table")
         for line, words in (("!includedir /etc/mysql/gone.d", "cannot read its configuration"),
                             ("max_conections = 500", "unknown variable"),
                             ("skip-grant-tables", "skip-grant-tables is set"),
+                            ("default_time_zone = Europe/Berlin", "time zone"),
+                            ("tmpdir = /tmp:/srv/gone", "tmpdir=/srv/gone"),
+                            ("secure_file_priv = /srv/gone", "secure-file-priv=/srv/gone"),
+                            ("ssl_cert = /etc/shadow", "ssl-cert=/etc/shadow"),
+                            ("lower_case_table_names = 1", "demo.Users"),
                             ("bind = 127.0.0.1", "bind-address=127.0.0.1")):
             path.write_text(f"{sound}[mysqld]\n{line}\n")
             code, said = self.pair.systole("n2", "restart")  # at once, as people and their scripts do
@@ -156,8 +172,25 @@ class Living(PairTest, Scenarios):
         path = self.pair.rig.disk("n1", DROP_IN)
         path.write_text(f"{path.read_text()}port = 3316\n")
         self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
-        wait_until(lambda: "port is 3306 on n2, but 3316 on n1" in self.cluster_status()[1], 180, "the ports",
-                   state=lambda: self.cluster_status()[1])
+        self.wait_for_cluster(0, "port is 3306 on n2, but 3316 on n1", 180)
+        last_write = lambda: self.pair.sql("n2", "SELECT written FROM systole.canary")
+        before = last_write()
+        wait_until(lambda: last_write() != before, 60, "a write of n1's canary", state=lambda: self.cluster_status()[1])
+
+    @given(NEW, leaves=SPENT)
+    def test_no_switchover_to_a_server_that_listens_elsewhere(self):
+        own = self.pair.at("n1", "sh", "-c", f"ip -o route get {VIP} | sed 's/.* src //; s/ .*//'").stdout.strip()
+        path = self.pair.rig.disk("n1", DROP_IN)
+        sound = path.read_text()
+        for line, words in ((f"bind-address = {own}", f"bind-address={own}"), ("port = 3316", "port 3316")):
+            path.write_text(f"{sound}{line}\n")
+            code, said = self.pair.systole("n2", "restart")
+            self.assertNotEqual(code, 0, said)
+            self.assertRegex(" ".join(said.split()), f"{words}|could probably not connect to n1")
+            self.assertEqual(self.pair.sql("n2", "SELECT @@read_only"), [["0"]])
+        path.write_text(sound)
+        code, said = self.pair.systole("n2", "restart")
+        self.assertEqual(code, 0, said)
 
     @given(NEW, leaves=SPENT)
     def test_a_server_without_the_setups_file_stays_reachable(self):

@@ -120,8 +120,8 @@ Result<void> prepare_copy(const Settings&, const std::string&, Time deadline) {
   return current->perform(sim_database::Process::Port::host, "mariadb-backup --prepare", deadline, [] {});
 }
 
-std::string obstacle_to_copy(const Settings&) {
-  return {};
+Result<std::string> obstacle_to_copy(const Settings&) {
+  return std::string();
 }
 
 Result<std::uint64_t> size_of_database(const Settings&) {

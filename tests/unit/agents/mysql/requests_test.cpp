@@ -162,7 +162,12 @@ TEST_F(AdminRequests, for_a_restart_await_a_check_of_the_latest_edit) {
 TEST_F(AdminRequests, for_a_restart_never_switch_to_a_closed_port) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
-  EXPECT_EQ(step(before, "primary 3.1 shut=n2 pid=1", "replica 3.1 streams pid=2"), Stage::failed);
+  const char* const primary = "primary 3.1 shut=n2 pid=1";
+  EXPECT_EQ(step(before, primary, "replica 3.1 streams pid=2"), Stage::restarting) << "which may be the cure";
+  EXPECT_EQ(step(before, primary, "replica 3.1 streams pid=3"), Stage::waiting);
+  EXPECT_EQ(step(before, primary, "replica 3.1 streams pid=3"), Stage::waiting);
+  facts.now_s += 11;
+  EXPECT_EQ(step(before, primary, "replica 3.1 streams pid=3"), Stage::failed);
 }
 
 TEST_F(AdminRequests, for_a_restart_never_accept_a_risk_to_data) {
@@ -250,6 +255,15 @@ TEST_F(AdminRequests, restart_a_replica_that_refuses_the_primary) {
             Stage::following);
 }
 
+TEST_F(AdminRequests, restart_a_replica_that_cannot_reach_the_primary) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2", "replica 3.2 repairs"), Stage::waiting);
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "replica 3.2", "replica 3.2"), Stage::waiting);
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2", "replica 3.2"), Stage::restarting);
+  EXPECT_EQ(request.node, "n2");
+}
+
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
@@ -293,6 +307,14 @@ TEST_F(AdminRequests, for_an_impossible_copy_spare_a_sound_replica) {
   facts.objection = "a stray file";
   EXPECT_EQ(step_while_healthy(), Stage::failed);
   EXPECT_TRUE(request.why.ends_with("a stray file"));
+}
+
+TEST_F(AdminRequests, for_a_copy_spare_a_replica_that_would_not_start) {
+  request.kind = AdminRequest::Kind::reseed;
+  request.node = "n2";
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 streams start-fault=old examined-for=x"), Stage::waiting);
+  EXPECT_EQ(step(before, "primary 3.1", "replica 3.1 streams start-fault=typo"), Stage::failed);
 }
 
 TEST_F(AdminRequests, for_a_copy_reach_a_node_without_a_server) {

@@ -20,6 +20,19 @@ TEST(ServerLog, names_what_made_innodb_give_up) {
             "InnoDB: Inconsistent tablespace ID in ./ibdata1");
 }
 
+TEST(ServerLog, skips_the_consequences_that_mysql_logs) {
+  const std::string end =
+      "x [ERROR] [MY-010020] [Server] Data Dictionary initialization failed.\nx [ERROR] [MY-010119] [Server] Aborting\n"
+      "x [System] [MY-015016] [Server] MySQL Server - end.\n";
+  EXPECT_EQ(reason_in_log("x [ERROR] [MY-011087] [Server] Different settings\n" + end),
+            "[MY-011087] [Server] Different settings");
+  EXPECT_EQ(reason_in_log("x [ERROR] [MY-012222] [InnoDB] page size\nx [ERROR] [MY-012237] [InnoDB] Corrupted page\n"
+                          "x [ERROR] [MY-010334] [Server] Failed to initialize DD Storage Engine\n" +
+                          end),
+            "[MY-012222] [InnoDB] page size");
+  EXPECT_EQ(reason_in_log("mysqld: Can't get stat of '/no'\n" + end), "mysqld: Can't get stat of '/no'");
+}
+
 TEST(ServerLog, classifies_a_failed_start) {
   const auto begins_with = [](std::string_view logged, std::string_view prefix) {
     return classify_start_failure(logged).exit_reason.starts_with(std::string(prefix) + ": ");
