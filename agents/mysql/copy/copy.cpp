@@ -99,7 +99,7 @@ Result<CopyPosition> copy_by_backup(const Settings& settings, const std::string&
   if (!had_links) return had_links.error();
   if (const auto ready = prepare_copy(settings, folder, deadline.at()); !ready) return ready.error();
   if (const auto gone = remove_notes_of_tool(settings, folder); !gone) return gone.error();
-  if (const auto labelled = copy_label(settings.datadir, folder); !labelled) return labelled.error();
+  if (const auto labelled = copy_label(settings.datadir, folder, Owner(settings)); !labelled) return labelled.error();
   if (const auto done = *had_links ? rebuild_linked_tables(settings, folder, deadline) : Result<void>(); !done)
     return done.error();
   return position;

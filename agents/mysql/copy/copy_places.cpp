@@ -208,7 +208,7 @@ Result<void> create_workspace(const Settings& settings, const std::string& works
   if (auto gone = remove_tree(workspace); !gone) return gone;
   for (const std::string& folder : {workspace, database_in(workspace)})
     if (auto made = Owner(settings).provide_folder(folder, 0700); !made) return made;
-  return copy_label(settings.datadir, workspace);  // new files inherit it
+  return copy_label(settings.datadir, workspace, Owner(settings));  // new files inherit it
 }
 
 Result<void> keep_persisted(const Settings& settings, const std::string& database,

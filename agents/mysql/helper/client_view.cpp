@@ -5,7 +5,6 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/jobs/runner.hpp"
-#include "agents/mysql/protocol/dependencies.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 
@@ -20,11 +19,6 @@ constexpr std::size_t unreported_max = 100;
 
 bool is_replica(const std::pair<const std::string, Report>& reported) {
   return reported.second.kind == Report::Kind::replica;
-}
-
-std::optional<unsigned> port_in(const Report& report) {
-  Dependencies all = parse_dependencies(report.checks.dependencies);
-  return parse_int<unsigned>(all[clients_port].state);
 }
 
 std::optional<ProcessUser> probing_user(const Settings& settings) {
@@ -141,8 +135,6 @@ void ClientView::begin_attempt(const Attempt& attempt, const std::string& node, 
   if (!settings.peers.knows(host) && !instance_.cluster.learn_tls(host)) return;
   sql::Endpoint endpoint = settings.peer(host, is_control_ ? settings.peer_port() : settings.replication_port);
   if (!address.empty()) endpoint.host = address;
-  // Clients use the primary's port, whatever this node's configuration says.
-  if (canary_ && others_.contains(node)) endpoint.port = port_in(others_.at(node)).value_or(endpoint.port);
   endpoint.tls.is_pinned = !address.empty() && !settings.tls.is_used() && endpoint.tls.verifies_host;
   client_.begin(attempt, endpoint, settings.replication, canary_.has_value());
 }

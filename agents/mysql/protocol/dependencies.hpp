@@ -23,8 +23,6 @@ struct Dependency {
 inline constexpr const char* defined_by_sql = "defined";
 /// The name of what a primary has if it replicates from a server outside the cluster. Its state is the cure.
 inline constexpr const char* outside_replication = "a replication channel";
-/// The name of the port on which a server listens for clients. Its state is the number.
-inline constexpr const char* clients_port = "port";
 /// By a name such as "ssl_ca" or "the library udf.so".
 using Dependencies = std::map<std::string, Dependency>;
 

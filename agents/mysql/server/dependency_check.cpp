@@ -225,7 +225,7 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
 Result<Dependencies> examine_needs(const ServerNeeds& needs, const std::string& pam_folder) {
   Dependencies all{{"TLS", {needs.lacks_tls ? "off" : "on"}}};
   all["bind_address"] = {needs.binds_all ? "open to every address" : "limited to some addresses"};
-  if (!needs.port.empty()) all[clients_port] = {needs.port};
+  if (!needs.port.empty()) all["port"] = {needs.port};
   if (!needs.x_protocol.empty()) all["the X Protocol (mysqlx_bind_address)"] = {needs.x_protocol};
   for (const auto& [variable, path] : needs.files) {
     const auto state = state_of_file(variable, path);

@@ -89,7 +89,8 @@ Result<std::string> mark_partial_restore(const Settings& settings, const std::st
 }
 
 Result<void> remove_log_stamp(const Settings& settings, const std::string& log) {
-  return Owner(settings).remove_file(stamp_beside(log));
+  const auto rights = Owner(settings).rights();  // the manifest may have named the log
+  return rights ? remove_file(stamp_beside(log)) : rights.error();
 }
 
 }  // namespace systole::mysql

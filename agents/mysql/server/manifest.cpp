@@ -28,7 +28,9 @@ Result<Marks> marks_in(const std::string& text, const std::string& path) {
   thread_local std::optional<std::pair<std::string, Marks>> last;  // the helper reads the same text at every sample
   if (last && last->first == text) return last->second;
   auto manifest = nlohmann::json::parse(text, nullptr, false);
-  const auto is_text = [](const nlohmann::json& mark) { return mark.is_string(); };
+  const auto is_text = [](const nlohmann::json& mark) {
+    return mark.is_string() && mark.get_ref<const std::string&>().find('\0') == std::string::npos;
+  };
   if (manifest.is_object() && manifest["version"] == manifest_version && manifest["marks"].is_object() &&
       std::all_of(manifest["marks"].begin(), manifest["marks"].end(), is_text))
     return last.emplace(text, manifest["marks"].get<Marks>()).second;
@@ -71,7 +73,7 @@ Result<void> ManifestEntry::enter(const std::optional<std::string>& text) const 
     auto marks = before ? marks_in(*before, manifest_) : Marks{};
     if (!marks) return marks.error();
     marks->erase(name_);
-    if (text) marks->emplace(name_, *text);
+    if (text) std::ranges::replace((*marks)[name_] = *text, '\0', ' ');
     if (marks->empty()) return std::optional<std::string>();
     const nlohmann::json manifest{{"version", manifest_version}, {"marks", *marks}};
     return std::optional(manifest.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");

@@ -59,14 +59,15 @@ Result<void> set_labels(const Fd& file, const std::string& label, uid_t owner, i
   return failed ? errno_error("reading a folder", failed.value()) : Result<void>();
 }
 
-Result<void> try_to_copy_label(const std::string& model, const std::string& folder) {
+Result<void> try_to_copy_label(const std::string& model, const std::string& folder, uid_t owner) {
   const auto label = label_of(model);
   if (!label) return label.error();
   if (label->empty()) return {};
   const Fd top(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat about {};
   if (!top || ::fstat(top.get(), &about) != 0) return errno_error("opening the folder");
-  return set_labels(top, *label, about.st_uid, 0);
+  if (about.st_uid != owner) return Error{Errc::permission, "the folder belongs to another user"};
+  return set_labels(top, *label, owner, 0);
 }
 
 }  // namespace
@@ -180,9 +181,11 @@ bool labels_need_admin(const std::string& folder) {
   return label && !label->empty() && !(known && known->find("selinuxfs") != std::string::npos);
 }
 
-Result<void> copy_label(const std::string& model, const std::string& folder) {
+Result<void> copy_label(const std::string& model, const std::string& folder, const Owner& owner) {
+  const auto user = owner.user();
+  if (!user) return user.error();
   // Labels are also kept while SELinux is disabled, because it may be enabled again.
-  const auto done = try_to_copy_label(model, folder);
+  const auto done = try_to_copy_label(model, folder, user->user);
   if (done || !has_selinux()) return {};
   return Error{Errc::io,
                fmt::format("cannot give '{}' the SELinux label of '{}': {}", folder, model, done.error().what)};

@@ -16,6 +16,8 @@
 
 namespace systole::mysql {
 
+class Owner;
+
 // The SELinux labels of what root creates for a server. A new file inherits the label of its folder, and a confined
 // server cannot use a file with the label of /var/lib or /run. Without SELinux, these functions always succeed.
 
@@ -25,8 +27,8 @@ Result<void> restore_label(const std::string& path);
 
 /// Gives a folder and what it contains the label of the folder `model`. Unlike the policy's label for a path, this is
 /// also right for a folder that is renamed later, and for a datadir that the administrator has labelled by hand. Files
-/// that do not belong to the folder's owner are skipped, because the owner can link to them.
-Result<void> copy_label(const std::string& model, const std::string& folder);
+/// that do not belong to `owner` are skipped, because that user can link to them.
+Result<void> copy_label(const std::string& model, const std::string& folder, const Owner& owner);
 
 /// Returns whether copying the folder's label takes CAP_SYS_ADMIN, because SELinux is disabled for the time being.
 bool labels_need_admin(const std::string& folder);
@@ -44,7 +46,8 @@ class Owner {
   /// Creates the folder if it is missing, and makes the user its owner. Root does it only where the user cannot change
   /// the path.
   Result<void> provide_folder(const std::string& path, mode_t mode) const;
-  /// Removes the file. Succeeds if it does not exist.
+  /// Removes the file. Succeeds if it does not exist. In root's folders, root does it: the owner must not choose the
+  /// path.
   Result<void> remove_file(const std::string& path) const;
   /// Returns when the file's contents are on the disk. Errc::not_found: it does not exist.
   Result<void> flush_file(const std::string& path) const;

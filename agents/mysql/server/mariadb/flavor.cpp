@@ -92,7 +92,8 @@ class SqlDrainSteps final : public DrainSteps {
 
 /// Returns the file that relay-log.info names; "" if there is none. It may have been purged since.
 Result<std::string> last_relay_log(const Settings& settings) {
-  const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+  const auto rights = Owner(settings).rights();  // also to resolve the path, which that user has written
+  const auto info = rights ? read_file(settings.datadir + "/relay-log.info") : rights.error();
   if (!info) return info.error().code == Errc::not_found ? Result<std::string>("") : info.error();
   const std::vector<std::string> lines = split(*info, '\n');
   if (lines.size() < 2 || lines[1].empty()) return std::string();
@@ -183,7 +184,8 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
 /// acknowledged would count as nothing.
 Result<void> note_lost_relay_log(const Preparation& what) {
   const Settings& settings = what.settings;
-  const auto last = last_relay_log(settings);
+  const auto rights = Owner(settings).rights();
+  const auto last = rights ? last_relay_log(settings) : rights.error();
   if (!last) return last.error();
   if (last->empty()) {
     const auto listed = indexed_logs(what.relay_log_index(), settings);

@@ -206,6 +206,16 @@ TEST_F(Replacement, does_not_take_unreadable_folders_for_empty_ones) {
   EXPECT_FALSE(remove_marks(settings_));
 }
 
+TEST_F(Replacement, removes_no_stamp_in_a_folder_of_root) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root has more rights than the server's user";
+  settings_.user = "nobody";
+  const std::string folder = "/run/systole-stamp-" + std::to_string(::getpid());
+  std::filesystem::create_directory(folder);
+  std::ofstream{folder + "/other.stamp"};
+  EXPECT_FALSE(remove_log_stamp(settings_, folder + "/other"));
+  EXPECT_EQ(std::filesystem::remove_all(folder), 2U);
+}
+
 /// The server's user owns the parent of the datadir, and puts a link on the way: before the path is resolved, or after.
 TEST_F(Replacement, leaves_the_folders_of_root_alone) {
   if (::geteuid() != 0) GTEST_SKIP() << "only root has more rights than the server's user";

@@ -33,9 +33,10 @@ TEST(Labels, a_copy_gets_the_datadirs_label_but_links_do_not) {
   fs::create_directory_symlink(top + "/outside", top + "/copy/link");
   fs::create_hard_link(top + "/outside/of-root", top + "/copy/hard");
   for (const char* const own : {"/copy", "/copy/shop", "/copy/shop/t.ibd", "/copy/link", "/outside", "/outside/file"})
-    ASSERT_EQ(::lchown((top + own).c_str(), 1234, 1234), 0);
+    ASSERT_EQ(::lchown((top + own).c_str(), Owner("nobody").user().value().user, 1234), 0);
 
-  ASSERT_TRUE(copy_label(top + "/data", top + "/copy"));
+  static_cast<void>(copy_label(top + "/data", top + "/outside", Owner("daemon")));  // it fails only under SELinux
+  ASSERT_TRUE(copy_label(top + "/data", top + "/copy", Owner("nobody")));
   for (const char* const own : {"/copy", "/copy/shop", "/copy/shop/t.ibd"})
     EXPECT_EQ(label_at(top + own), label) << own;
   for (const char* const other : {"/outside", "/outside/file", "/outside/of-root"})

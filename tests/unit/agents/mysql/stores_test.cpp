@@ -67,7 +67,8 @@ TEST_F(Stores, take_an_invalid_state_for_an_empty_one) {
 }
 
 TEST_F(Stores, never_take_an_invalid_manifest_for_an_empty_one) {
-  for (const char* const text : {"", "{}", R"({"version": 1, "marks": {"a": 1}})", R"({"version": 2, "marks": {}})"}) {
+  for (const char* const text : {"", "{}", R"({"version": 1, "marks": {"a": 1}})", R"({"version": 2, "marks": {}})",
+                                 R"({"version": 1, "marks": {"a": "/etc/passwd\u0000"}})"}) {
     ASSERT_TRUE(write_file(manifest(), text));
     EXPECT_TRUE(MustFollow(settings_).may_be_set()) << text;
     EXPECT_FALSE(IncompleteMark(settings_).is_set()) << "that would have the database replaced";
