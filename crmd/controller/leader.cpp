@@ -287,7 +287,6 @@ void Leader::on(Now now, const membership::PeerUp& up) {
   status_.reset(peer);
   run(now, disks_, DiskWatch::Reset{peer});
   state_.unreleased.erase(peer);
-  lost_primaries_.erase(peer);
   if (state_.is_witness(peer)) {
     if (ready_) offer(now, peer);
     return;
@@ -380,7 +379,10 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
   }
   out_.note(Level::notice, fmt::format("{} {} joined", state_.is_witness(from) ? "witness" : "node", name.value));
   chronicle_.record_join(name);
-  if (state_.is_witness(from)) return let_witness_go(now, from);
+  if (state_.is_witness(from)) {
+    if (settled_) ask_for_lost_primaries(now);
+    return let_witness_go(now, from);
+  }
   reschedule(fmt::format("node {} joined", name.value));
   proceed(now);
 }
@@ -521,11 +523,11 @@ void Leader::ask_for_lost_primaries(Now now) {
   if (!promoted_nodes(now).empty()) return lost_primaries_.clear();
   for (const NodeId lost : lost_primaries_)
     for (const auto& [id, peer] : state_.peers)
-      if (peer.joined && id != state_.self()) out_.send(id, Hears{state_.term, lost});
+      if (peer.joined && id != state_.self() && !state_.peers.contains(lost)) out_.send(id, Hears{state_.term, lost});
 }
 
 void Leader::step_back_for(NodeId lost, NodeId heard_by) {
-  if (!settled_ || changes_.awaits_commit() || lost_primaries_.erase(lost) == 0) return;
+  if (!settled_ || changes_.awaits_commit() || state_.peers.contains(lost) || lost_primaries_.erase(lost) == 0) return;
   out_.note(Level::warning, fmt::format("nothing can be promoted without {0}, which {1} still hears: this node resigns "
                                         "as leader in favour of {0}",
                                         state_.name_of(lost).value, state_.name_of(heard_by).value));
