@@ -99,14 +99,16 @@ Result<void> RowCopy::send(sql::Connection& from, const std::string& table,
         bool is_full = rows.size() > batch_bytes;
         rows += rows.empty() ? "(" : ",(";
         for (std::size_t i = 1; i < row.size() && i <= casts_.size(); ++i) {
-          const bool is_long = row[i] && row[i]->size() > 100 && rows.size() + row[i]->size() > 2 * batch_bytes;
+          const bool is_short_json = is_json_[i - 1] && row[i] && row[i]->size() <= 2 * batch_bytes;
+          const auto built = is_short_json ? json_with_decimals(*row[i]) : std::nullopt;
+          const bool is_long =
+              !built && row[i] && row[i]->size() > 100 && rows.size() + row[i]->size() > 2 * batch_bytes;
           for (std::size_t at = 0; is_long && at < row[i]->size(); at += batch_bytes)  // because of max_allowed_packet
             pass(fmt::format("SET @v{} = CONCAT({}{})", i, at > 0 ? fmt::format("@v{}, ", i) : "",
                              literal(row[i]->substr(at, batch_bytes))));
           const std::string value = is_long ? fmt::format("@v{}", i) : row[i] ? literal(*row[i]) : "NULL";
-          const auto built = is_json_[i - 1] && row[i] && !is_long ? json_with_decimals(*row[i]) : std::nullopt;
           rows += (i > 1 ? "," : "") + built.value_or(fmt::format(fmt::runtime(casts_[i - 1]), value));
-          is_full |= is_long;
+          is_full |= is_long || rows.size() > 2 * batch_bytes;
         }
         rows += ')';
         if (is_full) flush();
