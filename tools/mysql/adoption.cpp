@@ -2,6 +2,7 @@
 // The model's answers end up in a file of root's, so names are checked, and values are quoted.
 #include "tools/mysql/adoption.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -75,7 +76,8 @@ Result<Values> unloaded_plugins(const OwnServer& server, const mysql::Profile& m
 Result<void> check_readable(const OwnServer& server, std::set<std::string> files) {
   const auto rights = mysql::Owner(server.settings).rights();
   if (!rights) return rights.error();
-  std::erase_if(files, [](const std::string& path) { return ::eaccess(path.c_str(), R_OK) == 0; });
+  std::erase_if(files,
+                [](const std::string& path) { return ::faccessat(AT_FDCWD, path.c_str(), R_OK, AT_EACCESS) == 0; });
   if (files.empty()) return {};
   return Error{Errc::not_found, fmt::format("they need files that are missing here, or that the server cannot read: {}",
                                             without_controls(join(std::vector(files.begin(), files.end()), ", ")))};

@@ -117,9 +117,9 @@ void check_others(Leaving& leaving) {
   leaving.last = plan && plan->dissolves;
   if (leaving.last) return;
   if (plan) leaving.successor = plan->successor;
-  if (const auto fit = leaving.successor.empty() ? Result<void>() : check_configuration(view, leaving.successor, false);
-      !fit)
-    leaving.faults.push_back(cannot_hand_over(fit.error()).what);
+  auto fit = leaving.successor.empty() ? Result<void>() : check_configuration(view, leaving.successor, false);
+  if (fit && !leaving.successor.empty()) fit = check_port(view, leaving.successor);
+  if (!fit) leaving.faults.push_back(cannot_hand_over(fit.error()).what);
   if (!plan)
     leaving.faults.push_back(plan.error().what);
   else if (const auto serves =

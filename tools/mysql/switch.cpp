@@ -73,6 +73,13 @@ bool is_switched(const MysqlView& view, const std::string& target) {
   return leads(view, target) && !view.record.in_sync.empty();
 }
 
+Result<void> check_port(const MysqlView& view, const std::string& target) {
+  if (!mysql::is_closed_to_clients(facts_of(view), target)) return {};
+  return Error{Errc::refused,
+               fmt::format("clients could probably not connect to {}: {}, or run 'systole mysql switch --yes'", target,
+                           mysql::how_to_open_port(target))};
+}
+
 Result<void> check_configuration(const MysqlView& view, const std::string& target, bool skips_checks) {
   const std::string& from = view.record.primary;
   const auto home = query_cib(home_xpath({view.resource}));
@@ -83,10 +90,6 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
         fmt::format("{0} is the database's home, so the primary would return at once. To move it, put {0} into "
                     "standby, or run 'systole mysql create {1} --home none --yes'",
                     from, view.resource)};
-  if (!skips_checks && mysql::is_closed_to_clients(facts_of(view), target))
-    return Error{Errc::refused,
-                 fmt::format("clients could probably not connect to {}: {}, or run 'systole mysql switch --yes'",
-                             target, mysql::how_to_open_port(target))};
   if (const std::string why = skips_checks ? "" : mysql::why_clients_would_be_stranded(facts_of(view)); !why.empty())
     return Error{Errc::refused, why + ", or run 'systole mysql switch --yes'"};
   if (!crmd_answers()) return {};
@@ -148,6 +151,7 @@ int switch_over(ToolContext& context, const MysqlOptions& options, MysqlView vie
     context.out += fmt::format("{} is the primary already.\n", from);
     return exit_code::ok;
   }
+  if (const auto open = options.yes ? Result<void>() : check_port(view, *target); !open) return refuse(open.error());
   if (const auto fit = check_configuration(view, *target, options.yes); !fit) return refuse(fit.error());
   if (const std::string risk = mysql::why_switchover_risks_data(facts_of(view), *target); options.yes && !risk.empty())
     context.err += fmt::format("{}: warning: {}\n", switch_tool, risk);

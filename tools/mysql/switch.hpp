@@ -21,6 +21,8 @@ std::string refusal_of_witness(const ToolContext& context);
 /// Polls until `reached` returns true for a view that could be read. Returns false after Ctrl-C or at the deadline.
 bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached);
 
+/// Fails if the primary has found the target's port closed.
+Result<void> check_port(const MysqlView& view, const std::string& target);
 /// Returns why the cluster's configuration would prevent or undo a switchover to the target.
 Result<void> check_configuration(const MysqlView& view, const std::string& target, bool skips_checks);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/lifecycle/next_start.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -59,7 +60,7 @@ Result<std::string> why_path_is_unusable(const Settings& settings, const std::ve
   for (const auto& [option, access] : needed) {
     const std::string value = option_value(all, option).value_or("");
     for (const std::string& path : option == "tmpdir" ? split(value, ':') : std::vector{value})
-      if (path.starts_with('/') && ::eaccess(path.c_str(), access) != 0)
+      if (path.starts_with('/') && ::faccessat(AT_FDCWD, path.c_str(), access, AT_EACCESS) != 0)
         return errno_error(fmt::format("user '{}' cannot use {}={}", settings.user, option, path)).what;
   }
   return std::string();

@@ -35,7 +35,7 @@ Result<void> make_folder_for(const std::string& folder, const Owner& owner) {
 /// Asks the kernel about the effective rights of this thread. The kernel also knows about access control lists and
 /// read-only file systems.
 bool may_write_to(const std::string& folder) {
-  return ::eaccess(folder.c_str(), W_OK | X_OK) == 0;
+  return ::faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) == 0;
 }
 
 // --- creating a database ---

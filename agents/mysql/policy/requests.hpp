@@ -52,7 +52,8 @@ AdminRequest admit_request(AdminRequest filed, const std::optional<AdminRequest>
 bool is_under_way(const AdminRequest& request, const Record& record, std::int64_t now_s);
 /// Returns restoring_node() if its request is under way, or else "".
 std::string node_that_restores(const DatabaseFacts& facts, std::int64_t now_s);
-/// Returns AdminRequest::by of a reported request that restarts servers, or else "". See CheckReport::examined_for.
+/// Returns AdminRequest::by of a reported request that restarts or copies servers, or else "". See
+/// CheckReport::examined_for.
 std::string requester_of_restart(const std::map<std::string, Report>& reports);
 
 /// Errc::exists: a node reports a request that is in the way of `wanted`.

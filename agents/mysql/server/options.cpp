@@ -319,8 +319,8 @@ std::vector<std::string> printed_options(std::string_view output) {
 std::optional<std::string> option_value(const std::vector<std::string>& options, std::string_view name) {
   std::optional<std::string> value;
   for (const std::string& word : options)
-    if (Option option = option_of(word); option.name == name && option.value && !option.value->empty())
-      value = std::move(option.value);
+    if (Option option = option_of(word); option.name == name && option.value)
+      value = option.value->empty() ? std::nullopt : std::move(option.value);
   return value;
 }
 

@@ -72,7 +72,7 @@ bool sets_option(const std::vector<std::string>& options, std::string_view name)
 std::vector<std::string> printed_options(std::string_view output);
 /// Returns the option with the prefix that makes a server ignore it if it is unknown.
 std::string as_loose(const std::string& option);
-/// Returns nullopt if the option is not set or has no value.
+/// Returns nullopt if the option is not set, has no value, or is cleared by an empty one.
 std::optional<std::string> option_value(const std::vector<std::string>& options, std::string_view name);
 /// Returns whether the option is off: by --skip-NAME, --disable-NAME, or the value 0, OFF or FALSE.
 bool is_switched_off(const std::vector<std::string>& options, std::string_view name);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/server/paths.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
@@ -294,7 +295,8 @@ Result<void> arrange_copy(const Settings& settings, const std::vector<std::strin
     if (auto made = create_in_copy(datadir, place_in(datadir, folder).value_or(""), copy); !made) return made;
   std::vector<std::string> inputs = paths_in(options, input_options);
   for (std::string& file : words(generated_keys))  // the server does without one that it cannot read
-    if (::eaccess((datadir / file).c_str(), R_OK) == 0 || errno != EACCES) inputs.push_back(std::move(file));
+    if (::faccessat(AT_FDCWD, (datadir / file).c_str(), R_OK, AT_EACCESS) == 0 || errno != EACCES)
+      inputs.push_back(std::move(file));
   for (const std::string& file : inputs) {
     const auto place = place_in(datadir, file);
     if (!place || leads_outside(datadir, place->parent_path()) || !may_exist(datadir / *place)) continue;

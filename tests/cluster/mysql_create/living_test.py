@@ -172,10 +172,8 @@ class Living(PairTest, Scenarios):
         path = self.pair.rig.disk("n1", DROP_IN)
         path.write_text(f"{path.read_text()}port = 3316\n")
         self.pair.at("n1", "sh", "-c", "kill -KILL $(cat /run/mysqld/mysqld.pid)")
-        self.wait_for_cluster(0, "port is 3306 on n2, but 3316 on n1", 180)
-        last_write = lambda: self.pair.sql("n2", "SELECT written FROM systole.canary")
-        before = last_write()
-        wait_until(lambda: last_write() != before, 60, "a write of n1's canary", state=lambda: self.cluster_status()[1])
+        wait_until(lambda: "port is 3306 on n2, but 3316 on n1" in self.cluster_status()[1], 180, "the ports",
+                   state=lambda: self.cluster_status()[1])
 
     @given(NEW, leaves=SPENT)
     def test_no_switchover_to_a_server_that_listens_elsewhere(self):

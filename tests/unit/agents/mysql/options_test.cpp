@@ -137,7 +137,7 @@ TEST(Options, that_come_last_count) {
   EXPECT_EQ(option_value({"--loose-port=7"}, "port"), "7");
   EXPECT_EQ(option_value({"--datadir=/a", "--Loose_DataDir=/B"}, "datadir"), "/B");
   EXPECT_EQ(option_value({"--log-error"}, "log-error"), std::nullopt);
-  EXPECT_EQ(option_value({"--log-error="}, "log-error"), std::nullopt);
+  EXPECT_EQ(option_value({"--log-error=/a", "--log-error="}, "log-error"), std::nullopt);
   EXPECT_EQ(option_value({"--init-connect=a=b"}, "init-connect"), "a=b");
 }
 
