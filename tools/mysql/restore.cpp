@@ -34,9 +34,15 @@ Result<mysql::RestoreOrder> ask_job(const MysqlView& view, const mysql::Manager&
       view.says(node, mysql::has_server) ? Result<void>() : forget_failures({view.resource}, crmd_answers(), node);
   auto request = tried ? file_request(view, last) : tried.error();
   if (!request) return request.error();
+  Failures failures({view.resource}, "start");
   for (Time end = boot_time() + spec_of(mysql::Job::restore).timeout; last.is_open() && pause_for(200ms, end);) {
     const auto before = std::exchange(last, request->poll()).stage;
     if (applies && last.stage != before && last.is_open()) say(fmt::format("  - {}\n", request_words(last)));
+    if (const auto failed = last.stage == replacing ? failures.check() : std::nullopt)
+      say(
+          fmt::format("    waiting, because an operation has failed ({})\n    What to do: correct the cause, for "
+                      "example in my.cnf, and run 'systole cleanup {}'\n",
+                      failed->what, view.resource));
     if (!InterruptMark::is_set()) continue;
     end = std::min(end, boot_time() + 30s);
     if (last.stage != rebuilding && last.stage != waiting && last.stage != closing) continue;

@@ -148,37 +148,6 @@ std::string words_for_restoring(const std::vector<OwnService>& wanted) {
   return join(steps, ", ");
 }
 
-/// Reports each failure once, and returns an error if one is fatal.
-class Failures {
- public:
-  Failures(const SetupNames& names, std::string_view must_succeed) : names_(names), must_succeed_(must_succeed) {}
-  /// Ignores failures that exist already.
-  void forget_old() {
-    for (const SetupFailure& each : now()) said_.insert(each.operation + each.reason);
-  }
-  std::optional<Error> check() {
-    for (const SetupFailure& each : now()) {
-      if (!said_.insert(each.operation + each.reason).second) continue;
-      if (each.fatal || each.operation == must_succeed_)
-        return Error{mysql::errc::operation_failed, fmt::format("{}: {}", each.operation, each.reason)};
-      say(fmt::format("     {} failed: {}\n", each.operation, each.reason));
-      last_ = fmt::format("; {} failed: {}", each.operation, each.reason);
-    }
-    return {};
-  }
-  const std::string& last() const { return last_; }
-
- private:
-  std::vector<SetupFailure> now() const {
-    const auto status = query_cib("//lrm_resource");
-    return status ? failures_of(*status, names_) : std::vector<SetupFailure>{};
-  }
-  const SetupNames& names_;
-  const std::string_view must_succeed_;
-  std::set<std::string> said_;
-  std::string last_;
-};
-
 /// Waits until the server and the address are gone and the cluster is idle: a probe in progress could find, and the
 /// cluster then stop, a server that is started afterwards.
 Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std::string& ip) {
@@ -441,11 +410,31 @@ Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now) {
   return {};
 }
 
+Failures::Failures(SetupNames names, std::string_view must_succeed)
+    : names_(std::move(names)), must_succeed_(must_succeed) {
+  for (const SetupFailure& each : now()) said_.insert(each.operation + each.reason);
+}
+
+std::optional<Error> Failures::check() {
+  for (const SetupFailure& each : now()) {
+    if (!said_.insert(each.operation + each.reason).second) continue;
+    if (each.fatal || each.operation == must_succeed_)
+      return Error{mysql::errc::operation_failed, fmt::format("{}: {}", each.operation, each.reason)};
+    say(fmt::format("     {} failed: {}\n", each.operation, each.reason));
+    last_ = fmt::format("; {} failed: {}", each.operation, each.reason);
+  }
+  return {};
+}
+
+std::vector<SetupFailure> Failures::now() const {
+  const auto status = query_cib("//lrm_resource");
+  return status ? failures_of(*status, names_) : std::vector<SetupFailure>{};
+}
+
 Result<void> await_cluster(const SetupNames& names, Duration limit, const ViewReader& read_view,
                            const std::function<bool(const MysqlView&)>& reached, std::string_view must_succeed) {
   const Deadline deadline = Deadline::in(limit);
   Failures failures(names, must_succeed);
-  failures.forget_old();
   for (auto view = read_view(); !view || !reached(*view); view = read_view()) {
     if (const auto interrupted = not_interrupted(); !interrupted) return interrupted;
     if (const auto fatal = failures.check()) return *fatal;

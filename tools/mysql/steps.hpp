@@ -5,12 +5,14 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "tools/mysql/adoption.hpp"
 #include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
+#include "tools/mysql/setup_cib.hpp"
 
 namespace systole::tools {
 
@@ -95,6 +97,24 @@ class SetupSteps {
   const OwnServer& server_;
   Undo& undo_;
   std::function<Result<void>()> drop_adopted_;  // undoes adopt_settings()
+};
+
+/// Watches for operations of the database that fail from now on.
+class Failures {
+ public:
+  Failures(SetupNames names, std::string_view must_succeed);
+  /// Prints each new failure, but returns one that is fatal or of the operation `must_succeed`.
+  std::optional<Error> check();
+  /// Returns a clause about the last printed one, or "".
+  const std::string& last() const { return last_; }
+
+ private:
+  std::vector<SetupFailure> now() const;
+
+  SetupNames names_;
+  std::string_view must_succeed_;
+  std::set<std::string> said_;
+  std::string last_;
 };
 
 /// Waits until `reached`, and prints each failure of an agent. Fails on a fatal one, on a timeout, and on Ctrl-C.
