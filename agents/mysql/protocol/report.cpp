@@ -118,6 +118,18 @@ std::string abridged(std::string_view text) {
       fmt::format("{}…{}", utf8_prefix(text, kept), text.substr(utf8_prefix(text, text.size() - kept).size())));
 }
 
+/// Writes each character beyond ASCII as \u{e4}, because not all cluster managers pass it on unchanged.
+std::string with_code_points(std::string_view text) {
+  std::string ascii;
+  for (std::size_t bytes = 1; !text.empty(); text.remove_prefix(bytes)) {
+    bytes = std::max<std::size_t>(xml_character_bytes(text), 1);
+    unsigned code = static_cast<unsigned char>(text[0]) & 0x7fU >> bytes;
+    for (const char c : text.substr(1, bytes - 1)) code = code << 6 | (static_cast<unsigned char>(c) & 0x3fU);
+    ascii += bytes == 1 ? std::string(1, text[0]) : fmt::format("\\u{{{:x}}}", code);
+  }
+  return ascii;
+}
+
 std::string as_word(std::string text) {
   std::ranges::replace(text, ' ', blank);
   return text;
@@ -263,8 +275,9 @@ std::string to_string(const Report& report) {
 }
 
 std::string words_for_report(std::string_view text) {
-  std::string all = join(words(text.substr(0, lacks_bytes_max)), " ");
-  if (text.size() > lacks_bytes_max) all = all.substr(0, lacks_bytes_max - 3) + "...";
+  const std::string plain = with_code_points(utf8_prefix(text, 2 * lacks_bytes_max));
+  std::string all = join(words(plain.substr(0, lacks_bytes_max)), " ");
+  if (plain.size() > lacks_bytes_max) all = all.substr(0, lacks_bytes_max - 3) + "...";
   for (char& c : all)
     if (c == '"' || c == '\'')
       c = '`';

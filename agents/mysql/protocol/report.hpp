@@ -151,7 +151,7 @@ std::string to_string(const Report& report);
 /// Ignores unknown words, so that nodes can be upgraded one by one. A report with the word v=2 or higher, which this
 /// version must not rely on, is as invalid as any other text: its node counts as one that has published nothing.
 std::optional<Report> parse_report(std::string_view text);
-/// Returns as much of a text as a report can contain.
+/// Returns as much of a text as a report can contain, in ASCII: ä becomes \u{e4}.
 std::string words_for_report(std::string_view text);
 /// Writes %XX for each byte that an attribute cannot contain, and for those in `also`.
 std::string percent_encoded(std::string_view text, std::string_view also = {});

@@ -96,6 +96,13 @@ TEST(Record, of_a_node_stands_in_for_its_stopped_database) {
   EXPECT_EQ(last_seen_by_database(Error{Errc::timeout, "no answer"}, forced, forced), Record{});
 }
 
+TEST(Report, tells_names_beyond_ascii_apart) {
+  EXPECT_EQ(words_for_report("läden.订单😀 \xff"), "l\\u{e4}den.\\u{8ba2}\\u{5355}\\u{1f600} ?");
+  const std::string cut = words_for_report(std::string(250, 'a') + "ää");
+  EXPECT_EQ(cut.size(), 256U);
+  EXPECT_EQ(words_for_report(cut), cut);
+}
+
 TEST(Report, reads_what_it_writes_and_nothing_else) {
   const Report report{
       .kind = Report::Kind::primary, .streams = false, .stalled = true, .invites = "n2", .epoch = 7, .sequence = 12};
