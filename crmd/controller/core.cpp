@@ -129,6 +129,7 @@ struct Core::Impl {
 
   // ---- fencing
   void call_device(NodeId from, const CallDevice& asked_for);
+  void handle_hears(Now now, NodeId from, const Hears& hears);
   bool device_answered(const AgentDone& done);
   void check_up_to_date();
   void announce_watchdog(NodeId peer);
@@ -336,6 +337,7 @@ void Core::Impl::leader_changed(Now now, const membership::LeaderChanged& change
   run(now, reexec, Reexec::MembersChanged{});
   expect(changed.leader, true);
   const bool elected = changed.leader == config.membership.self;
+  if (changed.leader && !elected && !is_witness(changed.leader)) known.last_promoted.clear();
   if (elected && witnesses.may_hand_over(documents.head().document)) {
     std::map<NodeId, Time> released;
     for (const membership::Member& node : config.membership.nodes) released[node.id] = members.released_at(node.id);
@@ -418,10 +420,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    run(now, marks, MarkExchange::From{from, theirs.marks});
                  },
                  [&](const CallDevice& call) { call_device(from, call); },
-                 [&](const Hears& hears) {
-                   if (!from_leader(from, hears.term)) return lead(now, FromMember{from, hears});
-                   if (members.hears(now.at, hears.node)) send(from, hears);
-                 },
+                 [&](const Hears& hears) { handle_hears(now, from, hears); },
                  [&](const Farewell&) { expect(from, false); },
                  [&](const ResetsItself&) { known.reset_themselves.insert(from); },
                  [&](const MayLeave& leave) { may_leave(now, from, leave); },
@@ -911,6 +910,12 @@ void Core::Impl::record_news(Now now, bool warns, std::string text, std::string 
                .node = self_name().value,
                .resource = std::move(resource),
                .why = std::move(text)});
+}
+
+/// It is the leader's question, or a member's answer.
+void Core::Impl::handle_hears(Now now, NodeId from, const Hears& hears) {
+  if (!from_leader(from, hears.term)) return lead(now, FromMember{from, hears});
+  if (members.hears(now.at, hears.node)) send(from, hears);
 }
 
 // ---------------------------------------------------------------- fencing

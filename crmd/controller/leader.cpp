@@ -24,6 +24,9 @@ constexpr Duration join_timeout = 5s;
 /// an agent disagree, and repeating the same actions at full speed would not help.
 constexpr unsigned fruitless_limit = 20;
 
+/// A leader asks this often about a lost primary. One that was just elected waits longer, as it may have just resigned.
+constexpr Duration question_interval = 1s, first_question_after = 5s;
+
 constexpr Duration undecided_pause = 5s;
 constexpr Duration progress_shown_every = 1s;
 
@@ -110,6 +113,7 @@ void Leader::on(Now now, const membership::Tick& tick) {
   run(now, disks_, tick);
   check_joins(now);
   step_back_as_witness();
+  ask_for_lost_primaries(now);
   run(now, fencing_, tick);
   run(now, transition_, tick);
   status_.write_due_attributes(now);
@@ -124,6 +128,7 @@ Time Leader::next_deadline() const {
   Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencing_.next_deadline(),
                            transition_.next_deadline(), disks_.next_deadline()});
   if (recheck_) soonest = std::min(soonest, *recheck_);
+  if (settled_ && !lost_primaries_.empty()) soonest = std::min(soonest, next_question_);
   if (!why_due_.empty() && not_before_ > checked_at_) soonest = std::min(soonest, not_before_);
   for (const auto& [id, peer] : state_.peers) {
     if (peer.joined) continue;
@@ -208,6 +213,8 @@ void Leader::on(Now now, const TermBegins& term) {
 void Leader::on(Now now, const cib_sync::Ready& /*document*/) {
   ready_ = true;
   configuration_committed(now);
+  note_promoted(now, before_term_);
+  next_question_ = now.at + first_question_after;
   chronicle_.record_takeover(now, std::exchange(before_term_, {}), heard_);
   // A witness that does not store is not expelled, so it would get no offer later.
   for (const auto& [peer, state] : state_.peers)
@@ -325,7 +332,7 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
     state_.peers.erase(peer);
     return;
   }
-  if (promoted_nodes(now).contains(name)) lost_primaries_.insert(peer);
+  note_promoted(now, known_.status);
   const cib::NodeState& before = known_.status.nodes[name];
   // "down" after an orderly shutdown, "member" after any other loss
   const std::string expected = before.expected;
@@ -379,10 +386,7 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
   }
   out_.note(Level::notice, fmt::format("{} {} joined", state_.is_witness(from) ? "witness" : "node", name.value));
   chronicle_.record_join(name);
-  if (state_.is_witness(from)) {
-    if (settled_) ask_for_lost_primaries(now);
-    return let_witness_go(now, from);
-  }
+  if (state_.is_witness(from)) return let_witness_go(now, from);
   reschedule(fmt::format("node {} joined", name.value));
   proceed(now);
 }
@@ -509,25 +513,26 @@ void Leader::step_back_as_witness() {
   out_.add(Resign{});
 }
 
-std::set<NodeName> Leader::promoted_nodes(Now now) const {
+bool Leader::note_promoted(Now now, const cib::Status& status) {
+  if (!state_.configuration) return false;
   std::set<NodeName> nodes;
-  if (!state_.configuration) return nodes;
-  const ClusterSnapshot snapshot = state_.snapshot(now, known_.status);
+  const ClusterSnapshot snapshot = state_.snapshot(now, status);
   for (const scheduler::Active& each : scheduler::observe_active(view_of(*state_.configuration, snapshot)))
     if (each.role == scheduler::Role::promoted) nodes.insert(each.node);
-  return nodes;
+  if (!nodes.empty()) known_.last_promoted = nodes;
+  return !nodes.empty();
 }
 
 void Leader::ask_for_lost_primaries(Now now) {
-  if (lost_primaries_.empty()) return;
-  if (!promoted_nodes(now).empty()) return lost_primaries_.clear();
+  if (!settled_ || lost_primaries_.empty() || now.at < next_question_) return;
+  next_question_ = now.at + question_interval;
   for (const NodeId lost : lost_primaries_)
     for (const auto& [id, peer] : state_.peers)
-      if (peer.joined && id != state_.self() && !state_.peers.contains(lost)) out_.send(id, Hears{state_.term, lost});
+      if (peer.joined && id != state_.self()) out_.send(id, Hears{state_.term, lost});
 }
 
 void Leader::step_back_for(NodeId lost, NodeId heard_by) {
-  if (!settled_ || changes_.awaits_commit() || state_.peers.contains(lost) || lost_primaries_.erase(lost) == 0) return;
+  if (!settled_ || changes_.awaits_commit() || !lost_primaries_.contains(lost)) return;
   out_.note(Level::warning, fmt::format("nothing can be promoted without {0}, which {1} still hears: this node resigns "
                                         "as leader in favour of {0}",
                                         state_.name_of(lost).value, state_.name_of(heard_by).value));
@@ -716,6 +721,12 @@ void Leader::on(Now now, Decided answer) {
     settled_ = true;
     publish_version(now);
     let_empty_nodes_go(now);
+    lost_primaries_.clear();
+    if (!note_promoted(now, known_.status))
+      for (const membership::Member& node : state_.config.membership.nodes)
+        if (node.id != state_.self() && known_.last_promoted.contains(NodeName{node.name}) &&
+            !(state_.peers.contains(node.id) && state_.peers.at(node.id).joined))
+          lost_primaries_.insert(node.id);
     ask_for_lost_primaries(now);
     return proceed(now);
   }

@@ -118,13 +118,12 @@ class Leader {
   /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
   /// Changes that are being stored are answered first.
   void step_back_as_witness();
-  /// Returns the members on which an instance is promoted.
-  std::set<NodeName> promoted_nodes(Now now) const;
+  /// Renews Known::last_promoted, and returns true, if an instance is promoted in this status.
+  bool note_promoted(Now now, const cib::Status& status);
   /// If only the link to a primary's node fails, the leader's side keeps the witness, even if it can promote nothing.
-  /// So a leader that has settled without any promoted instance asks the members whether they hear that node.
+  /// So while nothing is promoted, a settled leader keeps asking the members whether they hear that node.
   void ask_for_lost_primaries(Now now);
-  /// Resigns, so that this node can be elected. Only a loss within the term counts, so the lead does not go back and
-  /// forth.
+  /// Resigns, so that this node can be elected. As leader, that one has no reason to hand the lead back.
   void step_back_for(NodeId lost, NodeId heard_by);
 
   // ---- the configuration
@@ -173,12 +172,11 @@ class Leader {
   StatusWriter status_{state_, known_, out_, [this](std::string why) { reschedule(std::move(why)); }};
 
   bool has_decided_ = false;
-  bool ready_ = false;               // the configuration is committed in this term
-  std::deque<FromTool> waiting_;     // requests that wait for ready_
-  cib::Status before_term_;          // the status when this term began
-  std::map<NodeId, Time> heard_;     // TermBegins::heard
-  std::set<NodeId> lost_primaries_;  // were lost with a promoted instance, and none is promoted since
-  Time confirmed_{};                 // the newest Confirmed::sent
+  bool ready_ = false;            // the configuration is committed in this term
+  std::deque<FromTool> waiting_;  // requests that wait for ready_
+  cib::Status before_term_;       // the status when this term began
+  std::map<NodeId, Time> heard_;  // TermBegins::heard
+  Time confirmed_{};              // the newest Confirmed::sent
   Time restarts_end_{};
   std::uint64_t offers_ = 0;  // the number of the newest JoinOffer
 
@@ -195,11 +193,13 @@ class Leader {
   std::string decision_error_;                           // why the last decision failed; empty: it succeeded
   scheduler::Transition last_;                           // for `systole why`, and for its problems
   bool settled_ = false;
-  std::optional<Time> recheck_;    // when time alone may change the decision
-  Time checked_at_{};              // when proceed() last checked whether a decision is due
-  unsigned fruitless_ = 0;         // transitions in a row without news from outside, to detect endless loops
-  Time not_before_ = Time::min();  // a pause after such a loop, or after a failed decision
-  Time show_again_ = never;        // when the other nodes are next sent the actions that still run
+  std::set<NodeId> lost_primaries_;  // when it last settled without a promoted instance
+  Time next_question_{};             // about them
+  std::optional<Time> recheck_;      // when time alone may change the decision
+  Time checked_at_{};                // when proceed() last checked whether a decision is due
+  unsigned fruitless_ = 0;           // transitions in a row without news from outside, to detect endless loops
+  Time not_before_ = Time::min();    // a pause after such a loop, or after a failed decision
+  Time show_again_ = never;          // when the other nodes are next sent the actions that still run
 };
 
 }  // namespace systole::controller

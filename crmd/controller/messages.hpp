@@ -394,6 +394,8 @@ struct Known {
   // Not shared: what this node knew as the leader of the term with this number.
   std::map<NodeName, Absent> absent;
   std::uint64_t absent_in = 0;
+  /// Not shared: the nodes on which this one has last seen promoted instances, since it last followed another node.
+  std::set<NodeName> last_promoted;
 };
 void learn(Known& known, const Update& update);
 

@@ -65,6 +65,15 @@ class Unforced(unittest.TestCase):
         self.await_write()
 
     def test_the_only_copy_serves_when_its_link_fails(self):
+        self.cut_only_copy_from_leader(outward=True, inward=True)
+
+    def test_the_only_copy_serves_when_it_is_not_heard(self):
+        self.cut_only_copy_from_leader(outward=True, inward=False)
+
+    def test_the_only_copy_serves_when_it_does_not_hear(self):
+        self.cut_only_copy_from_leader(outward=False, inward=True)
+
+    def cut_only_copy_from_leader(self, outward, inward):
         pair = self.begin(Pair, "witness")
         primary = self.primary()
         leader = json.loads(pair.at(primary, "systole", "status", "--json", check=False).stdout)["leader"]
@@ -72,8 +81,10 @@ class Unforced(unittest.TestCase):
             pair.switch_over("systole", primary, pair.other(primary))
             primary = self.primary()
         pair.at(leader, "systole", "standby", leader, "--wait")
-        pair.rig.block("n1", "n2")
-        pair.rig.block("n2", "n1")
+        if outward:
+            pair.rig.block(primary, leader)
+        if inward:
+            pair.rig.block(leader, primary)
         self.wait(lambda: "resigns as leader" in pair.log_of(leader), "the leader to resign")
         self.await_write()
         pair.end_children("writers")

@@ -117,7 +117,7 @@ class Cores {
     for (Effect& effect : cores_.at(id)->step(Now{now, to_ms(now.time_since_epoch())}, event)) {
       std::visit(Overloaded{
                      [&](const membership::Transmit& packet) {
-                       if (deaf.contains(packet.to.value) || apart == std::set{id, packet.to.value}) return;
+                       if (deaf.contains(packet.to.value) || blocked.contains({id, packet.to.value})) return;
                        if (!is_split && !cut_off.contains(id) && !cut_off.contains(packet.to.value)) send(packet);
                      },
                      [&](const membership::StoreVote& vote) {
@@ -195,12 +195,12 @@ class Cores {
   std::map<std::uint32_t, std::string> reported;      // log messages, by node
   std::set<std::uint32_t> reexecuted, edited;
   Duration decision_time = 1ms;
-  bool is_split = false;                          // all packets are lost
-  bool pings = false;                             // daemons that start have a ping_target
-  std::set<std::uint32_t> cut_off;                // nodes whose packets are lost, in both directions
-  std::set<std::uint32_t> apart;                  // two nodes whose link has failed
-  std::set<std::uint32_t> deaf;                   // nodes that receive no packets
-  bool no_decisions = false, no_changes = false;  // the process that makes them always crashes
+  bool is_split = false;                                      // all packets are lost
+  bool pings = false;                                         // daemons that start have a ping_target
+  std::set<std::uint32_t> cut_off;                            // nodes whose packets are lost, in both directions
+  std::set<std::pair<std::uint32_t, std::uint32_t>> blocked;  // packets from the first node to the second are lost
+  std::set<std::uint32_t> deaf;                               // nodes that receive no packets
+  bool no_decisions = false, no_changes = false;              // the process that makes them always crashes
   std::set<std::uint32_t>
       stolen;  // witnesses that an attacker controls: after their next start, their cluster.conf calls them nodes
   std::map<std::uint32_t, Time> ended;                          // by node: when its shutdown was complete

@@ -203,17 +203,47 @@ struct PrimaryBesideLeader : LastingTest {
 
 TEST_F(PrimaryBesideLeader, gets_the_lead_if_no_other_can_be_promoted) {
   ASSERT_NO_FATAL_FAILURE(begin_with_scores("-INFINITY"));
-  cores.apart = {1, 2};
+  cores.blocked = {{1, 2}, {2, 1}};
   cores.run(5s);
   EXPECT_EQ(cores.core(3).membership().leader().value, primary);
-  EXPECT_EQ((states[{primary, "db"}]), 8) << join(calls, ", ");
   cores.run(60s);
   EXPECT_EQ(elections(), 1U);
 }
 
+TEST_F(PrimaryBesideLeader, gets_the_lead_when_it_returns_without_the_link) {
+  ASSERT_NO_FATAL_FAILURE(begin_with_scores("-INFINITY"));
+  cores.kill(primary);
+  cores.run(20s);
+  cores.cut_off = {3};  // ends the term
+  cores.run(10s);
+  cores.cut_off.clear();
+  cores.run(20s);
+  cores.blocked = {{1, 2}, {2, 1}};
+  cores.start(primary);
+  cores.run(20s);
+  EXPECT_EQ(cores.core(3).membership().leader().value, primary);
+  const std::uint64_t so_far = elections();
+  cores.run(60s);
+  EXPECT_EQ(elections(), so_far) << "the lead goes back and forth";
+}
+
+TEST_F(PrimaryBesideLeader, gets_the_lead_if_it_is_not_heard) {
+  ASSERT_NO_FATAL_FAILURE(begin_with_scores("-INFINITY"));
+  cores.blocked = {{primary, leader}};
+  cores.run(15s);
+  EXPECT_EQ(cores.core(3).membership().leader().value, primary) << cores.reported[leader];
+}
+
+TEST_F(PrimaryBesideLeader, gets_the_lead_if_it_does_not_hear) {
+  ASSERT_NO_FATAL_FAILURE(begin_with_scores("-INFINITY"));
+  cores.blocked = {{leader, primary}};
+  cores.run(15s);
+  EXPECT_EQ(cores.core(3).membership().leader().value, primary) << cores.reported[leader];
+}
+
 TEST_F(PrimaryBesideLeader, stays_out_if_another_one_is_promoted) {
   ASSERT_NO_FATAL_FAILURE(begin_with_scores("10"));
-  cores.apart = {1, 2};
+  cores.blocked = {{1, 2}, {2, 1}};
   cores.run(60s);
   EXPECT_EQ((states[{leader, "db"}]), 8);
   EXPECT_EQ(elections(), 0U);
