@@ -7,6 +7,7 @@
 #include <array>
 #include <boost/algorithm/hex.hpp>
 #include <charconv>
+#include <cmath>
 #include <map>
 
 #include "common/base/text.hpp"
@@ -23,6 +24,9 @@ std::string with_all_digits(const std::string& name, const std::string& type) {
 
 /// Returns whether MySQL prints a DOUBLE like this number, which has no exponent.
 bool is_printed_double(double value, std::string_view number) {
+  const double size = std::abs(value);
+  if ((size != 0 && size < 1e-15) || (size >= 1e15 && number.ends_with(".0")))
+    return false;  // it would get an exponent
   std::array<char, 400> digits{};
   const auto end = std::to_chars(digits.begin(), digits.end(), value, std::chars_format::fixed).ptr;
   const std::string printed(digits.begin(), end);

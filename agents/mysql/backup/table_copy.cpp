@@ -116,6 +116,25 @@ Result<std::uint64_t> fill_copy(LocalServer& old, const ComparedTable& table, Lo
   return parse_int<std::uint64_t>(found->value()).value_or(0);
 }
 
+/// Values travel as text, in which MySQL's dates and binary values within JSON look like strings. Returns a further
+/// sentence if the table has such values.
+Result<std::string> note_on_json(LocalServer& old, const ComparedTable& table) {
+  const auto columns =
+      describe_table(old, "COLUMN_NAME FROM information_schema.COLUMNS", table, "AND DATA_TYPE = 'json'");
+  if (!columns) return Error(columns.error());
+  std::vector<std::string> changed;
+  for (std::size_t i = 0; i < columns->rows.size(); ++i) {
+    const std::string name = sql_identifier(columns->text(i, "COLUMN_NAME"));
+    const auto found = old.ask(
+        fmt::format("SELECT 1 FROM {0} WHERE {1} <> CAST(CAST({1} AS CHAR) AS JSON) LIMIT 1", table.quoted(), name),
+        Deadline::in(table_timeout));
+    if (!found) return Error(found.error());
+    if (!found->rows.empty()) changed.push_back(name);
+  }
+  if (changed.empty()) return std::string();
+  return fmt::format(". Dates, times and binary values within the JSON of {} are strings now", join(changed, ", "));
+}
+
 }  // namespace
 
 Result<void> check_table_copy(const Settings& settings, const std::string& table, const std::string& copy) {
@@ -143,12 +162,16 @@ Result<std::string> copy_table(SideServer& side, const Settings& settings, const
     return user ? as_user(*user, work, {side.session.connection().descriptor(), primary->connection().descriptor()})
                 : user.error();
   };
+  const auto examine = [&] { return note_on_json(side.session, table_named(table)); };
+  const auto of_json = user ? as_user(*user, examine, {side.session.connection().descriptor()}) : user.error();
+  if (!of_json) return of_json;
   auto rows = fill(false);
   const std::string note = rows ? "" : ", but no keys or defaults. With the old definition, " + rows.error().what;
   if (!rows && rows.error().code == Errc::invalid) rows = fill(true);
   done =
       rows ? run_on_primary(*primary, "RENAME TABLE systole.restoring TO " + table_named(copy).quoted()) : rows.error();
-  if (done) return without_controls(fmt::format("{} has the {} of {}{}", copy, plural(*rows, "row"), table, note));
+  if (done)
+    return without_controls(fmt::format("{} has the {} of {}{}{}", copy, plural(*rows, "row"), table, note, *of_json));
   primary = LocalServer::connect(settings, Deadline::in(1min));
   const char* const rest =
       primary && run_on_primary(*primary, drop_unfinished) ? "" : ". The next attempt drops systole.restoring";

@@ -22,7 +22,8 @@ VALUES = {
     "BIGINT UNSIGNED ZEROFILL": ("~0", "8"),
     "BIT(64)": ("~0", "0", "49"),
     "JSON": ("""'{"é😀": [1.5, null, 18446744073709551615]}'""", "'null'",
-             r"""JSON_OBJECT('é\\"', JSON_ARRAY(1.10, -0.1e0, 2e0, 1e100, 12345678901234567890.123, 7, TRUE, NULL, ']'))"""),
+             r"""JSON_OBJECT('é\\"', JSON_ARRAY(1.10, -0.1e0, 2e0, 1e100, 12345678901234567890.123, 7,"""
+             "TRUE, NULL, ']', 0.000000000000000001, 1000000000000000.0, 1e-15, 1e-16, 1e15, 999999999999999e0))"),
     "GEOMETRY": ("ST_GeomFromText('POINT(0.1 2)', 4326)",),
     "ENUM('2', '', '1')": ("'wrong'", "''", "'1'"),
     "SET(" + ",".join(f"'{n}'" for n in range(64)) + ")": ("'63,0'", "''"),
@@ -51,7 +52,7 @@ CREATE TABLE {ODD} ({", ".join(map(" ".join, zip(COLUMNS, VALUES)))},
 INSERT {ODD} ({", ".join(COLUMNS)}) VALUES {ROWS};
 CREATE TRIGGER shop.counts AFTER INSERT ON {ODD} FOR EACH ROW INSERT shop.parent VALUES (2);
 CREATE TABLE shop.zoned (t TIMESTAMP NULL, d DATETIME AS (t) STORED, e ENUM('😀', 'a'), j JSON);
-INSERT shop.zoned (t, e, j) VALUES (NOW(), 1, JSON_ARRAY(1.10)), (NOW(), 1, JSON_ARRAY(1.10));
+INSERT shop.zoned (t, e, j) VALUES (NOW(), 1, JSON_ARRAY(1.10)), (NOW(), 1, JSON_ARRAY(CURDATE()));
 CREATE TABLE shop.many SELECT a.seq, REPEAT('x', 100) AS filler
   FROM demo.seq_1_to_500 a, demo.seq_1_to_500 b LIMIT 50000;
 CREATE TABLE shop.orders LIKE demo.ledger; DROP TABLE demo.ledger; CREATE VIEW demo.ledger AS SELECT * FROM shop.orders;
@@ -93,7 +94,9 @@ class Tables(Case):
         self.assertEqual(self.sql("n1", "SELECT COUNT(*) FROM shop.parent"), "1")
 
     def test_values_count_more_than_the_definition(self):
-        self.assertIn("no keys", self.systole("n1", "restore", "--table", "shop.zoned", "--as", "shop.zoned2"))
+        said = " ".join(self.systole("n1", "restore", "--table", "shop.zoned", "--as", "shop.zoned2").split())
+        self.assertIn("no keys", said)
+        self.assertEqual("are strings now" in said, self.pair.is_mysql, said)
         self.assert_same("SELECT t, d, HEX(CONCAT(e)), j FROM ", "shop.zoned", "shop.zoned2")
         self.assertIn("root fetched shop.zoned from a backup", self.pair.at("n1", "systole", "events").stdout)
 
