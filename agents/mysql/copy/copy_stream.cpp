@@ -283,10 +283,15 @@ Result<std::uint64_t> await_chunks(Worker& worker, const CopyWatch& watch) {
 }  // namespace
 
 Result<std::string> obstacle_to_copy(const Settings& settings) {
-  if (settings.traits().clones) return std::string();
   const Deadline deadline = Deadline::in(settings.sql_timeout);
   auto server = LocalServer::connect(settings, deadline);
-  const auto ignored = server ? server->ask("SELECT @@global.ignore_db_dirs", deadline) : sql::Failure(server.error());
+  if (!server) return server.error();
+  if (settings.traits().clones) {
+    const auto is_small = server->ask("SELECT @@global.max_allowed_packet < 2097152", deadline);
+    if (!is_small) return Error(is_small.error());
+    return std::string(is_small->value() == "1" ? "a clone needs a max_allowed_packet of at least 2M" : "");
+  }
+  const auto ignored = server->ask("SELECT @@global.ignore_db_dirs", deadline);
   if (!ignored) return Error(ignored.error());
   const auto rights = Owner(settings).rights();
   auto names = rights ? list_folder(settings.datadir) : rights.error();

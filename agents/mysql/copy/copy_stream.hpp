@@ -33,7 +33,8 @@ std::string to_text(const CopyHead& head);
 std::optional<CopyHead> parse_copy_head(std::string_view line);
 
 /// Returns what in the datadir makes mariadb-backup fail without a helpful message; "" if none is found. That is a
-/// folder which it cannot read, and which may be a database, or a copy of a table's file.
+/// folder which it cannot read, and which may be a database, or a copy of a table's file. On MySQL, it is a small
+/// max_allowed_packet.
 Result<std::string> obstacle_to_copy(const Settings& settings);
 
 /// Sends this server's database, in its state at the end of the transfer. `scratch` is a folder for small files of the

@@ -132,6 +132,20 @@ class RestoreJob {
     return Error{Errc::refused, start_fault_words(self_, {.start_fault = *why})};
   }
 
+  /// Returns the zones that the restored tables must have. Without the configured one the server would not start, and
+  /// without that of SET PERSIST, which only a running server shows, it would silently use the system's.
+  std::vector<std::string> time_zones(const std::vector<std::string>& options) {
+    std::vector<std::string> zones;
+    if (auto zone = option_value(with_variables(options, usable_variables(settings_.variables)), "default-time-zone"))
+      zones.push_back(std::move(*zone));
+    if (!settings_.traits().has_set_persist) return zones;
+    const Deadline deadline = Deadline::in(settings_.sql_timeout);
+    auto live = LocalServer::connect(settings_, deadline);
+    const auto used = live ? live->ask("SELECT @@global.time_zone", deadline) : sql::Failure(live.error());
+    if (used) zones.emplace_back(used->value());
+    return zones;
+  }
+
   Result<std::string> fetch_table(const Backups& backups) {
     const auto possible = check_table_copy(settings_, order_.table, order_.copy);
     const auto plan = possible ? plan_with(backups) : possible.error();
@@ -152,14 +166,12 @@ class RestoreJob {
     if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has no valid primary record"};
     done = renew_account(side->session, !configures_tls(*options));
     if (done) done = side->check_login(settings_);
-    // The real server would not start with a zone that the restored tables lack.
-    const auto zone =
-        option_value(with_variables(*options, usable_variables(settings_.variables)), "default-time-zone");
     const char* const advice =
-        ". Unset the server's time zone, and set it again when you have loaded the time zones into the restored "
-        "database";
-    if (done && zone)
-      if (const auto set = side->session.ask("SET time_zone = " + sql_literal(*zone), Deadline::in(1min)); !set)
+        ". Unset the server's time zone on every node, or set it to SYSTEM, until you have loaded the time zones into "
+        "the "
+        "restored database";
+    for (const std::string& zone : done ? time_zones(*options) : std::vector<std::string>{})
+      if (const auto set = side->session.ask("SET time_zone = " + sql_literal(zone), Deadline::in(1min)); !set)
         return Error{set.error().code, set.error().what + (set.error().number == er_unknown_time_zone ? advice : "")};
     if (done) done = side->stop();
     if (done) done = keep_persisted(settings_, rebuilt_, [&](const std::string& text) { instance_.warn(text); });

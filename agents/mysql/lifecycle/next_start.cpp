@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -45,22 +46,43 @@ std::string why_unreachable(const agents::Call& call, const Settings& settings, 
   if (const std::string address = loopback_address_in(all);
       !address.empty() && !lacks_setups_address(call, settings, all) && has_network_address(cluster))
     return fmt::format("with bind-address={}, no other machine could connect to it", address);
+  const auto bound = loopback_address_in(all).empty() ? option_value(all, "bind-address") : std::nullopt;
+  const auto own = bound && *bound != "*" ? cluster.own_address() : std::string();
+  if (const auto ip = own ? parse_ip(*own) : std::nullopt; ip && !listens_at(*bound, *ip, settings.product))
+    return fmt::format("with bind-address={}, the other nodes could not connect to it at {}", *bound, *own);
   return {};
+}
+
+/// Without an extra port, a replica looks for the primary on its own port. Only one that finds it now is judged,
+/// because for any other the new port may be the cure.
+Result<std::string> why_primary_would_be_lost(const agents::Call& call, const Settings& settings,
+                                              const std::vector<std::string>& all, Deadline deadline) {
+  if (!settings.promotable || settings.extra_port != 0 || call.params().given("replication_port")) return std::string();
+  auto server = LocalServer::connect(settings, deadline, false);
+  const auto status = server ? server->replication(deadline) : server.error();
+  if (!status) return status.error();
+  const std::string port = option_value(all, "port").value_or("3306");
+  if (!*status || (*status)->io != IoThread::running || parse_int<unsigned>(port) == (*status)->port)
+    return std::string();
+  return fmt::format(
+      "with port={}, it would not find the primary, which has {}. To change the port, put all nodes into standby", port,
+      (*status)->port);
 }
 
 /// The server's program opens these paths only when it really starts.
 Result<std::string> why_path_is_unusable(const Settings& settings, const std::vector<std::string>& all) {
   std::vector<std::pair<std::string_view, int>> needed{
       {"tmpdir", W_OK | X_OK}, {"secure-file-priv", F_OK}, {"init-file", R_OK}};
-  if (settings.product == Product::mariadb && !is_switched_off(all, "ssl"))  // MySQL would start without TLS
+  if (!settings.traits().starts_without_tls && !is_switched_off(all, "ssl"))
     needed.insert(needed.end(), {{"ssl-cert", R_OK}, {"ssl-key", R_OK}, {"ssl-ca", R_OK}});
   const auto context = prepare_context(settings);  // the unit may add groups and folders
   const auto rights = context ? agents::Rights::of(context->user) : context.error();
   if (!rights) return rights.error();
   for (const auto& [option, access] : needed) {
     const std::string value = option_value(all, option).value_or("");
+    if (value.empty() || (option == "secure-file-priv" && lower(value) == "null")) continue;
     for (const std::string& path : option == "tmpdir" ? split(value, ':') : std::vector{value})
-      if (path.starts_with('/') && ::faccessat(AT_FDCWD, path.c_str(), access, AT_EACCESS) != 0)
+      if (::faccessat(AT_FDCWD, (std::filesystem::path(settings.datadir) / path).c_str(), access, AT_EACCESS) != 0)
         return errno_error(fmt::format("user '{}' cannot use {}={}", settings.user, option, path)).what;
   }
   return std::string();
@@ -70,8 +92,9 @@ Result<std::string> why_path_is_unusable(const Settings& settings, const std::ve
 Result<std::string> why_database_does_not_fit(const Settings& settings, const std::vector<std::string>& all,
                                               Deadline deadline) {
   const auto zone = option_value(with_variables(all, usable_variables(settings.variables)), "default-time-zone");
-  const bool is_mysql = settings.product == Product::mysql, would_fold = is_switched_on(all, "lower-case-table-names");
-  if (!zone && !is_mysql && !would_fold) return std::string();
+  const bool is_fixed = settings.traits().fixes_case_of_names,
+             would_fold = is_switched_on(all, "lower-case-table-names");
+  if (!zone && !is_fixed && !would_fold) return std::string();
   auto server = LocalServer::connect(settings, deadline, false);
   if (!server) return server.error();
   if (zone) {
@@ -83,15 +106,16 @@ Result<std::string> why_database_does_not_fit(const Settings& settings, const st
   const auto folds = server->ask("SELECT @@lower_case_table_names = 1", deadline);
   if (!folds) return Error(folds.error());
   if ((folds->value() == "1") == would_fold) return std::string();
-  if (is_mysql) return std::string("MySQL cannot change lower_case_table_names of an existing database");
+  if (is_fixed) return std::string("MySQL cannot change lower_case_table_names of an existing database");
   if (!would_fold) return std::string();
   const auto hidden = server->ask(
       "SELECT n FROM (SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS n FROM information_schema.TABLES WHERE "
-      "TABLE_SCHEMA <> 'information_schema') AS a WHERE BINARY n <> BINARY LOWER(n) LIMIT 1",
+      "TABLE_SCHEMA <> 'information_schema' UNION SELECT SCHEMA_NAME FROM information_schema.SCHEMATA) AS a WHERE "
+      "BINARY n <> BINARY LOWER(n) LIMIT 1",
       deadline);
   if (!hidden) return Error(hidden.error());
   if (hidden->rows.empty()) return std::string();
-  return fmt::format("with lower_case_table_names=1, it would not find tables such as {}", hidden->value());
+  return fmt::format("with lower_case_table_names=1, it would not find names such as {}", hidden->value());
 }
 
 /// An option may belong to a plugin that was installed by SQL, or that the agent loads.
@@ -126,6 +150,7 @@ Result<std::string> why_next_start_would_fail(const agents::Call& call, const Se
   if (std::string why = why_unreachable(call, settings, cluster, all); !why.empty()) return why;
   auto why = why_path_is_unusable(settings, all);
   if (why && why->empty()) why = why_program_refuses(settings, configured, all, deadline);
+  if (why && why->empty()) why = why_primary_would_be_lost(call, settings, all, deadline);
   if (why && why->empty()) why = why_database_does_not_fit(settings, all, deadline);
   return why;
 }

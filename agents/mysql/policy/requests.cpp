@@ -230,7 +230,7 @@ class RequestSteps {
       // Its old options or certificates may be what keeps it from getting in sync.
       const bool may_be_stuck =
           record_.in_sync.empty() &&
-          (report.streams ? report.tasks.awaits_restart || is_refused_login(record_.primary)
+          (report.streams ? report.tasks.awaits_restart || cannot_reach_replica()
                           : is_detached(node) && !report.repairs_itself && !needs_copy(database_, node));
       if (report.kind == Report::Kind::replica && needs_restart(node) && (target || may_be_stuck)) return restart(node);
     }
@@ -441,6 +441,12 @@ class RequestSteps {
   bool is_refused_login(const std::string& node) const {
     const Report* const report = report_from(database_, node);
     return report != nullptr && report->fault && report->fault->kind == Fault::Kind::login;
+  }
+  bool cannot_reach_replica() const {
+    using enum Fault::Kind;
+    const Report* const report = report_from(database_, record_.primary);
+    if (report == nullptr || !report->fault) return false;
+    return report->fault->kind == login || report->fault->kind == network || report->fault->kind == other;
   }
   /// Returns whether the primary serves without this replica, whose restart therefore costs nothing.
   bool is_detached(const std::string& node) const {

@@ -362,6 +362,14 @@ std::string loopback_address_in(const std::vector<std::string>& options) {
   return std::ranges::all_of(split(addresses, ','), is_loopback_host) ? addresses : "";
 }
 
+bool listens_at(std::string_view bind_address, const Ip& own, Product product) {
+  return std::ranges::any_of(split(bind_address, ','), [&](const std::string& each) {
+    const auto bound = parse_ip(trim(each));
+    if (!bound || *bound == own) return true;
+    return bound->is_unspecified() && (bound->family == own.family || (bound->is_v6() && product == Product::mysql));
+  });
+}
+
 bool configures_tls(const std::vector<std::string>& options) {
   const auto sets = [&](std::string_view name) { return sets_option(options, name); };
   return sets("ssl-cert") || sets("ssl-key") || sets("ssl-ca") || sets("ssl-capath") || is_switched_off(options, "ssl");

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agents/mysql/sql/dialect.hpp"
+#include "common/base/ip.hpp"
 
 namespace systole::mysql {
 
@@ -80,6 +81,8 @@ bool is_switched_off(const std::vector<std::string>& options, std::string_view n
 bool is_loopback_host(std::string_view host);
 /// Returns the bind-address if it admits only clients on this machine, or else "".
 std::string loopback_address_in(const std::vector<std::string>& options);
+/// Returns false if a server with this value certainly does not listen at `own`. For MariaDB, :: is only IPv6.
+bool listens_at(std::string_view bind_address, const Ip& own, Product product);
 
 /// Returns whether the administrator has configured certificates or turned TLS off.
 bool configures_tls(const std::vector<std::string>& options);

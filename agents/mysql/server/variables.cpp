@@ -12,6 +12,7 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/profile.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/mysql/server/settings.hpp"

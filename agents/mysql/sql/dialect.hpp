@@ -24,6 +24,8 @@ struct Traits {
   bool logs_by_default;         // to a binary log
   bool counts_only_users_rows;  // Handler_write leaves out internal temporary tables
   bool has_set_persist, has_components;
+  bool starts_without_tls;   // if it cannot read its certificate
+  bool fixes_case_of_names;  // a database keeps the lower_case_table_names with which it was created
   Version oldest_for_setup;  // that `systole mysql create` and `join` accept
   std::string_view client_package;
   std::string_view encrypts_log;                     // the name of that option

@@ -97,18 +97,6 @@ class Short(RestoreCase):
         self.assertIn("bind-address=127.0.0.1", self.systole("n2", "restore", "--from", DIR, "--yes", code=1))
         self.assertEqual(self.await_pair(), "n1")
 
-    def test_the_command_names_a_start_that_fails(self):
-        self.systole("n2", "backup", "--to", DIR)
-        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.conf.d/99-local.cnf")
-        path.write_text("[mysqld]\nbind-address = 203.0.113.7\n")
-        command = self.begin("--from", DIR)
-        said = lambda: "".join((self.pair.logs / f"restore.{end}").read_text() for end in ("out", "err"))
-        wait_until(lambda: "systole cleanup db" in said(), PATIENCE, "the advice", 0.2, said)
-        path.unlink()
-        self.pair.at("n2", "systole", "cleanup", "db")
-        self.assertEqual(command.wait(PATIENCE), 0, said())
-        self.assertEqual(self.await_pair(), "n2")
-
     def test_dropped_table_is_back_after_a_switchover(self):
         """Only n2 has backups, and the command is typed on n1."""
         self.start_writers()
@@ -123,6 +111,20 @@ class Short(RestoreCase):
         self.await_restored("n2")
         self.assertIn("left out    GTID", said)
         self.assertIn("kept on n2 in /var/lib/mysql.systole-old", said)
+
+
+class FailedStart(RestoreCase):
+    def test_the_command_names_a_start_that_fails(self):
+        self.systole("n2", "backup", "--to", DIR)
+        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.conf.d/99-local.cnf")
+        path.write_text("[mysqld]\ninnodb_buffer_pool_size = 900T\n")  # a side server has its own size
+        command = self.begin("--from", DIR)
+        said = lambda: "".join((self.pair.logs / f"restore.{end}").read_text() for end in ("out", "err"))
+        wait_until(lambda: "systole cleanup db" in said(), PATIENCE, "the advice", 0.2, said)
+        path.unlink()
+        self.pair.at("n2", "systole", "cleanup", "db")
+        self.assertEqual(command.wait(PATIENCE), 0, said())
+        self.assertEqual(self.await_pair(), "n2")
 
 
 class Survivor(RestoreCase):

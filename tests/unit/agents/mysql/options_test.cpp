@@ -131,6 +131,16 @@ TEST(Options, of_places_are_spelled_out) {
       "--datadir=/d --pid-file=/p --bind-address=::1 --skip-networking --log=x --log-bin --pid_file=/q");
 }
 
+TEST(Options, bind_the_server_to_one_family_or_address) {
+  const Ip own = parse_ip("10.0.0.1").value();
+  for (const char* const open : {"*", "0.0.0.0", "::,0.0.0.0", "127.0.0.1, 10.0.0.1", "db1.example"})
+    EXPECT_TRUE(listens_at(open, own, Product::mariadb)) << open;
+  for (const char* const closed : {"::", "10.0.0.2", "::1,127.0.0.1"})
+    EXPECT_FALSE(listens_at(closed, own, Product::mariadb)) << closed;
+  EXPECT_TRUE(listens_at("::", own, Product::mysql));
+  EXPECT_FALSE(listens_at("0.0.0.0", parse_ip("2001:db8::1").value(), Product::mysql));
+}
+
 TEST(Options, that_come_last_count) {
   EXPECT_EQ(option_value({"--port=1", "--port=2"}, "port"), "2");
   EXPECT_EQ(option_value({"--pid_file=/a"}, "pid-file"), "/a");

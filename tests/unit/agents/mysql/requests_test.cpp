@@ -264,6 +264,12 @@ TEST_F(AdminRequests, restart_a_replica_that_cannot_reach_the_primary) {
   EXPECT_EQ(request.node, "n2");
 }
 
+TEST_F(AdminRequests, restart_a_replica_that_the_primary_cannot_reach) {
+  request.kind = AdminRequest::Kind::restart;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  EXPECT_EQ(step("e=3 q=2 p=n1 s=-", "primary 3.2 fault=network%20111", "replica 3.2 streams"), Stage::restarting);
+}
+
 TEST_F(AdminRequests, lower_no_redundancy_that_is_missing_already) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
