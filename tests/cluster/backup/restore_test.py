@@ -124,6 +124,7 @@ class FailedStart(RestoreCase):
         path.unlink()
         self.pair.at("n2", "systole", "cleanup", "db")
         self.assertEqual(command.wait(PATIENCE), 0, said())
+        del self.pair.children["restore"]
         self.assertEqual(self.await_pair(), "n2")
 
 
@@ -324,6 +325,26 @@ class Story(Scenarios, RestoreCase):
 
 class ShortOnMysql(Short):
     product = "mysql"
+
+    def test_no_restore_loses_a_persisted_time_zone(self):
+        self.systole("n2", "backup", "--to", DIR)
+        self.sql("n1", "CREATE DATABASE zones; USE mysql; INSERT time_zone VALUES (1, 'N');"
+                       "INSERT time_zone_transition_type VALUES (1, 0, 3600, 0, 'ST');"
+                       "INSERT time_zone_name VALUES ('Shop/Town', 1)")
+        wait_until(lambda: self.pair.sql("n2", "SET PERSIST time_zone = 'Shop/Town'") is not None, PATIENCE, "the zone")
+        self.addCleanup(self.sql, "n2", "RESET PERSIST time_zone; SET GLOBAL time_zone = SYSTEM")
+        until = self.gtid_before("CREATE DATABASE zones")
+        self.assertIn("Shop/Town", self.systole("n2", "restore", "--from", DIR, "--until", until, "--yes", code=1))
+
+    def test_a_sound_replica_is_not_given_up(self):
+        self.sql("n1", "SET GLOBAL max_allowed_packet = 1 << 20")
+        self.assertIn("max_allowed_packet", self.systole("n2", "reseed", "--yes", code=1))
+        self.sql("n1", "SET GLOBAL max_allowed_packet = DEFAULT")
+        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.conf.d/99-local.cnf")
+        path.write_text("[mysqld]\nport = 3310\n")
+        self.addCleanup(path.unlink)
+        self.assertIn("port=3310", self.systole("n1", "restart", code=1))
+        self.assertEqual(self.pair.sql("n2", "SELECT @@port"), [["3306"]])
 
 
 class StoryOnMysql(Story):
