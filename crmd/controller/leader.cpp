@@ -723,10 +723,8 @@ void Leader::on(Now now, Decided answer) {
     let_empty_nodes_go(now);
     lost_primaries_.clear();
     if (!note_promoted(now, known_.status))
-      for (const membership::Member& node : state_.config.membership.nodes)
-        if (node.id != state_.self() && known_.last_promoted.contains(NodeName{node.name}) &&
-            !(state_.peers.contains(node.id) && state_.peers.at(node.id).joined))
-          lost_primaries_.insert(node.id);
+      for (const auto& [id, released] : state_.unreleased)  // one that was expelled would be no better as leader
+        if (known_.last_promoted.contains(state_.name_of(id))) lost_primaries_.insert(id);
     ask_for_lost_primaries(now);
     return proceed(now);
   }

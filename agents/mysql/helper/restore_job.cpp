@@ -168,8 +168,7 @@ class RestoreJob {
     if (done) done = side->check_login(settings_);
     const char* const advice =
         ". Unset the server's time zone on every node, or set it to SYSTEM, until you have loaded the time zones into "
-        "the "
-        "restored database";
+        "the restored database";
     for (const std::string& zone : done ? time_zones(*options) : std::vector<std::string>{})
       if (const auto set = side->session.ask("SET time_zone = " + sql_literal(zone), Deadline::in(1min)); !set)
         return Error{set.error().code, set.error().what + (set.error().number == er_unknown_time_zone ? advice : "")};
