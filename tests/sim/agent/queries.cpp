@@ -148,6 +148,8 @@ std::optional<std::string> Session::variable(Text name) {
   if (name == "read_only") return number(server_.read_only);
   if (name == "server_id") return number(server_.id);
   if (name == "version") return version();
+  if (name == "port") return "3306";
+  if (name == "bind_address") return "*";
   if (name == "gtid_slave_pos") return to_string(server_.replicated);
   if (name == "gtid_binlog_state") return to_string(binlog_state());
   if (name == "gtid_binlog_pos")

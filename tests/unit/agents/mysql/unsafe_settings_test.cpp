@@ -291,7 +291,7 @@ TEST_F(InSync, a_gap_is_told_to_the_other_nodes) {
   EXPECT_FALSE(reported->streams);
   EXPECT_FALSE(reported->wants_copy);
   EXPECT_EQ(parse_report(to_string(*reported)), *reported);
-  EXPECT_EQ(reported->why_incomplete, "streams ? `copy` of ??");
+  EXPECT_EQ(reported->why_incomplete, "streams ? `copy` of \\u{e4}");
 }
 
 }  // namespace
