@@ -292,7 +292,7 @@ class Requests(Case):
 
     @only_with_crmd
     def test_config_set_reports_an_option_that_prevents_the_start(self):
-        option = "--default-time-zone=No/Where"  # only a start finds that out
+        option = "--default-tmp-storage-engine=NoSuch"  # only a start finds that out
         said = self.said(self.primary, "systole", "config", "set", f"db.additional_parameters={option}", "--yes")
         self.assertIn(f"does not start on {self.replica}", said)
         self.assertIn("systole config undo", said)

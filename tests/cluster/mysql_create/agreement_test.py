@@ -265,7 +265,7 @@ class Shop(basic.Shop, BareMachines, PageCluster):
     @contextlib.contextmanager
     def invalid_option(self, node):
         option = self.rig.disk(node, "etc/mysql/conf.d/typo.cnf")
-        option.write_text("[mysqld]\ndefault_time_zone=No/Where\n")  # only a start finds that out
+        option.write_text("[mysqld]\ndefault_tmp_storage_engine=NoSuch\n")  # only a start finds that out
         yield
         option.unlink()
 
