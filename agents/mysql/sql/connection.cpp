@@ -160,6 +160,14 @@ bool has_full_backlog(const std::string& socket) {
   return connect_socket(Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)), socket) == EAGAIN;
 }
 
+/// A container has files of its own under the same paths. This process may be in a sandbox of systemd, whose paths lead
+/// to the machine's files.
+bool shares_our_paths(pid_t process) {
+  std::error_code unknown;
+  return process == 1 ||
+         std::filesystem::equivalent(fmt::format("/proc/{}/ns/mnt", process), "/proc/self/ns/mnt", unknown);
+}
+
 /// The server's user can link the socket's path to another server, which trusts root. In a folder such as /tmp, any
 /// user can take the name and ask for the password. So the listener must be the server's user, or root at this very
 /// path.
@@ -176,9 +184,10 @@ bool is_meant_server(int socket, const Endpoint& endpoint) {
   if (peer.uid == 0) {
     struct stat file {};
     std::error_code unknown;
-    return bound == path ||
-           (bound.filename() == path.filename() && equivalent(bound.parent_path(), path.parent_path(), unknown)) ||
-           (::lstat(path.c_str(), &file) == 0 && file.st_uid == 0);
+    if (::lstat(path.c_str(), &file) == 0 && file.st_uid == 0 && (S_ISSOCK(file.st_mode) || S_ISLNK(file.st_mode)))
+      return true;
+    return bound.filename() == path.filename() && equivalent(bound.parent_path(), path.parent_path(), unknown) &&
+           shares_our_paths(peer.pid);
   }
   if (endpoint.server_user) return false;
   if (agents::owner_of_folder(path.parent_path()) == peer.uid) return true;
@@ -420,7 +429,7 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   if (local && (status != 0 || connected != nullptr) && !is_meant_server(mysql_get_socket(mysql), endpoint)) {
     abandon(mysql);
     return Error{
-        Errc::not_connected,
+        endpoint.server_user ? Errc::not_connected : Errc::permission,  // otherwise it may well be the server
         fmt::format("'{}' leads to another user's program: the socket must be in a folder of the server's user",
                     endpoint.socket)};
   }

@@ -11,7 +11,7 @@
 //   not_connected  no server listens (client errors 2002, 2003, 2005)
 //   timeout        the server did not answer in time
 //   too_big        no_free_connection: the server runs, but has reached a limit (1040, 1135, 1203, 1226)
-//   permission     access denied (1044, 1045, 1130, 1227, 1698)
+//   permission     access denied (1044, 1045, 1130, 1227, 1698), or an unknown user listens at the socket
 //   invalid        the server refused the statement; Failure::number says why
 //   io             the connection broke (2006, 2013)
 // The code is never `refused`, which the agents use for their own verdict that a database cannot follow its primary.

@@ -62,7 +62,7 @@ Verdict judge_silence(const Facts& facts, Memory& memory, const Settings& settin
     verdict.code = OcfCode::ok;
     verdict.reason = fmt::format("the server has no free connection for its monitor: {}", facts.silence());
   } else {
-    verdict.reason = fmt::format("the server refuses the account of parameter 'user': {}", facts.silence());
+    verdict.reason = fmt::format("cannot ask the server with the account of parameter 'user': {}", facts.silence());
   }
   return verdict;
 }

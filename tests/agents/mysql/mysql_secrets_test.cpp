@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <mysql.h>
 #include <netinet/in.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -204,9 +205,8 @@ TEST(MysqlDangers, no_link_leads_to_another_users_server) {
   ASSERT_EQ(::listen(listener.get(), 9), 0);
   std::filesystem::create_symlink(real, link);
   const auto attempt = [](const std::string& path) {  // the listener never greets
-    return sql::Connection::open({.socket = path, .host = {}, .tls = {}}, {"root", ""}, Deadline::in(50ms))
-        .error()
-        .code;
+    const sql::Endpoint endpoint{.socket = path, .host = {}, .tls = {}, .server_user = 4242};
+    return sql::Connection::open(endpoint, {"root", ""}, Deadline::in(50ms)).error().code;
   };
   EXPECT_EQ(attempt(link), Errc::timeout);
   for (const std::string& each : {link, real}) ASSERT_EQ(::lchown(each.c_str(), 4242, 4242), 0);
@@ -214,6 +214,38 @@ TEST(MysqlDangers, no_link_leads_to_another_users_server) {
   EXPECT_EQ(attempt(real), Errc::timeout) << "as with socket activation";
   ASSERT_EQ(::listen(listener.get(), 0), 0);
   EXPECT_NE(attempt(real), Errc::not_connected) << "a server with a full backlog is not absent";
+  std::filesystem::remove_all(folder);
+}
+
+TEST(MysqlDangers, no_link_leads_to_a_container_with_the_same_path) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can mount";
+  std::string folder = testing::TempDir() + "sockets-XXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  const std::string own = folder + "/own", volume = folder + "/volume", path = own + "/socket";
+  for (const std::string& each : {own, volume}) std::filesystem::create_directory(each);
+  const auto address = socket_address(path);
+  const pid_t container = ::fork();
+  if (container == 0) {
+    const int listener = ::socket(AF_UNIX, SOCK_STREAM, 0);
+    if (::unshare(CLONE_NEWNS) == 0 && ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+        ::mount(volume.c_str(), own.c_str(), nullptr, MS_BIND, nullptr) == 0 &&
+        ::bind(listener, reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0 &&
+        ::listen(listener, 9) == 0)
+      ::raise(SIGSTOP);
+    ::_exit(1);
+  }
+  int status = 0;
+  ASSERT_TRUE(::waitpid(container, &status, WUNTRACED) == container && WIFSTOPPED(status));
+  const auto attempt = [&] {  // the listener never greets
+    const sql::Endpoint endpoint{.socket = path, .host = {}, .tls = {}, .server_user = 4242};
+    return sql::Connection::open(endpoint, {"root", ""}, Deadline::in(50ms)).error().code;
+  };
+  std::filesystem::create_symlink(volume + "/socket", path);
+  EXPECT_EQ(attempt(), Errc::timeout) << "by root's link";
+  EXPECT_EQ(::lchown(path.c_str(), 4242, 4242), 0);
+  EXPECT_EQ(attempt(), Errc::not_connected);
+  ::kill(container, SIGKILL);
+  ::waitpid(container, nullptr, 0);
   std::filesystem::remove_all(folder);
 }
 
@@ -234,6 +266,7 @@ TEST(MysqlDangers, only_the_servers_user_gets_a_login) {
       ::listen(listener.get(), 9);
     const auto opened = sql::Connection::open({.socket = path, .host = {}, .tls = {}, .server_user = expected},
                                               {"root", "secret"}, Deadline::in(50ms));
+    EXPECT_NE(opened.error().code, expected ? Errc::permission : Errc::not_connected) << "whether it may be the server";
     return opened.error().code == Errc::timeout;  // the listener never greets
   };
   EXPECT_TRUE(attempt(server, "socket", server));
