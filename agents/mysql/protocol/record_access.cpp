@@ -266,8 +266,7 @@ void publish_down(const Instance& instance, Time deadline) {
     if (!unproven) return unproven.error();
     Report report = down_report(*own, identity);
     report.sync_unproven = *unproven;
-    if (own->in_sync == instance.self())  // else the status would say that it has every acknowledged write
-      if (const auto lacks = instance.manifest.why_incomplete()) report.why_incomplete = words_for_report(*lacks);
+    if (const auto lacks = instance.manifest.why_incomplete()) report.why_incomplete = words_for_report(*lacks);
     add_replacement(instance, report);
     return instance.manager.publish(report, deadline);
   };

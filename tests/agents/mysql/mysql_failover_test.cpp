@@ -145,10 +145,7 @@ TEST(MysqlFailover, is_not_promoted_after_its_relay_log_has_vanished) {
     if (name.find("relay") != name.npos && name != "relay-log.info") std::filesystem::remove(data + name);
   for (int round = 0; round < 2; ++round) {
     ASSERT_EQ(rig.call("n2", "stop").code, 0);
-    // The helper may have left sync before the promotion has ended it. Otherwise the report must give the reason.
-    const Record own = parse_record(trim(read_file(rig.folder("n2") + "/kept/records/db").value())).value();
-    const Report report = parse_report(rig.attribute("n2", "db-report")).value();
-    EXPECT_EQ(own.in_sync == "n2" && report.why_incomplete.empty(), round == 0);
+    EXPECT_EQ(parse_report(rig.attribute("n2", "db-report")).value().why_incomplete.empty(), round == 0);
     ASSERT_EQ(rig.call("n2", "start").code, 0);
     ASSERT_NE(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0)
         << "rows: " << rig.sql("n2", "SELECT COUNT(*) FROM d.t");
