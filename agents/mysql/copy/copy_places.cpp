@@ -147,7 +147,9 @@ Result<void> add_undo_logs(const std::string& folder, const std::string& datadir
   struct stat home {};
   std::error_code failed;
   fs::recursive_directory_iterator each(real_path(folder), failed);
-  if (failed == std::errc::no_such_file_or_directory || ::stat(own.c_str(), &home) != 0) return {};
+  if (failed == std::errc::no_such_file_or_directory) return {};
+  if (::stat(own.c_str(), &home) != 0)
+    return errno == ENOENT ? Result<void>() : errno_error(fmt::format("examining '{}'", own));
   for (; !failed && each != fs::end(each); each.increment(failed)) {
     const std::string path = each->path();
     if (last_part(path).starts_with('.') || path == own || path.starts_with(own + std::string(hidden)) ||

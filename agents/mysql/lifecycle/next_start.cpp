@@ -38,32 +38,35 @@ Result<std::vector<std::string>> loading_of_plugins(LocalServer& server, const s
   return options;
 }
 
-/// Like listens_at(), but also for host names. One that does not resolve now counts as listening.
-bool would_listen_at(const std::string& bind_address, const Ip& address, Product product, Deadline deadline) {
-  return std::ranges::any_of(split(bind_address, ','), [&](const std::string& each) {
+/// Replaces the host names in a bind-address by their addresses. Errc::not_connected: one of them has none.
+Result<std::string> without_host_names(const std::string& bind_address, Deadline deadline) {
+  std::vector<std::string> all;
+  for (const std::string& each : split(bind_address, ',')) {
     const std::string host(trim(each));
-    if (host == "*" || host.empty()) return true;
-    const auto resolved = sql::resolve(host, deadline.within(2s));
-    return !resolved || listens_at(join(*resolved, ","), address, product);
-  });
+    const bool is_name = !host.empty() && !host.contains('*') && !host.contains('/');  // after a slash: a namespace
+    const auto resolved = is_name ? sql::resolve(host, deadline) : std::vector{host};
+    if (!resolved) return resolved.error();
+    all.append_range(*resolved);
+  }
+  return join(all, ",");
 }
 
 /// Any server may become the primary, and starts without the clients' address. If the running server does not listen
 /// there either, that address may be for something else.
 Result<std::string> why_clients_address_fails(const Settings& settings, const ClusterManager& manager,
                                               Result<LocalServer>& server, const std::vector<std::string>& all,
-                                              Deadline deadline) {
-  const std::string bound = option_value(all, "bind-address").value_or("*");
+                                              const std::string& bound, Deadline deadline) {
   if (!settings.promotable || bound == "*" || !loopback_address_in(all).empty()) return std::string();
   const auto address = manager.clients_address(deadline.at());
   if (!address) return address.error();
   const auto clients = parse_ip(*address);
   if (!clients) return std::string();
-  if (!would_listen_at(bound, *clients, settings.product, deadline)) {
+  if (!listens_at(bound, *clients, settings.product)) {
     const auto now = server ? server->ask("SELECT @@global.bind_address", deadline) : sql::Failure(server.error());
     if (!now) return Error(now.error());
-    if (!now->value().empty() && !would_listen_at(now->value(), *clients, settings.product, deadline))
-      return std::string();
+    const auto present = without_host_names(now->value(), deadline);
+    if (!present) return present;
+    if (!present->empty() && !listens_at(*present, *clients, settings.product)) return std::string();
     return fmt::format("with bind-address={}, clients could not connect to it at {}", bound, *address);
   }
   const auto is_theirs = [&](const std::string& each) { return parse_ip(trim(each)) == clients; };
@@ -76,17 +79,15 @@ Result<std::string> why_clients_address_fails(const Settings& settings, const Cl
 }
 
 std::string why_unreachable(const agents::Call& call, const Settings& settings, Cluster& cluster,
-                            const std::vector<std::string>& all, Deadline deadline) {
+                            const std::vector<std::string>& all, const std::string& bound) {
   if (!settings.promotable) return {};
   if (is_switched_on(all, "skip-networking")) return "with skip-networking, no other machine could connect to it";
   if (const std::string address = loopback_address_in(all);
       !address.empty() && !lacks_setups_address(call, settings, all) && has_network_address(cluster))
     return fmt::format("with bind-address={}, no other machine could connect to it", address);
-  const auto bound = loopback_address_in(all).empty() ? option_value(all, "bind-address") : std::nullopt;
-  const auto own = bound && *bound != "*" ? cluster.own_address() : std::string();
-  if (const auto ip = own ? parse_ip(*own) : std::nullopt;
-      ip && !would_listen_at(*bound, *ip, settings.product, deadline))
-    return fmt::format("with bind-address={}, the other nodes could not connect to it at {}", *bound, *own);
+  const auto own = loopback_address_in(all).empty() && bound != "*" ? cluster.own_address() : std::string();
+  if (const auto ip = own ? parse_ip(*own) : std::nullopt; ip && !listens_at(bound, *ip, settings.product))
+    return fmt::format("with bind-address={}, the other nodes could not connect to it at {}", bound, *own);
   return {};
 }
 
@@ -196,13 +197,16 @@ Result<std::string> why_next_start_would_fail(const agents::Call& call, const Se
   std::vector<std::string> all = configured;
   all.insert(all.end(), settings.additional.begin(), settings.additional.end());
   if (const std::vector<std::string> unsafe = unsafe_options(all); !unsafe.empty()) return join(unsafe, "; ");
-  if (std::string why = why_unreachable(call, settings, cluster, all, deadline); !why.empty()) return why;
+  const std::string named = option_value(all, "bind-address").value_or("");
+  const auto bound = without_host_names(named.empty() ? "*" : named, deadline.within(deadline.left() / 2));
+  if (!bound) return bound.error().code == Errc::not_connected ? "in bind-address, " + bound.error().what : bound;
+  if (std::string why = why_unreachable(call, settings, cluster, all, *bound); !why.empty()) return why;
   auto why = why_path_is_unusable(settings, all);
   if (!why || !why->empty()) return why;
   auto server = LocalServer::connect(settings, deadline.within(deadline.left() / 2), false);
   why = why_program_refuses(settings, server, configured, all, deadline);
   if (why && why->empty()) why = why_primary_would_be_lost(call, settings, cluster, manager, server, all, deadline);
-  if (why && why->empty()) why = why_clients_address_fails(settings, manager, server, all, deadline);
+  if (why && why->empty()) why = why_clients_address_fails(settings, manager, server, all, *bound, deadline);
   if (why && why->empty()) why = why_database_does_not_fit(settings, server, all, next, deadline);
   return why;
 }
