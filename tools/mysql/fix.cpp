@@ -66,14 +66,15 @@ Result<void> run_on_primary(const OwnServer& server, const std::string& statemen
       MysqlClient(control_login(server))
           .reply(fmt::format(
                      "SET lock_wait_timeout = 5, time_zone = @@global.time_zone /*!80013 , sql_require_primary_key = "
-                     "0 */; {}@@global.read_only + 0{} {}",
-                     server.dialect[refuse_if], server.dialect[refuse_end], statements),
+                     "0 */; {}{}{} {}",
+                     server.dialect[refuse_if], mysql::read_only_flag, server.dialect[refuse_end], statements),
                  cure_timeout);
   return done ? Result<void>() : Error(done.error());
 }
 
 Result<void> apply_cure(const OwnServer& server, const mysql::Cure& cure, std::uint64_t bytes) {
-  const auto read_only = MysqlClient(control_login(server)).value("SELECT @@global.read_only + 0", tool_timeout);
+  const auto read_only =
+      MysqlClient(control_login(server)).value(fmt::format("SELECT {}", mysql::read_only_flag), tool_timeout);
   if (!read_only) return read_only.error();
   if (*read_only != "0") return Error{Errc::refused, "this server is read-only: run the command on the primary"};
   if (auto fits = bytes > 0 ? mysql::check_room(2 * bytes, server.settings.datadir) : Result<void>(); !fits)

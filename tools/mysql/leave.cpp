@@ -101,7 +101,7 @@ std::vector<std::string> other_copies(const ClusterSeen& cluster) {
 Result<void> check_serves(const Leaving& leaving, const std::string& primary) {
   const auto login = replication_login_at(primary, leaving.names, leaving.server);
   if (!login) return login.error();
-  const auto read_only = MysqlClient(*login).value("SELECT @@global.read_only + 0", tool_timeout);
+  const auto read_only = MysqlClient(*login).value(fmt::format("SELECT {}", mysql::read_only_flag), tool_timeout);
   if (!read_only) return read_only.error();
   return *read_only == "0" ? Result<void>() : Error{Errc::refused, "it is read-only"};
 }

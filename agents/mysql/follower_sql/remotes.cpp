@@ -19,8 +19,8 @@ constexpr std::string_view wants_closure = "stage IN ('closing', 'draining', 'op
 
 void update_remote(Dialogue& server, const std::string& name, std::string_view assignments,
                    std::string_view only_if = "1") {
-  server.ask(fmt::format("UPDATE systole.remotes SET {} WHERE name = {} AND {} AND NOT @@global.read_only", assignments,
-                         sql_literal(name), only_if));
+  server.ask(fmt::format("UPDATE systole.remotes SET {} WHERE name = {} AND {} AND NOT {}", assignments,
+                         sql_literal(name), only_if, read_only_flag));
 }
 
 /// A copy can change only its own row, and not after it has taken over.
@@ -41,10 +41,10 @@ bool report_to_cluster(Dialogue& source, const std::string& user, const FollowSt
   const FollowReport progress = report_of(state);
   source.ask(fmt::format(
       "UPDATE {0} SET serial = {1}, stage = '{2}', as_of_s = {3} * (UNIX_TIMESTAMP() - {4}), delay_s = {5}, "
-      "fault = {6}, defect = {7}, expires_s = NULL WHERE serial <= {1} AND NOT @@global.read_only",
+      "fault = {6}, defect = {7}, expires_s = NULL WHERE serial <= {1} AND NOT {8}",
       view_of_remote(name), state.serial, to_string(state.stage), progress.as_of_s != 0,
       std::time(nullptr) - progress.as_of_s, state.delay_s, bytes_literal(progress.fault),
-      bytes_literal(progress.defect)));
+      bytes_literal(progress.defect), read_only_flag));
   const sql::Table row = source.ask(
       fmt::format("SELECT is_closed AND (serial = {} OR stage = 'open'), stage FROM systole.remotes WHERE name = {}",
                   state.serial, sql_literal(name)));
@@ -127,9 +127,9 @@ void Remotes::reopen(const std::string& name) {
 /// Only one copy at a time gets the closure, so two cannot take over.
 std::vector<FollowReport> Remotes::supervise() {
   const sql::Table all =
-      own_.ask(fmt::format("SELECT *, {} AS wants, expires_s < UNIX_TIMESTAMP() AND NOT @@global.read_only AS expired "
+      own_.ask(fmt::format("SELECT *, {} AS wants, expires_s < UNIX_TIMESTAMP() AND NOT {} AS expired "
                            "FROM systole.remotes ORDER BY reopening = '', wants DESC, name",
-                           wants_closure));
+                           wants_closure, read_only_flag));
   const std::string name = all.text(0, "name");
   if (all.text(0, "wants") != "1") {
     if (!all.text(0, "reopening").empty()) reopen(name);

@@ -117,7 +117,7 @@ Result<SourceServer> SourceServer::connect(SourceAccess& access, Product product
   for (std::string& host : access.hosts) {
     auto opened = connect_to_source(access, host, product);
     if (!opened && !access.is_cluster) return opened.error();
-    const auto about = opened ? opened->query(fmt::format("SELECT @@global.read_only, ({}) AS v", version_query),
+    const auto about = opened ? opened->query(fmt::format("SELECT {}, ({}) AS v", read_only_flag, version_query),
                                               Deadline::in(short_statement))
                               : sql::Failure(opened.error());
     if (!about || (access.is_cluster && about->value() != "0")) {
@@ -147,6 +147,10 @@ std::optional<Dialogue> SourceServer::another_session() {
   return std::nullopt;
 }
 
+bool SourceServer::is_read_only() {
+  return session.ask(fmt::format("SELECT {}", read_only_flag)).value() == "1";
+}
+
 SourcePosition SourceServer::committed() {
   FirstError& error = session.error;
   if (!access_.is_cluster) {
@@ -155,7 +159,7 @@ SourcePosition SourceServer::committed() {
   }
   const sql::Table end = session.ask(std::string(dialect_[Phrase::committed_end]));
   const std::string_view question = dialect_[Phrase::log_position];
-  const sql::Table row = session.ask(fmt::format("SELECT @@global.read_only,{}", question.substr(question.find(' '))));
+  const sql::Table row = session.ask(fmt::format("SELECT {},{}", read_only_flag, question.substr(question.find(' '))));
   const auto record = parse_record(row.text(0, "record"));
   if (row.value() != "0" || !record) error.note({Errc::not_connected, access_.hosts.front() + " is not the primary"});
   cluster_ = {.origin = std::to_string(record ? record->rewinds : 0), .gtids = history_in(row.text(0, "state"), error)};

@@ -35,6 +35,7 @@ class SourceServer {
   Dialogue session;
   Version version = {};
 
+  bool is_read_only();
   /// Returns the end of what is committed. A cluster has that on both nodes, unless it runs on one.
   SourcePosition committed();
   /// Calls `read` for a consistent state, and returns its position. Until the tables without transactions have been

@@ -90,10 +90,9 @@ Result<FollowState> SourceTables::load() {
 
 /// MariaDB would let root write to a server that has become a replica.
 Result<void> SourceTables::update(const FollowState& state, const std::string& assignments) {
-  own_.ask(fmt::format(
-      "UPDATE systole.source_state SET writes = writes + 1, {} WHERE serial = {} AND NOT @@global.read_only",
-      assignments, state.serial));
-  const sql::Table after = own_.ask("SELECT ROW_COUNT(), @@global.read_only AS ro");
+  own_.ask(fmt::format("UPDATE systole.source_state SET writes = writes + 1, {} WHERE serial = {} AND NOT {}",
+                       assignments, state.serial, read_only_flag));
+  const sql::Table after = own_.ask(fmt::format("SELECT ROW_COUNT(), {} AS ro", read_only_flag));
   if (own_.error.is_set() || after.value() == "1") return own_.error.result();
   if (after.text(0, "ro") != "0") return Error{Errc::refused, "this node's server is no longer the primary"};
   return Error{errc::conflict, "the stage has changed meanwhile"};

@@ -148,8 +148,9 @@ Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline
   if (!ready) return ready.error();
   // Beside an aggregate function, MariaDB 10.11 returns 0 for read_only, hence the subquery.
   const auto facts = server->ask(
-      "SELECT @@global.server_id AS id, @@global.read_only AS closed, UNIX_TIMESTAMP() AS now, (SELECT COUNT(*) FROM "
-      "information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME = 'events') AS tables",
+      fmt::format("SELECT @@global.server_id AS id, {} AS closed, UNIX_TIMESTAMP() AS now, (SELECT COUNT(*) FROM "
+                  "information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME = 'events') AS tables",
+                  read_only_flag),
       deadline);
   if (!facts) return facts.error();
   const bool closed = facts->text(0, "closed") == "1", has_table = facts->text(0, "tables") != "0";

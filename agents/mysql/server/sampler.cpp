@@ -567,8 +567,9 @@ Result<void> begin_history(LocalServer& server, const Record& record, Deadline d
   if (const auto written = log_transaction(server, record, row_timeout_s, deadline); !written) return written;
   if (const auto continued = continue_domains(server, deadline); !continued) return continued;
   if (const std::string_view mark = server.dialect()[Phrase::mark_epoch]; !mark.empty())
-    for (const std::string& statement : {fmt::format(fmt::runtime(mark), record.epoch), std::string("BEGIN"),
-                                         std::string("COMMIT"), std::string("SET gtid_next=AUTOMATIC")})
+    for (const std::string& statement :
+         {fmt::format(fmt::runtime(mark), epoch_uuid, record.epoch), std::string("BEGIN"), std::string("COMMIT"),
+          std::string("SET gtid_next=AUTOMATIC")})
       if (const auto done = server.run(statement, deadline); !done) return done;
   const auto id = server.take_fresh_server_id(deadline);
   return id ? Result<void>{} : id.error();

@@ -385,7 +385,7 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
 }
 
 std::string variable_columns(const Dialect& dialect) {
-  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
+  return fmt::format("{} AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ", read_only_flag) +
          (dialect.is_mysql()
               ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
                 "AS relay, @@global.event_scheduler AS events"

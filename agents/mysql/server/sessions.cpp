@@ -96,11 +96,12 @@ Result<void> refuse_logins(LocalServer& server, const std::string& condition, Du
 
 Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) {
   const Dialect& dialect = server.dialect();
-  const auto threads = server.ask(
-      fmt::format("SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
-                  "{} AS replicated, {} AS extra FROM {}",
-                  dialect[Phrase::replicated], dialect[Phrase::extra_connections], dialect[Phrase::sessions]),
-      deadline);
+  const auto threads =
+      server.ask(fmt::format("SELECT ID, USER, HOST, COMMAND, STATE, {} AS ro, @@global.max_connections AS most, "
+                             "{} AS replicated, {} AS extra FROM {}",
+                             read_only_flag, dialect[Phrase::replicated], dialect[Phrase::extra_connections],
+                             dialect[Phrase::sessions]),
+                 deadline);
   if (!threads) return threads.error();
   const auto row_waits = server.row_lock_waits(deadline);
   if (!row_waits) return row_waits.error();
@@ -193,9 +194,7 @@ void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& u
 
 Result<void> refuse_on_replica(LocalServer& server, const std::vector<std::string>& users, Duration span,
                                Deadline deadline) {
-  return refuse_logins(server,
-                       fmt::format("CONCAT(@@global.read_only) NOT IN ('0', 'OFF') AND ({})", is_any_user(users)), span,
-                       deadline);
+  return refuse_logins(server, fmt::format("{} AND ({})", read_only_flag, is_any_user(users)), span, deadline);
 }
 
 BlockerKiller::BlockerKiller(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)

@@ -194,7 +194,7 @@ constexpr std::array dialects{
     // A transaction is visible before its GTID moves from the first set to the second.
     Line{Phrase::snapshot_position, y, any, "SELECT CONCAT(@@global.gtid_owned, @@global.gtid_executed)"},
     Line{Phrase::mark_epoch, a, any, ""},
-    Line{Phrase::mark_epoch, y, any, "SET gtid_next='5157013e-0000-4000-8000-000000000000:{}'"},
+    Line{Phrase::mark_epoch, y, any, "SET gtid_next='{}:{}'"},
     Line{Phrase::extra_connections, a, any, "@@global.extra_max_connections"},
     Line{Phrase::extra_connections, y, any, "0"},
     Line{Phrase::has_tls, a, any, "@@global.have_ssl = 'YES'"},

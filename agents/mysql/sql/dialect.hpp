@@ -43,6 +43,12 @@ enum class Tool { client, binlog };
 /// Returns the name of one of the product's programs.
 std::string program_of(Product product, Tool tool);
 
+/// An SQL expression that is 1 or 0. Since MariaDB 12, the variable is a word, and as a number, each of them is 0.
+inline constexpr std::string_view read_only_flag = "(CONCAT(@@global.read_only) NOT IN ('0', 'OFF'))";
+
+/// On MySQL, each promotion logs an empty transaction with this UUID, and with its epoch as the number.
+inline constexpr std::string_view epoch_uuid = "5157013e-0000-4000-8000-000000000000";
+
 /// What is expressed in different ways.
 enum class Phrase {
   // Statements.
@@ -115,7 +121,7 @@ enum class Phrase {
   // Further statements; "": the server needs none.
   before_snapshot,    // selects the position of a snapshot that begins now, if snapshot_position confirms it
   snapshot_position,  // selects that of the session's snapshot; without before_snapshot, as a file and an offset
-  mark_epoch,         // gives the next transaction a GTID that only the epoch {} has
+  mark_epoch,         // gives the next transaction the GTID {epoch_uuid}:{epoch}
   reload_tls,         // is not logged
   show_log,           // waits for blocked commits
   reset_log,          // deletes the binary logs and their GTIDs

@@ -46,10 +46,11 @@ ClientCensus::Outcome ClientCensus::take(const Question& question, Deadline dead
 Result<void> ClientCensus::count(const Question& question, Outcome& outcome, Deadline deadline) {
   auto server = LocalServer::connect(settings_, deadline, false);
   if (!server) return server.error();
-  const auto facts = server->ask(
-      "SELECT @@global.read_only AS closed, @@global.port AS port, @@global.skip_name_resolve AS numbers, "
-      "@@global.log_output AS logs",
-      deadline);
+  const auto facts =
+      server->ask(fmt::format("SELECT {} AS closed, @@global.port AS port, @@global.skip_name_resolve AS numbers, "
+                              "@@global.log_output AS logs",
+                              read_only_flag),
+                  deadline);
   if (!facts) return facts.error();
   ClientSample sample{.at = boot_time(), .writable = facts->text(0, "closed") == "0"};
   const bool is_replica = !sample.writable;

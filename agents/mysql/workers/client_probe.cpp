@@ -94,10 +94,11 @@ class CanaryClient {
   }
 
   Result<void> check_writable(Deadline deadline) {
-    const auto read_only = connection_->query(
-        "SELECT @@global.read_only + 0, /*M! @@global.tx_read_only + */ "
-        "/*!80000 @@global.transaction_read_only + */ 0 AS by_default",
-        deadline);
+    const auto read_only =
+        connection_->query(fmt::format("SELECT {}, /*M! @@global.tx_read_only + */ "
+                                       "/*!80000 @@global.transaction_read_only + */ 0 AS by_default",
+                                       read_only_flag),
+                           deadline);
     if (!read_only) return concerns_only_canary(read_only.error()) ? Result<void>() : read_only.error();
     if (read_only->text(0, "by_default") == "1")
       return Error{Errc::refused, "the global transaction_read_only or tx_read_only is on"};

@@ -83,7 +83,7 @@ class Writer {
 
   std::optional<std::string> writable_id() {
     const Deadline deadline = Deadline::in(timeout_);
-    const auto answer = ask("SELECT @@global.read_only AS ro, @@global.server_id AS id", deadline);
+    const auto answer = ask(fmt::format("SELECT {} AS ro, @@global.server_id AS id", mysql::read_only_flag), deadline);
     if (!answer || answer->text(0, "ro") != "0") return std::nullopt;
     const auto dialect = mysql::dialect_of(*connection_, deadline);
     if (!dialect) return std::nullopt;
@@ -93,20 +93,19 @@ class Writer {
   }
 
   void prune(const std::string& id) {
-    const auto done = ask(fmt::format("DELETE FROM {} WHERE server_id <> {} AND ts < {} AND "
-                                      "@@global.read_only = 0",
-                                      settings_.heartbeat_table, id, wall_us() - old_row_us),
+    const auto done = ask(fmt::format("DELETE FROM {} WHERE server_id <> {} AND ts < {} AND NOT {}",
+                                      settings_.heartbeat_table, id, wall_us() - old_row_us, mysql::read_only_flag),
                           Deadline::in(timeout_));
     pruned_ = done.has_value();
     if (!done && connection_ && done.error().is_missing_table()) make_table();
   }
 
   void write(const std::string& id) {
-    const auto done = ask(
-        fmt::format("INSERT INTO {} (server_id, ts) SELECT {}, {} FROM DUAL WHERE @@global.read_only = 0 ON DUPLICATE "
-                    "KEY UPDATE ts = VALUES(ts)",
-                    settings_.heartbeat_table, id, wall_us()),
-        Deadline::in(timeout_));
+    const auto done =
+        ask(fmt::format("INSERT INTO {} (server_id, ts) SELECT {}, {} FROM DUAL WHERE NOT {} ON DUPLICATE "
+                        "KEY UPDATE ts = VALUES(ts)",
+                        settings_.heartbeat_table, id, wall_us(), mysql::read_only_flag),
+            Deadline::in(timeout_));
     if (done) return complaint_.clear();
     if (connection_ && done.error().is_missing_table()) return make_table();
     complain(done.error().what);

@@ -126,6 +126,7 @@ sql::Reply Session::select(Text query) {
 }
 
 std::optional<std::string> Session::evaluate(Text expression) {
+  if (expression == mysql::read_only_flag) return number(server_.read_only);
   if (constexpr Text global = "@@global."; expression.starts_with(global))
     return variable(expression.substr(global.size(), expression.find(' ') - global.size()));
   if (expression == "NULL" || expression.starts_with("COALESCE(@@global.innodb_")) return "";
@@ -145,7 +146,7 @@ std::optional<std::string> Session::evaluate(Text expression) {
 }
 
 std::optional<std::string> Session::variable(Text name) {
-  if (name == "read_only") return number(server_.read_only);
+  if (name == "read_only") return server_.read_only ? "ON" : "OFF";  // as since MariaDB 12
   if (name == "server_id") return number(server_.id);
   if (name == "version") return version();
   if (name == "port") return "3306";
