@@ -36,7 +36,7 @@ void try_to_archive(const mysql::Backups& backups, const std::string& resource) 
     say(fmt::format("Note: nothing was added to the archive: {}.\n", archived.error().what));
 }
 
-Result<void> serve_beside(const OwnServer& server, const mysql::Backups& backups, const mysql::RestorePlan& plan,
+Result<void> serve_beside(const OwnServer& server, const mysql::Backups& backups, mysql::RestorePlan plan,
                           const std::string& workspace) {
   auto writable = backups.rebuild(plan, workspace, "beside");
   if (!writable) return writable.error();

@@ -330,12 +330,22 @@ Result<void> Backups::prove(const std::string& workspace) const {
   std::erase_if(*all, [&](const Backup& each) { return each.series != series_; });
   if (all->empty() || all->back().tested_s != 0) return {};
   Backup& newest = all->back();
-  auto equal = compare(all->rbegin()[all->size() > 1 ? 1 : 0], newest, workspace);
+  Backup& previous = all->rbegin()[all->size() > 1 ? 1 : 0];
+  auto equal = compare(previous, newest, workspace);
   if (!equal) equal = Error{equal.error().code, "the test restore has failed: " + equal.error().what};
   if (!equal && equal.error().code != Errc::corrupt) return equal;
   newest.tested_s = std::time(nullptr);
   if (!equal) newest.failure = equal.error().what;
-  const auto written = as_user(owner_, [&] { return write_manifest(newest); });
+  const auto written = as_user(owner_, [&]() -> Result<void> {
+    // Neither a restore nor the expiry may rely on a previous backup that has been damaged since its own test.
+    if (const auto sound = equal || &previous == &newest ? previous : send_data(previous, -1);
+        !sound && sound.error().code == Errc::corrupt) {
+      std::tie(previous.tested_s, previous.restore_s, previous.failure) =
+          std::tuple(newest.tested_s, 0, sound.error().what);
+      if (const auto noted = write_manifest(previous); !noted) return noted;
+    }
+    return write_manifest(newest);
+  });
   if (equal) progress_(fmt::format("the test restore has succeeded, and took {} s", newest.restore_s));
   return written ? equal : written;
 }
@@ -344,7 +354,7 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
   const auto restore = [&](const Backup& from) {
     const Time begin = boot_time();
     const RestoreTarget target{.up_to = position_of(newest.state)};
-    const auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
+    auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
     auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_) : planned.error();
     newest.restore_s = (boot_time() - begin) / 1s + 1;
     const auto sum_up = [&] { return side->checksums(settings_); };
@@ -407,8 +417,7 @@ Result<RestorePlan> Backups::plan(const RestoreTarget& target, bool reads_data) 
   return sound ? planned : sound.error();
 }
 
-Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& workspace,
-                                    const std::string& purpose) const {
+Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const {
   const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
     if (!workspace.starts_with(folder_)) return check_room(needed, workspace);  // a real restore may use the reserve
     const auto room = room_in(workspace, needed);
@@ -444,7 +453,9 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
   file.reset();
   const char* const lenient =
       settings_.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
-  const auto options = words(backup.emptied.empty() ? "" : lenient);
+  auto options = words(backup.emptied.empty() ? "" : lenient);
+  // Otherwise MariaDB would replace a table whose DROP is skipped, at its next CREATE.
+  if (!plan.skipped.empty()) options.emplace_back("--loose-slave-ddl-exec-mode=STRICT");
   auto side = done ? start(options) : done.error();
   if (!side) return side;
   const auto apply = [&] {
@@ -455,20 +466,22 @@ Result<SideServer> Backups::rebuild(const RestorePlan& plan, const std::string& 
   if (applied->refusal.empty()) return side;
   // No backup has the temporary tables of open sessions. The archive before it may create them.
   const RestoreTarget before{.up_to = position_of(backup.state), .older_than = backup.path};
-  if (applied->lacks_table && first_.empty())
-    if (auto longer = this->plan(before); longer && side->stop()) {
-      Backups once = *this;
-      once.first_ = longer->backup.path;
-      return once.rebuild({longer->backup, plan.skipped, longer->transactions + plan.transactions,
-                           longer->log_bytes + plan.log_bytes, plan.state},
-                          workspace, purpose);
+  if (applied->lacks_table && !has_begun_earlier_) {
+    Backups once = *this;
+    once.first_.clear();
+    once.has_begun_earlier_ = true;
+    if (const auto longer = once.plan(before); longer && side->stop()) {
+      plan.backup = longer->backup;
+      plan.transactions += longer->transactions;
+      plan.log_bytes += longer->log_bytes;
+      return once.rebuild(plan, workspace, purpose);
     }
+  }
   const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, applied->refusal); });
   return Error{Errc::corrupt, without_controls(named ? *named : applied->refusal)};
 }
 
-Result<std::string> Backups::fetch_table(const RestorePlan& plan, const std::string& table,
-                                         const std::string& copy) const {
+Result<std::string> Backups::fetch_table(RestorePlan plan, const std::string& table, const std::string& copy) const {
   const auto alone = LockFile::take(lock_file_of("table"));
   if (!alone) return alone.error();
   const auto copied = [&] {

@@ -28,6 +28,8 @@ class Backups {
   static Result<Backups> open(const Settings& settings, const std::string& resource, const std::string& node, Use use,
                               Progress progress);
   const std::string& folder() const { return folder_; }
+  /// Of the installed server. Only its backups can be restored.
+  const std::string& series() const { return series_; }
   /// See refresh_accounts().
   void refresh(const agents::Values& values) { refresh_accounts(settings_, values); }
   const ProcessUser& owner() const { return owner_; }
@@ -49,9 +51,10 @@ class Backups {
   Result<RestorePlan> plan(const RestoreTarget& target, bool reads_data = false) const;
   /// Creates the workspace, whose database has the backup and the planned transactions, and returns its server.
   /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. Ctrl-C ends it (InterruptMark).
-  Result<SideServer> rebuild(const RestorePlan& plan, const std::string& workspace, const std::string& purpose) const;
+  /// If it has to begin with the backup before, it changes the plan.
+  Result<SideServer> rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const;
   /// Rebuilds the database, and calls copy_table(). Errc::exists: another process is doing this.
-  Result<std::string> fetch_table(const RestorePlan& plan, const std::string& table, const std::string& copy) const;
+  Result<std::string> fetch_table(RestorePlan plan, const std::string& table, const std::string& copy) const;
   /// See branch_timeline(). Without it, the moments from a restore to the next backup cannot be restored.
   Result<void> branch(const RestorePlan& plan, const std::string& identity) const;
 
@@ -66,7 +69,8 @@ class Backups {
 
   Settings settings_;
   std::string resource_, node_, folder_, first_, series_;
-  bool is_own_ = false;  // else the archive is not continued
+  bool is_own_ = false;             // else the archive is not continued
+  bool has_begun_earlier_ = false;  // than the plan of rebuild()
   Use use_ = Use::read;
   ProcessUser owner_, server_user_;
   Progress progress_;

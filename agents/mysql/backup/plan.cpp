@@ -25,13 +25,18 @@ std::string transaction_in_words(const LoggedTransaction& transaction) {
                                       table.empty() ? "" : " (in " + table + ")"));
 }
 
+Error missing_log(const Timeline& timeline, std::uint64_t number) {
+  return damaged_file(fmt::format("{}/logs/{:08}-*", timeline.path, number), "is missing");
+}
+
 /// Visits the transactions that follow the backup.
-Result<void> visit_logs(const Timeline& timeline, const Backup& backup, const Visitor& visit) {
+Result<void> visit_logs(const Timeline& timeline, const Backup& backup, const Visitor& visit,
+                        std::uint64_t last_log = UINT64_MAX) {
   const History position = position_of(backup.state);
   bool continues = true;
-  for (std::uint64_t number = backup.first_log; continues && number <= timeline.last_log; ++number) {
-    if (!timeline.logs.contains(number))
-      return damaged_file(fmt::format("{}/logs/{:08}-*", timeline.path, number), "is missing");
+  for (std::uint64_t number = backup.first_log; continues && number <= std::min(last_log, timeline.last_log);
+       ++number) {
+    if (!timeline.logs.contains(number)) return missing_log(timeline, number);
     const std::string& path = timeline.logs.at(number);
     const auto file = MappedFile::of(path);
     if (!file) return file.error();
@@ -63,7 +68,7 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
   LoggedTransaction last;
   History next;
   std::string statement;  // its log is unmapped later
-  const auto read = visit_logs(timeline, backup, [&](const LoggedTransaction& each) {
+  const auto add = [&](const LoggedTransaction& each) {
     if (!target.up_to.empty() && !contains(target.up_to, each.gtid))
       return !contains(position_of(plan.state), target.up_to);
     if (each.gtid == target.gtid || (target.time_s != 0 && each.time_s >= target.time_s)) {
@@ -80,13 +85,30 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
       last.statement = statement = each.statement.substr(0, 1000);
     }
     return plan.left_out.empty();
-  });
+  };
+  // A program that copies the folder may list the logs some time before it reads the manifest.
+  const std::uint64_t present =
+      std::max(timeline.logs.empty() ? 0 : timeline.logs.rbegin()->first, backup.first_log - 1);
+  auto read = visit_logs(timeline, backup, add, present);
+  if (read && present < timeline.last_log && plan.left_out.empty()) {
+    History reached = position_of(plan.state);
+    for (const History& each : plan.skipped) reached = merged(reached, each);
+    if (target.is_end())
+      plan.notes.push_back(
+          fmt::format("THE END OF THE ARCHIVE IS NOT HERE ({}), as in a copy that was made while it grew",
+                      plural(timeline.last_log - present, "log")));
+    else if (target.up_to.empty() || !contains(reached, target.up_to))
+      read = missing_log(timeline, present + 1);
+  }
   if (plan.transactions > 0) plan.last = transaction_in_words(last);
   if (!read)
     return Error{read.error().code,
                  read.error().what + (plan.last.empty() ? "" : ". The archive is sound up to " + plan.last)};
-  if (&backup != &timeline.backups.back() && !(&backup + 1)->failure.empty())
-    plan.notes.push_back((&backup + 1)->failure);
+  // The test of each backup covers the archive before it.
+  for (const Backup& later : std::span(&backup + 1, std::to_address(timeline.backups.end()))) {
+    if (!later.failure.empty()) plan.notes.push_back(later.failure);
+    if (!contains(position_of(plan.state), position_of(later.state))) break;
+  }
   if (!backup.emptied.empty()) plan.notes.push_back("the backup lacks the rows of " + join(backup.emptied, ", "));
   for (const TimeSpan& each : timeline.untimed)
     if (each.from_s < target.time_s && target.time_s <= each.to_s && last.time_s >= each.from_s)
@@ -109,7 +131,10 @@ const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, 
     if (target.time_s != 0 && target.time_s <= std::max(each.time_s, timeline.span.from_s)) continue;
     if (has(target.gtid) || std::ranges::any_of(target.skipped, has) || (!first.empty() && each.path != first))
       continue;
-    if (best == nullptr || rank(each) >= rank(*best)) best = &each;
+    // An earlier one would miss what has made this one differ, or need another server.
+    const bool supersedes =
+        best != nullptr && !each.is_unusable() && (!each.failure.empty() || each.series != best->series);
+    if (best == nullptr || supersedes || rank(each) >= rank(*best)) best = &each;
   }
   return best;
 }
@@ -167,13 +192,13 @@ Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget&
   if (!all) return all.error();
   for (auto timeline = all->rbegin(); timeline != all->rend(); ++timeline) {
     const Backup* const backup = backup_for(*timeline, target, first);
-    const bool wants_end = target.time_s == 0 && target.gtid.empty() && target.up_to.empty();
-    if (backup == nullptr && wants_end && first.empty()) break;  // an earlier history may have been dropped on purpose
+    if (backup == nullptr && target.is_end() && first.empty())
+      break;  // an earlier history may have been dropped on purpose
     if (backup == nullptr) continue;
     auto plan = plan_from(*timeline, *backup, target);
     if (!plan) return plan;
     if (plan->left_out.empty() && (!target.gtid.empty() || target.time_s > timeline->span.to_s)) continue;
-    if (wants_end) plan->notes.push_back("this archive ends at " + time_in_words(timeline->span.to_s));
+    if (target.is_end()) plan->notes.push_back("this archive ends at " + time_in_words(timeline->span.to_s));
     if (!timeline->damage.empty()) plan->notes.push_back(timeline->damage);
     if (plan->skipped.size() == target.skipped.size()) return plan;
   }

@@ -15,6 +15,8 @@ struct RestoreTarget {
   History up_to = {};                 // if set: exactly the transactions of this position
   std::vector<History> skipped = {};  // single transactions
   std::string older_than = {};        // if set: begin before this backup, in its timeline
+
+  bool is_end() const { return time_s == 0 && gtid.empty() && up_to.empty(); }
 };
 /// `until` is "", one GTID, or "2027-01-31 14:05:00" in local time, or with a Z in UTC.
 Result<RestoreTarget> parse_target(const std::string& until, const std::vector<std::string>& skipped = {});
@@ -32,7 +34,8 @@ struct RestorePlan {
 std::string plan_in_words(const RestorePlan& plan);
 
 /// Checks the logs that are needed. If `first` is not empty, it is the path of the backup to begin with.
-/// Errc::not_found: no backup leads to the target. Errc::corrupt: a log is missing or damaged.
+/// Errc::not_found: no backup leads to the target. Errc::corrupt: a log is missing or damaged. If the
+/// target is the end, and only the last logs are missing, a note says so instead.
 /// Errc::refused: the archive cannot tell which transactions were committed before that time.
 Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget& target, const std::string& first = {});
 /// Writes the plan's transactions as one log.

@@ -5,6 +5,7 @@
 
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/definitions.hpp"
 #include "agents/mysql/server/unsafe_settings.hpp"
@@ -79,8 +80,8 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
       continue;
     if (const std::string error = status->text(0, "Last_SQL_Error"); has_stopped)
       return Applied{*position,
-                     fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),  // without a password
-                                 utf8_prefix(error.substr(0, error.find(" Query: ")), 300)),
+                     fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),
+                                 utf8_prefix(applier_error_in_words(error), 300)),
                      status->text(0, "Last_SQL_Errno") == "1146"};
     if (contains(*position, to)) break;
     if (!status->text(0, "Relay_Log_File").ends_with(relay_log)) return Applied{*position, "it was ignored"};

@@ -94,6 +94,11 @@ std::uint64_t GtidSet::count() const {
   return sum;
 }
 
+std::uint64_t GtidSet::last_of(std::string_view uuid) const {
+  const auto found = origins_.find(std::string(uuid));
+  return found == origins_.end() ? 0 : found->second.back().last;
+}
+
 bool GtidSet::contains(const GtidSet& other) const {
   return other.without(*this).empty();
 }

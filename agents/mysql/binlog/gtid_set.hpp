@@ -25,6 +25,8 @@ class GtidSet {
   bool empty() const { return origins_.empty(); }
   /// Returns the number of transactions, or the greatest possible number if there are more.
   std::uint64_t count() const;
+  /// Returns the greatest number of this UUID, which is in lower case; 0 if it has none.
+  std::uint64_t last_of(std::string_view uuid) const;
   bool contains(const GtidSet& other) const;
   GtidSet without(const GtidSet& other) const;
   GtidSet with(const GtidSet& other) const;

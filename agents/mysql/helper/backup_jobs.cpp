@@ -107,11 +107,12 @@ class BackupJob {
   /// The backups themselves cannot show that the oldest ones were removed. Returns the finding, or "".
   std::string check_for_loss(const BackupReport& report) const {
     constexpr std::int64_t day_s = 24 * 3600;
-    const std::string path = oldest_moment_file(call_), &folder = settings_.backup.folder;
+    const std::string path = oldest_moment_file(call_);
+    const std::string subject = settings_.backup.folder + " " + backups_->series();  // an upgrade loses nothing
     const auto text = read_file(path);
     if (!text && text.error().code != Errc::not_found) return text.error().what;
     std::vector<std::string> known = split(text ? *text : "", '\n');
-    if (known.size() != 3 || known[0] != folder) known.assign(3, "");
+    if (known.size() != 3 || known[0] != subject) known.assign(3, "");
     const std::int64_t now_s = std::time(nullptr), before_s = parse_int<std::int64_t>(known[1]).value_or(0);
     const std::int64_t oldest_s = report.spans.empty() ? 0 : report.spans.front().from_s;
     std::int64_t lost_s = parse_int<std::int64_t>(known[2]).value_or(0);
@@ -120,7 +121,7 @@ class BackupJob {
       if (before_s != 0 &&
           (oldest_s == 0 || oldest_s > std::max(before_s, now_s + 1 - settings_.backup.keep_days * day_s)))
         lost_s = now_s;
-      const auto written = write_file(path, fmt::format("{}\n{}\n{}", folder, oldest_s, lost_s), true, 0600);
+      const auto written = write_file(path, fmt::format("{}\n{}\n{}", subject, oldest_s, lost_s), true, 0600);
       if (!written) return written.error().what;
     }
     return std::abs(now_s - lost_s) < day_s

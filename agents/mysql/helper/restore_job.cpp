@@ -155,7 +155,7 @@ class RestoreJob {
     return plan ? backups.fetch_table(*plan, order_.table, order_.copy) : plan.error();
   }
 
-  Result<void> build(const Backups& backups, const RestorePlan& plan) {
+  Result<void> build(const Backups& backups, RestorePlan plan) {
     Settings restored = settings_;
     restored.datadir = rebuilt_;
     auto options = configured_options(settings_, process_environment(), Deadline::in(1min));
@@ -165,8 +165,9 @@ class RestoreJob {
     if (!side) return side.error();
     options->insert(options->end(), settings_.additional.begin(), settings_.additional.end());
     const auto row = side->session.ask("SELECT record FROM systole.record WHERE id = 1", Deadline::in(1min));
-    const auto record = row ? parse_record(row->value()) : std::nullopt;
-    if (!record) return Error{Errc::corrupt, "the table systole.record of the backup has no valid primary record"};
+    if (!row && !row.error().is_missing_table()) return Error(row.error());
+    // The accident may have begun with that row. The promotion writes a new one.
+    const Record record = parse_record(row ? row->value() : "").value_or(Record{});
     done = renew_account(side->session, !configures_tls(*options));
     if (done) done = side->check_login(settings_);
     const char* const advice =
@@ -185,7 +186,7 @@ class RestoreJob {
     if (*identity == no_database) return Error{Errc::io, fmt::format("cannot write to '{}'", rebuilt_)};
     instance_.warn_unless(backups.branch(plan, *identity), "the archive will have a gap until the next backup");
     order_.identity = *identity;
-    order_.epoch = std::to_string(record->epoch);
+    order_.epoch = std::to_string(std::max(record.epoch, plan.state.set.last_of(epoch_uuid)));
     return enter(Stage::rebuilding);
   }
 

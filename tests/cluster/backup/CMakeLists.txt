@@ -31,7 +31,7 @@ foreach(release ${mysql_releases})
 endforeach()
 
 set(restore_test ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/restore_test.py ${product})
-add_test(NAME mysql_restore COMMAND ${restore_test} Short TimeZone FailedStart Survivor)
+add_test(NAME mysql_restore COMMAND ${restore_test} Short WithoutRecord TemporaryTable TimeZone FailedStart Survivor)
 set_tests_properties(mysql_restore PROPERTIES COST 60 LABELS full TIMEOUT 900)
 add_test(NAME mysql_restore_story COMMAND ${restore_test} Story)
 set_tests_properties(mysql_restore_story PROPERTIES COST 500 LABELS all TIMEOUT 3600)

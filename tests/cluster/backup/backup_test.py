@@ -241,6 +241,14 @@ class Defects(Inspected):
         with self.beside(DIR, "--skip", gtid) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "USE afterwards")
 
+    def test_a_table_whose_drop_is_skipped_is_not_replaced(self):
+        self.sql("n1", "CREATE TABLE demo.twice (id INT PRIMARY KEY)")
+        self.back_up()
+        self.sql("n1", "DROP TABLE demo.twice; CREATE TABLE demo.twice (id INT PRIMARY KEY)")
+        said = self.systole("n2", "restore", "--from", DIR, "--beside", "--skip",
+                            self.gtid_before("DROP TABLE.*twice"), code=1)
+        self.assertRegex(said, r"refuses.*CREATE TABLE demo.twice")
+
     def test_dropping_all_schemas_does_not_end_the_archive(self):
         self.back_up()
         self.start_writers()
@@ -290,6 +298,8 @@ class Defects(Inspected):
             self.assertEqual(self.written - self.rows("n2", *socket), set())
         for moment in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
             self.systole("n2", "restore", "--from", DIR, "--until", moment, "--beside", code=1)
+        self.assertIn("data.tar", self.back_up(code=1))
+        self.assertIn('"restore_s": 0', (newest / "manifest").read_text())
 
     def test_neither_a_deep_folder_nor_a_discarded_table_blocks(self):
         self.back_up()

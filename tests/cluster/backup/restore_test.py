@@ -93,9 +93,10 @@ class Short(RestoreCase):
     def test_no_restore_into_a_server_that_clients_could_not_reach(self):
         self.systole("n2", "backup", "--to", DIR)
         path = self.pair.rig.disk("n2", "etc/mysql/mariadb.conf.d/99-local.cnf")
-        path.write_text("[mysqld]\nbind-address = 127.0.0.1\n")
         self.addCleanup(path.unlink)
-        self.assertIn("bind-address=127.0.0.1", self.systole("n2", "restore", "--from", DIR, "--yes", code=1))
+        for address, words in (("127.0.0.1", "bind-address=127.0.0.1"), ("gone.invalid", "'gone.invalid'")):
+            path.write_text(f"[mysqld]\nbind-address = {address}\n")
+            self.assertIn(words, self.systole("n2", "restore", "--from", DIR, "--yes", code=1))
         self.assertEqual(self.await_pair(), "n1")
 
     def test_dropped_table_is_back_after_a_switchover(self):
@@ -112,6 +113,36 @@ class Short(RestoreCase):
         self.await_restored("n2")
         self.assertIn("left out    GTID", said)
         self.assertIn("kept on n2 in /var/lib/mysql.systole-old", said)
+
+
+class WithoutRecord(RestoreCase):
+    def test_a_moment_without_the_record_can_be_restored(self):
+        self.systole("n2", "backup", "--to", DIR)
+        self.sql("n1", "DROP TABLE systole.record; CREATE DATABASE kept; CREATE DATABASE unwanted")
+        wait_until(lambda: self.pair.sql("n1", "SELECT 1 FROM systole.record"), PATIENCE, "a new record", 0.5)
+        self.systole("n2", "restore", "--from", DIR, "--until", self.gtid_before("CREATE DATABASE unwanted"), "--yes")
+        self.assertEqual(self.await_pair(), "n2")
+        for node in self.pair.names:
+            self.assertEqual({"kept", "unwanted"} & set(self.sql(node, "SHOW DATABASES").split()), {"kept"})
+            self.assertIn("p=n2", self.sql(node, "SELECT record FROM systole.record"))
+
+
+class TemporaryTable(RestoreCase):
+    def test_the_backup_before_has_a_temporary_table(self):
+        self.systole("n2", "backup", "--to", DIR)
+        self.sql("n1", "CREATE TABLE demo.kept (id INT PRIMARY KEY)")
+        session = self.pair.background(
+            "session", "n1", *MARIADB, "--force", "demo", "-e",
+            "SET binlog_format = STATEMENT; CREATE TEMPORARY TABLE tmp (n INT); INSERT tmp VALUES (7);"
+            f"DO SLEEP({PATIENCE}); INSERT kept SELECT n FROM tmp")
+        sleeper = "SELECT ID FROM information_schema.PROCESSLIST WHERE INFO LIKE 'DO SLEEP%'"
+        thread = wait_until(lambda: self.sql("n1", sleeper), PATIENCE, "the temporary table")
+        self.systole("n2", "backup", "--to", DIR)
+        self.sql("n1", f"KILL QUERY {thread}")
+        session.wait()
+        del self.pair.children["session"]
+        self.assertIn("restore is complete", self.systole("n2", "restore", "--from", DIR, "--yes"))
+        self.assertEqual(self.sql("n2", "SELECT id FROM demo.kept"), "7")
 
 
 class TimeZone(RestoreCase):

@@ -272,7 +272,38 @@ TEST_F(MysqlArchive, a_missing_log_shortens_the_span_at_once) {
   ASSERT_EQ(::unlink(all()[0].logs.at(2).c_str()), 0);
   EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{101, 110}}));
   EXPECT_TRUE(summary().is_due && !summary().damage.empty());
+  EXPECT_EQ(plan({.time_s = 120}).error().code, Errc::corrupt);
+  archive_up_to(6, 130);
   EXPECT_EQ(plan().error().code, Errc::corrupt);
+}
+
+TEST_F(MysqlArchive, a_copy_without_the_last_logs_can_be_restored) {
+  back_up(1, 100);
+  archive_up_to(3, 110);
+  archive_up_to(5, 120);
+  ASSERT_EQ(::unlink(all()[0].logs.at(2).c_str()), 0);
+  EXPECT_EQ(plan().value().state, at("0-1-3"));
+  EXPECT_TRUE(plan_in_words(plan().value()).contains("NOT HERE (1 log)"));
+  EXPECT_EQ(plan({.up_to = at("0-1-3")}).value().state, at("0-1-3"));
+  EXPECT_EQ(plan({.up_to = at("0-1-4")}).error().code, Errc::corrupt);
+  EXPECT_EQ(plan({.gtid = at("0-1-5")}).error().code, Errc::corrupt);
+}
+
+TEST_F(MysqlArchive, a_complete_backup_is_preferred_unless_a_later_one_differs) {
+  const Backup complete = back_up(1, 100);
+  Backup lacking = back_up(2, 110), last = back_up(3, 120);
+  lacking.emptied = last.emptied = {"shop.sessions"};
+  ASSERT_TRUE(write_manifest(lacking) && write_manifest(last));
+  EXPECT_EQ(plan().value().backup.path, complete.path);
+  for (std::string Backup::*const field : {&Backup::failure, &Backup::series}) {
+    Backup other = last;
+    other.*field = "other";
+    ASSERT_TRUE(write_manifest(other));
+    EXPECT_EQ(plan().value().backup.path, last.path);
+  }
+  last.failure = "it differs";
+  ASSERT_TRUE(write_manifest(last));
+  EXPECT_TRUE(plan_in_words(plan({.gtid = at("0-1-3")}).value()).contains("it differs"));
 }
 
 TEST_F(MysqlArchive, a_log_without_its_manifest_is_written_again) {
