@@ -129,7 +129,7 @@ class OldServers {
       else if (!hosts_.contains(step.schema))
         error_.note({Errc::refused, fmt::format("if {} is a node of the source, name it with --nodes", step.schema)});
       else if (auto* const server = connect(step.schema))
-        server->script(mysql::Closure{split(step.text, '\0'), words(step.context)}.reopening());
+        reopen_server(*server, {split(step.text, '\0'), words(step.context)}, own_.server.settings);
       if (error_.is_set()) first.note(error_.result().error());
     }
     if (first.is_set()) return first.result();
@@ -258,6 +258,23 @@ Result<int> conclude_cutover(OwnPrimary& own, const std::string& resource, bool 
   return forgotten ? Result<int>(exit_code::ok) : forgotten.error();
 }
 
+/// While the command was away, an administrator may have opened the old server for the applications.
+Result<void> confirm_closure(OwnPrimary& own, const mysql::FollowState& state) {
+  mysql::FirstError error;
+  mysql::SourceAccess access = own.tables.access(own.server.settings);
+  auto source = mysql::SourceServer::connect(access, own.server.settings.product, error);
+  const auto taken = mysql::parse_source_position(state.progress.position).value_or(mysql::SourcePosition());
+  const auto is_unchanged =
+      source ? error.result(source->is_read_only() && !is_before(taken.place, source->committed().place))
+             : source.error();
+  if (is_unchanged && *is_unchanged) return {};
+  return Error{Errc::refused,
+               fmt::format("THIS DATABASE MAY LACK WRITES: it takes over, but the old server {}. If no application has "
+                           "written there since, stop that server, and repeat this with --force. Otherwise keep using "
+                           "it, remove this cluster, and move in again",
+                           is_unchanged ? "was opened again" : "cannot be asked (" + is_unchanged.error().what + ")")};
+}
+
 Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceOptions& options, bool yes) {
   auto state = own.tables.load();
   if (!state) return state.error();
@@ -265,6 +282,8 @@ Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceO
     return Error{Errc::refused, "the copy is not complete: see 'systole status'"};
   const bool is_decided =
       state->stage >= FollowStage::open || (state->stage == FollowStage::opening && options.until.empty());
+  if (is_decided && !state->source_is_cluster && !options.forces)
+    if (const auto confirmed = confirm_closure(own, *state); !confirmed) return confirmed.error();
   const bool forces = options.forces && !is_decided;
   std::optional<OldServers> old;
   if (!state->source_is_cluster && !forces && !is_decided) old.emplace(own, options.addresses);

@@ -125,6 +125,26 @@ std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVar
   return faults;
 }
 
+void note_what_is_left_behind(mysql::Dialogue& source) {
+  const auto note = [&](std::string_view what, const std::string& question) {
+    std::vector<std::string> names;
+    for (const auto& row : source.ask(question + " LIMIT 20", 1h).rows) names.push_back(row.front().value_or(""));
+    if (!names.empty()) say(fmt::format("Note: {} are NOT COPIED: {}.\n", what, without_controls(join(names, ", "))));
+  };
+  // The vendors' schema sys has the table sys_config.
+  note(
+      "these objects in the server's own schemas",
+      "SELECT CONCAT(s, '.', n) FROM (SELECT EVENT_SCHEMA s, EVENT_NAME n, 1 e FROM information_schema.EVENTS UNION "
+      "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_SCHEMA = 'mysql' FROM information_schema.ROUTINES WHERE "
+      "ROUTINE_NAME NOT LIKE '%GeometryColumn' UNION SELECT TABLE_SCHEMA, TABLE_NAME, 0 FROM information_schema.TABLES "
+      "WHERE TABLE_SCHEMA = 'sys') o WHERE s IN ('mysql', 'sys') AND (e OR NOT EXISTS (SELECT 1 FROM "
+      "information_schema.TABLES WHERE TABLE_SCHEMA = 'sys' AND TABLE_NAME = 'sys_config'))");
+  note("the privileges of these names, which no account has exactly,",
+       "SELECT CONCAT(User, '@', Host) FROM (SELECT User, Host FROM mysql.db WHERE Db NOT LIKE 'test%' UNION SELECT "
+       "User, Host FROM mysql.tables_priv UNION SELECT User, Host FROM mysql.procs_priv) g WHERE "
+       "(User, Host) NOT IN (SELECT User, Host FROM mysql.user)");
+}
+
 /// `systole mysql create` writes what was set at run time to the configuration.
 void take_settings_over(ServerVariables its, mysql::Dialogue& own, mysql::Product product) {
   own.ask("SET GLOBAL log_bin_trust_function_creators = ON");
@@ -291,6 +311,7 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
   if (source->session.attempt("DO MD5('')") && !own.attempt("DO MD5('')"))
     say("Note: this server lacks MD5() and SHA1(). If applications, triggers or routines use them, run INSTALL "
         "COMPONENT 'file://component_classic_hashing' here before the second node joins.\n");
+  if (!access->is_cluster) note_what_is_left_behind(source->session);
   if (!state) copy_time_zones(source->session, own);
   if (!state) take_settings_over(variables, own, product);
   return error.result(std::function([=]() -> Result<void> {

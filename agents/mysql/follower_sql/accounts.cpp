@@ -25,18 +25,25 @@ bool is_of_server(const std::string& user, const std::string& host, const Settin
 struct ListedAccount {
   std::string name, plain;  // with and without quotes
   bool is_role = false, is_in_use = false;
+  std::string definition = {};
 };
 
+/// Leaves out what the server has not loaded, such as host names with skip_name_resolve.
 std::vector<ListedAccount> list_accounts(Dialogue& server, const Settings& settings) {
+  constexpr unsigned no_such_account = 1133;
   const sql::Table all =
       server.ask("SELECT User u, Host h, CURRENT_USER() own /*M! , is_role */ FROM mysql.user ORDER BY 1, 2");
   std::vector<ListedAccount> accounts;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     const std::string user = all.text(i, "u"), host = all.text(i, "h");
     const bool is_role = all.text(i, "is_role") == "Y";
-    if (!is_of_systole(user, settings) && !is_of_server(user, host, settings))
-      accounts.push_back({sql_identifier(user) + (is_role ? "" : "@" + sql_identifier(host)), user + "@" + host,
-                          is_role, all.text(i, "own") == user + "@" + host});
+    if (is_of_systole(user, settings) || is_of_server(user, host, settings)) continue;
+    const std::string name = sql_identifier(user) + (is_role ? "" : "@" + sql_identifier(host));
+    const auto shown = is_role ? sql::Table() : server.attempt("SHOW CREATE USER " + name);
+    if (!shown && shown.error().number != no_such_account) server.error.note(shown.error());
+    if (shown)
+      accounts.push_back({name, user + "@" + host, is_role, all.text(i, "own") == user + "@" + host,
+                          is_role ? "CREATE ROLE " + name : shown->value()});
   }
   return accounts;
 }
@@ -60,6 +67,22 @@ bool is_locked(std::string_view definition) {
   for (std::string_view token; !(token = take_sql_token(definition)).empty();)
     if (token == "LOCK") return true;
   return false;
+}
+
+/// Debian's former account for maintenance is the definer of whatever was loaded with debian.cnf. A new server may lack
+/// it, and then gets it without a login. The triggers of a cluster are hidden, but there it is locked if it is needed.
+std::optional<ListedAccount> former_maintainer(Dialogue& source) {
+  const std::string name = "`debian-sys-maint`@`localhost`", plain = "debian-sys-maint@localhost";
+  if (source.ask("SELECT 1 FROM mysql.user WHERE CONCAT(User, '@', Host) = " + sql_literal(plain)).rows.empty())
+    return std::nullopt;
+  const auto defines = [&](const char* kind) {
+    const std::string question = fmt::format("SELECT 1 FROM information_schema.{} WHERE DEFINER = '{}'", kind, plain);
+    return !source.ask(question, 1h).rows.empty();
+  };
+  if (!is_locked(source.ask("SHOW CREATE USER " + name).value()) &&
+      std::ranges::none_of(std::array{"VIEWS", "ROUTINES", "TRIGGERS", "EVENTS"}, defines))
+    return std::nullopt;
+  return ListedAccount{.name = name, .plain = plain, .definition = "CREATE USER " + name + " ACCOUNT LOCK"};
 }
 
 /// In the order of the closure. On MariaDB, only the default for transactions applies to root.
@@ -148,10 +171,12 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
   for (const auto& row : source.ask("SELECT DISTINCT DEFINER FROM information_schema.VIEWS", 1h).rows)
     definers.push_back(row.front().value_or(""));
   const auto retained = second_passwords(source);
-  for (const ListedAccount& account : list_accounts(source, settings)) {
+  std::vector<ListedAccount> listed = list_accounts(source, settings);
+  const auto maintainer = former_maintainer(source);
+  if (maintainer) listed.push_back(*maintainer);
+  for (const ListedAccount& account : listed) {
     const bool is_public = account.name == "`PUBLIC`";
-    std::string all =
-        account.is_role ? "CREATE ROLE " + account.name : source.ask("SHOW CREATE USER " + account.name).value();
+    std::string all = account.definition;
     if (const std::size_t name_at = sizeof "CREATE USER"; !is_public && all.size() > name_at)
       steps.creation.push_back({definition, all.insert(name_at, "IF NOT EXISTS ")});
     if (const auto found = retained.find(account.plain); found != retained.end()) {
@@ -178,6 +203,7 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
       if (!line.starts_with("GRANT USAGE ") || line.contains(" GRANT OPTION"))
         steps.opening.push_back({definition, std::move(line)});
     }
+    if (maintainer && account.name == maintainer->name) continue;  // this server may have its own
     const char* const verb = is_public         ? "REVOKE ALL PRIVILEGES, GRANT OPTION FROM"
                              : account.is_role ? "DROP ROLE IF EXISTS"
                                                : "DROP USER IF EXISTS";
@@ -258,13 +284,17 @@ std::string Closure::reopening() const {
   return script_of(*this, false);
 }
 
+void reopen_server(Dialogue& server, const Closure& closure, const Settings& settings) {
+  server.script(closure.reopening());
+  if (has(closure.variables, "tx_read_only")) end_client_sessions(server, settings, false);
+}
+
 Closure plan_closure(Dialogue& server, const Settings& settings, bool is_cluster) {
   Closure closure;
   server.ask("SET @unused = 0 /*!80017 , print_identified_with_as_hex = ON */");
   if (server.ask("SELECT 0 /*M!100402 + 1 */ /*!50706 + 1 */").value() == "1")
     for (const ListedAccount& each : list_accounts(server, settings))
-      if (!each.is_role && !each.is_in_use && !is_locked(server.ask("SHOW CREATE USER " + each.name).value()))
-        closure.accounts.push_back(each.plain);
+      if (!each.is_role && !each.is_in_use && !is_locked(each.definition)) closure.accounts.push_back(each.plain);
   // A cluster would take read_only for a failure.
   const sql::Table all = server.ask(fmt::format(
       "SHOW GLOBAL VARIABLES WHERE (Variable_name = 'event_scheduler' AND Value = 'ON') OR ({:d} AND Value = 'OFF' AND "

@@ -44,5 +44,7 @@ struct Closure {
   std::string reopening() const;
 };
 Closure plan_closure(Dialogue& server, const Settings& settings, bool is_cluster);
+/// For a server outside a cluster. It also ends the sessions that may have inherited the closure.
+void reopen_server(Dialogue& server, const Closure& closure, const Settings& settings);
 
 }  // namespace systole::mysql

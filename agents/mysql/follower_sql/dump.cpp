@@ -79,11 +79,12 @@ bool is_broken_view(Dialogue& source, const DumpedObject& object) {
 struct DumpedRows {
   RowCopy columns = {};
   std::string from = {};
+  bool may_depend_on_zone = false;  // a generated column
 };
 
 DumpedRows rows_of(Dialogue& server, const DumpedTable& table) {
   const sql::Table all =
-      server.ask(fmt::format("SELECT COLUMN_NAME n, DATA_TYPE d, GENERATION_EXPRESSION g FROM "
+      server.ask(fmt::format("SELECT COLUMN_NAME n, DATA_TYPE d, GENERATION_EXPRESSION g, EXTRA e FROM "
                              "information_schema.COLUMNS WHERE TABLE_SCHEMA = {} "
                              "AND TABLE_NAME = {} ORDER BY ORDINAL_POSITION",
                              sql_literal(table.name.schema), sql_literal(table.name.table)));
@@ -94,10 +95,17 @@ DumpedRows rows_of(Dialogue& server, const DumpedTable& table) {
     rows.columns.add(name, type);
     rows.columns.add_to_sum(name, type);
   };
+  bool generates = false, has_times = false;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
-    if (all.text(i, "g") == "ROW START") hides_period = false;
-    if (has({"", "ROW START", "ROW END"}, all.text(i, "g"))) add(all.text(i, "n"), all.text(i, "d"));
+    const std::string name = all.text(i, "n"), type = all.text(i, "d"), expression = all.text(i, "g");
+    const bool is_generated = !has({"", "ROW START", "ROW END"}, expression);
+    if (expression == "ROW START") hides_period = false;
+    if (!is_generated) add(name, type);
+    if (is_generated && all.text(i, "e").contains("STORED")) rows.columns.add_to_sum(name, type);
+    generates |= is_generated;
+    has_times |= type == "timestamp" || lower(expression).contains("unix");
   }
+  rows.may_depend_on_zone = generates && has_times;
   for (const std::string& name : words(hides_period ? "row_start row_end" : "")) add(name, "timestamp");
   return rows;
 }
@@ -126,18 +134,23 @@ std::string constraints_of(Dialogue& server, const ComparedTable& table) {
   return " " + join(all, ",");
 }
 
-/// SHOW CREATE TABLE can print a question mark for a character of four bytes.
+/// SHOW CREATE TABLE can print a question mark for a character of four bytes, and prints six digits of a FLOAT.
 ReplaySteps exact_defaults(Dialogue& source) {
   const sql::Table all = source.ask(
-      "SELECT TABLE_SCHEMA s, TABLE_NAME t, COLUMN_NAME c FROM information_schema.COLUMNS WHERE CHARACTER_SET_NAME = "
-      "'utf8mb4' AND DATA_TYPE LIKE '%char' AND EXTRA = '' AND COLUMN_DEFAULT LIKE CONCAT(/*M! '\\'', */ '%?%')",
+      fmt::format("SELECT TABLE_SCHEMA s, TABLE_NAME t, COLUMN_NAME c, DATA_TYPE d FROM information_schema.COLUMNS "
+                  "WHERE EXTRA = '' AND BINARY TABLE_SCHEMA NOT IN {} AND (CHARACTER_SET_NAME = 'utf8mb4' AND "
+                  "DATA_TYPE LIKE '%char' AND "
+                  "COLUMN_DEFAULT LIKE CONCAT(/*M! '\\'', */ '%?%') OR DATA_TYPE = 'float' AND "
+                  "COLUMN_DEFAULT RLIKE '^[-0.]*[1-9][-+.0-9e]*$')",
+                  system_schemas),
       catalog_timeout);
   ReplaySteps steps;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     const std::string table = ComparedTable{all.text(i, "s"), all.text(i, "t")}.quoted(),
                       column = sql_identifier(all.text(i, "c"));
-    const auto found = source.attempt(
-        fmt::format("SELECT DEFAULT(t.{}) FROM (SELECT 1) one LEFT JOIN {} t ON 1 LIMIT 1", column, table));
+    const auto found =
+        source.attempt(fmt::format("SELECT DEFAULT(t.{}){} FROM (SELECT 1) one LEFT JOIN {} t ON 1 LIMIT 1", column,
+                                   all.text(i, "d") == "float" ? " * 1e0" : "", table));
     if (found && !found->value().empty())  // the table may be empty, or a view
       steps.push_back({ReplayStep::Kind::attempt, fmt::format("ALTER TABLE {} ALTER {} SET DEFAULT {}", table, column,
                                                               sql_literal(found->value()))});
@@ -245,6 +258,12 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
     copy_rows(source.session_for(tables[i]), rows[i], own, tables[i].name);
   source.locked.reset();
   session.ask(source.release);
+  // The rows were inserted in UTC, in which no time is ambiguous. Clients have the server's zone.
+  for (std::size_t i = 0; i < tables.size(); ++i)
+    if (rows[i].may_depend_on_zone)
+      create_all(own, {{.text = fmt::format("ALTER TABLE {} FORCE, ALGORITHM = COPY", tables[i].name.quoted()),
+                        .context = "SET time_zone = DEFAULT",
+                        .schema = tables[i].name.schema}});
   own.ask("SET @unused = 0 /*M! , system_versioning_insert_history = 0 */");
   copy_accounts();
   create_all(own, after_rows);

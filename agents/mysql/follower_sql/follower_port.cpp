@@ -78,10 +78,8 @@ class SqlFollowerPort : public FollowerPort {
   Result<bool> report(const FollowState& state) override {
     if (state.stage == FollowStage::open && settings_.source_secret.empty()) return true;
     if (!connect()) return error_.result(false);
-    Dialogue& source = source_->session;
-    return error_.result(access_.is_cluster
-                             ? report_to_cluster(source, access_.account.user, state)
-                             : source.ask("SELECT CONCAT(@@global.read_only) IN ('0', 'OFF')").value() == "0");
+    return error_.result(access_.is_cluster ? report_to_cluster(source_->session, access_.account.user, state)
+                                            : source_->is_read_only());
   }
 
   Result<void> change(const ReplayStep& step) override {
@@ -212,12 +210,13 @@ class SqlFollowerPort : public FollowerPort {
     if (std::exchange(is_in_transaction_, true)) return;
     if (may_lack_transactions_) make_transactional(own_);
     may_lack_transactions_ &= error_.is_set();
+    own_.ask("SET time_zone = DEFAULT");  // MySQL computes generated columns again
     own_.ask("BEGIN");
   }
 
   void end_transaction() {
     if (std::exchange(is_in_transaction_, false)) own_.ask("COMMIT");
-    own_.ask("SET timestamp = DEFAULT");  // rows leave theirs in the session
+    own_.ask("SET timestamp = DEFAULT, time_zone = '+00:00'");  // rows leave their time in the session
   }
 
   void refuse(const Error& why) { error_.note({errc::diverged, "a transaction cannot be applied: " + why.what}); }

@@ -36,7 +36,7 @@ PASSWORD = "it's me\n"
 NOT_FOLLOWED = ("statement format", "XA", "tables without transactions", "compressed events")
 OLD_ROWS = """USE `old-shop`; SELECT id, f * 1e0, d, n, b + 0, e + 0, s, day, at, y, HEX(l), u, COLLATION(u),
   SHA2(x, 256), HEX(g), twice FROM kinds; SELECT f * 1e0, page FROM visits; SELECT * FROM sessions;
-  SELECT gross(1), sorted('');
+  SELECT gross(1), sorted(''); SELECT * FROM sales;
   /*M! SELECT id, n, hidden, row_start, row_end FROM bills FOR SYSTEM_TIME ALL */;
   SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = SCHEMA() ORDER BY ACTION_ORDER"""
 ZONE = """USE mysql; INSERT time_zone VALUES (1, 'N'); INSERT time_zone_name VALUES ('Shop/Town', 1);
@@ -189,7 +189,11 @@ class MovingIn(Case):
         self.sql("n1", "DROP DATABASE mine")
         self.sql("n4", ZONE)
         self.start_clients()
+        self.sql("n4", "CREATE EVENT mysql.tidy ON SCHEDULE EVERY 1 YEAR DO DO 0;"
+                       "INSERT mysql.db (Host, Db, User, Select_priv) VALUES ('10.%', 'old-shop', 'teller', 'Y');"
+                       "/*M! INSERT mysql.global_priv VALUES ('%', 'unloaded', '{}') */")
         said = self.systole("n1", *init)
+        self.assertEqual(re.findall(r"NOT\s+COPIED:\s+(.*)\.", said), ["mysql.tidy", "teller@10.%"])
         self.until_current("n1")
         self.complete_pair(said)
         self.assertIn("Nothing had to be changed", self.systole("n1", *init))
@@ -203,6 +207,7 @@ class MovingIn(Case):
         self.sql("n4", "USE `old-shop`; UPDATE kinds SET x = REVERSE(x); DELETE FROM visits LIMIT 1; DROP VIEW broken;"
                        "INSERT sessions VALUES (2); CREATE TABLE late (id INT PRIMARY KEY) ENGINE = MyISAM;"
                        "CREATE TABLE saved ENGINE = InnoDB COMMENT 'START TRANSACTION' SELECT id FROM kinds;"
+                       "INSERT sales (at) VALUES ('2026-07-02 00:30:00');"
                        "INSERT late VALUES (1); FLUSH BINARY LOGS; CREATE TEMPORARY TABLE x (id INT);"
                        "/*M! RENAME TABLE x TO y */; SET GLOBAL div_precision_increment = 7; FLUSH PRIVILEGES")
         self.run_episodes("n4")
@@ -349,6 +354,20 @@ class MovingIn(Case):
         self.assertEqual(self.sql("n4", "SELECT 1 FROM mysql.user WHERE User = 'planted' OR @@general_log"), [])
 
     @given("following")
+    def test_no_session_stays_read_only_after_a_cancelled_cutover(self):
+        if not self.sql("n4", "SELECT 1 FROM DUAL WHERE 0 /*M! + 1 */"):
+            return
+        self.sql("n4", "SET GLOBAL tx_read_only = ON")
+        reader = threading.Thread(target=self.as_client, args=("n4", "boss", "DO SLEEP(999)"), daemon=True)
+        reader.start()
+        self.until("the session", lambda: "SLEEP(999)" in str(self.sql("n4", "SHOW PROCESSLIST")))
+        self.sql(self.primary(), "UPDATE systole.source_state SET stage = 'closing', serial = serial + 1; INSERT "
+                                 "systole.source_steps SET list = 4, text = '', context = 'tx_read_only', "
+                                 f"db = '{self.pair.rig.address('n4')}:3306'")
+        self.cut_over("--cancel")
+        self.assertNotIn("SLEEP(999)", str(self.sql("n4", "SHOW PROCESSLIST")))
+
+    @given("following")
     def test_a_source_that_is_open_again_is_not_taken_over(self):
         self.until_current(primary := self.primary())
         self.sql(primary, "UPDATE systole.source_state SET stage = 'draining', serial = serial + 1")
@@ -356,6 +375,20 @@ class MovingIn(Case):
         self.expect_read_only(primary)
         self.assertIn("cancelled", self.cut_over("--yes", code=1))
         self.until_current(primary)
+
+    @given("following", leaves=SPENT)
+    def test_a_resumed_cutover_notices_writes_on_the_old_server(self):
+        self.pair.end_children("writers")
+        self.sql("n4", "SET GLOBAL event_scheduler = OFF; SET GLOBAL read_only = 1")
+        self.until_current(primary := self.primary())
+        self.sql(primary, "UPDATE systole.source_state SET stage = 'opening', serial = serial + 1")
+        for by_hand in ("SET GLOBAL read_only = 0", "CREATE DATABASE later; SET GLOBAL read_only = 1"):
+            self.sql("n4", by_hand)
+            for option in ("--yes", "--cancel"):
+                self.assertRegex(self.cut_over(option, code=1), r"(?s)MAY LACK WRITES.*opened\s+again")
+        self.stop_source()
+        self.assertRegex(self.cut_over("--yes", code=1), r"cannot\s+be\s+asked")
+        self.assertIn("accepts writes", self.cut_over("--force", "--yes"))
 
     @given("following", leaves=SPENT)
     def test_the_cutover_loses_nothing_and_closes_the_source(self):
@@ -377,8 +410,8 @@ class MovingIn(Case):
         self.assertIn("locked", self.as_client(primary, "former", "DO 1"))
         self.assertEqual(self.as_client(primary, "late", "DO 1"), "")
         self.assertIn("denied", self.as_client(primary, "boss", "SELECT * FROM demo.ledger"))
-        face = "USE `old-shop`; INSERT moods (id) VALUES (1); SELECT face FROM moods WHERE id = 1"
-        self.assertEqual(self.sql(primary, face), [["😀?"]])
+        face = "USE `old-shop`; INSERT moods (id) VALUES (1); SELECT face, size * 1e0 FROM moods WHERE id = 1"
+        self.assertEqual(self.sql(primary, face), [["😀?", "1234567.75"]])
         ticks = "SELECT MAX(at) FROM `old-shop`.ticks"
         self.until("the scheduled event", lambda: self.sql(primary, ticks) > self.sql("n4", ticks))
         self.until("the source to be forgotten", lambda: not self.copy(primary)["summary"])
