@@ -12,6 +12,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/binlog/transactions.hpp"
+#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/store/archives.hpp"
@@ -82,7 +83,11 @@ Result<void> run_binlog_tool(const ArchivePlace& at, const Settings& settings, c
   if (!tool.ended_by(deadline.at())) return Error{Errc::timeout, fmt::format("{} did not end in time", name)};
   if (const int code = tool.reap(); code != 0) {
     const auto said = read_file(words->path());
-    return Error{Errc::io, fmt::format("{} failed ({}): {}", name, code, said ? trim(*said) : std::string_view())};
+    // Unless it was killed or had no room, it does not understand the log, as with temporal columns of MariaDB 10.0.
+    std::error_code unknown;
+    const bool has_room = std::filesystem::space(folder, unknown).available > 1 << 20 && !unknown;
+    return Error{code == 1 && has_room ? errc::diverged : Errc::io,
+                 fmt::format("{} failed ({}): {}", name, code, said ? trim(*said) : std::string_view())};
   }
   if (::fsync(out.get()) != 0) return errno_error(fmt::format("flushing '{}'", path));
   return {};

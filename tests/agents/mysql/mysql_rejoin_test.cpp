@@ -158,6 +158,31 @@ TEST(MysqlRejoin, needs_a_new_copy_when_the_log_lacks_errant_transactions) {
   })) << seen.err;
 }
 
+TEST(MysqlRejoin, needs_a_new_copy_when_the_rollback_fails_for_good) {
+  const std::vector<std::array<std::string, 2>> cases{
+      {"CREATE TABLE d.x (id INT PRIMARY KEY, b LONGBLOB); INSERT d.x VALUES (1, REPEAT('a', 7 << 20))",
+       "UPDATE d.x SET id = 2"},
+      {"SET GLOBAL mysql56_temporal_format = 0; CREATE TABLE d.x (id INT PRIMARY KEY, at DATETIME(3)); "
+       "INSERT d.x VALUES (1, NOW(3))",
+       "UPDATE d.x SET id = 2"},
+      {"CREATE TABLE d.x (FTS_DOC_ID BIGINT UNSIGNED NOT NULL PRIMARY KEY, t TEXT, FULLTEXT (t)); "
+       "INSERT d.x VALUES (1, 'one'), (2, 'two')",
+       "DELETE FROM d.x LIMIT 1"}};
+  for (const auto& [common, errant] : cases) {
+    Rig rig({"n1", "n2"});
+    ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+    ASSERT_EQ(rig.sql("n2", "SET GLOBAL mysql56_temporal_format = 0"), "");
+    ASSERT_EQ(rig.sql("n1", common), "");
+    ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) > 0 FROM d.x") == "1"; }));
+    ASSERT_NO_FATAL_FAILURE(part(rig, {errant}));
+    ASSERT_EQ(rig.call("n1", "start", without_copy(joining("n2"))).code, 0);
+    Answer seen;
+    EXPECT_TRUE(eventually([&] { return (seen = rig.call("n1", "monitor", without_copy())).err.contains("new copy"); }))
+        << common << "\n"
+        << seen.err;
+  }
+}
+
 TEST(MysqlRejoin, by_copy_ends_the_server_for_the_next_start) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));

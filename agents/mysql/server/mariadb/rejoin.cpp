@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <fstream>
 
 #include "agents/mysql/binlog/archive_summary.hpp"
 #include "agents/mysql/policy/judge.hpp"
+#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
 #include "agents/mysql/server/sessions.hpp"
@@ -47,11 +47,10 @@ Result<bool> has_undone(LocalServer& server, Deadline deadline) {
   return rows->value() != "0";
 }
 
-/// Returns whether a statement that reverses a change would fail again: the rows are not what the log says, or the
-/// server rejects the statement itself (syntax, size, NULL, range, length, event, constraint).
+/// Returns whether a statement that reverses a change would fail again. If that is unknown, a copy is the safe way.
 bool is_irreversible(const sql::Failure& failure) {
-  constexpr std::array<unsigned, 10> rejected{1048, 1049, 1064, 1149, 1153, 1264, 1406, 1575, 1609, 4025};
-  return says_other_data(failure.number) || std::ranges::count(rejected, failure.number) > 0;
+  constexpr unsigned invalid_fulltext_id = 182;  // the other errors of engines are about files
+  return failure.code == Errc::invalid && (!is_passing(failure.number) || failure.number == invalid_fulltext_id);
 }
 
 /// Returns the name of one of these columns that is not generated; "" if there is none. The hash columns of long unique
@@ -243,6 +242,7 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   at_.notify(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
                          primary.host));
   const auto folder = archive_errant(at_.place, *name, tail, deadline);
+  if (!folder && folder.error().code == errc::diverged) return RejoinOutcome{folder.error().what};
   if (!folder) return folder.error();
   at_.notify(
       fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
@@ -304,6 +304,8 @@ Result<RejoinOutcome> Rejoin::apply_undo(LocalServer& server, const std::string&
           deadline);
       !ready)
     return ready.error();
+  const auto packet = server.ask("SELECT @@max_allowed_packet", deadline);
+  if (!packet) return packet.error();
   std::ifstream text(file);
   std::size_t statements = 0;
   while (!file.empty()) {
@@ -311,6 +313,9 @@ Result<RejoinOutcome> Rejoin::apply_undo(LocalServer& server, const std::string&
     if (!text.is_open() || text.bad()) return Error{Errc::io, fmt::format("cannot read '{}'", file)};
     if (!statement) return RejoinOutcome{statement.error().what};
     if (!*statement) break;
+    // The server would only close the connection.
+    if ((*statement)->size() + 1 >= parse_int<std::size_t>(packet->value()).value_or(SIZE_MAX))
+      return RejoinOutcome{"the rollback of one of its statements is larger than max_allowed_packet"};
     if (const auto done = server.ask(**statement, deadline); !done) {
       const std::string why = fmt::format("its changes could not be rolled back: {}", done.error().what);
       if (is_irreversible(done.error())) return RejoinOutcome{why};
