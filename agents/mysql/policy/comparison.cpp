@@ -65,7 +65,7 @@ std::string from_table(const TableShape& shape) {
 
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.
 std::string hashed(const Column& column, std::string_view hash) {
-  const std::string name = sql_identifier(column.name);
+  const std::string name = sql_identifier(column.name) + (column.type == "float" ? " * 1e0" : "");  // all its digits
   const bool large = column.type.ends_with("text") || column.type.ends_with("blob");
   return large ? fmt::format("IFNULL({},'-')", fmt::format(fmt::runtime(hash), name))
                : fmt::format("IFNULL(HEX(CAST({} AS BINARY)),'-')", name);
@@ -425,7 +425,7 @@ std::string bound_question(const TableShape& shape, const std::vector<std::strin
     const std::string name = sql_identifier(column.name);
     const bool as_hex = kind_of(column) == Kind::text || kind_of(column) == Kind::bytes;
     cells.push_back(fmt::format("{} AS k{}", as_hex ? fmt::format("HEX({})", name) : name, cells.size()));
-    order.push_back(name);
+    order.push_back(sql_identifier(shape.name.table) + "." + name);  // a bare name could be one of these aliases
   }
   return fmt::format("SELECT {} FROM {}{} ORDER BY {} LIMIT {}, 1", join(cells, ", "), from_table(shape),
                      after.empty() ? "" : " WHERE " + beside(shape, after, '>', false), join(order, ", "), rows - 1);

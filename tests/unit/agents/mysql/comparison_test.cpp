@@ -249,8 +249,11 @@ TEST(ComparisonSql, cuts_a_table_by_all_columns_of_its_key) {
   const std::vector<Column> columns{
       {"a", "int", ""}, {"b`", "varchar", "latin1"}, {"c", "longtext", "utf8mb4"}, {"v", "int", "", true}};
   const TableShape shape = shape_of({"s", "t"}, columns, {"a", "b`"});
-  EXPECT_EQ(bound_question(shape, {}, 10),
-            "SELECT `a` AS k0, HEX(`b```) AS k1 FROM `s`.`t` FORCE INDEX (PRIMARY) ORDER BY `a`, `b``` LIMIT 9, 1");
+  EXPECT_EQ(
+      bound_question(shape, {}, 10),
+      "SELECT `a` AS k0, HEX(`b```) AS k1 FROM `s`.`t` FORCE INDEX (PRIMARY) ORDER BY `t`.`a`, `t`.`b``` LIMIT 9, 1");
+  const TableShape measured = shape_of({"s", "t"}, {{.name = "f", .type = "float", .charset = ""}}, {});
+  EXPECT_TRUE(sum_question(measured, {}, {}, "MD5({})").contains("`f` * 1e0")) << "as a text, it has six digits";
   const auto literals = literals_of(shape, {"7", "E4"});
   ASSERT_TRUE(literals);
   const std::string question = sum_question(shape, *literals, {"9", "_latin1 X'41'"});
