@@ -55,6 +55,16 @@ std::multiset<std::string> words_of(const xmlNode* element) {
   return words;
 }
 
+/// Returns all elements below this one, in the order of the document; none for nullptr.
+std::vector<const xmlNode*> descendants(const xmlNode* element) {
+  std::vector<const xmlNode*> all;
+  for (const xmlNode* inner : element != nullptr ? elements(element) : std::vector<xmlNode*>()) {
+    all.push_back(inner);
+    all.append_range(descendants(inner));
+  }
+  return all;
+}
+
 Error denied(std::string_view what, const xmlNode* element) {
   return {Errc::permission, fmt::format("Permission denied: ACLs do not let this user {} {}", what, path_of(element))};
 }
@@ -127,7 +137,7 @@ using ResourceIds = std::set<std::string, std::less<>>;
 /// Agents name what they publish after their resource: "db", "db-certificate", "db_REPL_INFO".
 bool is_reserved(std::string_view name, const ResourceIds& resources) {
   constexpr std::array<std::string_view, 3> orders{"enable-acl", "shutdown", "terminate"};
-  constexpr std::array<std::string_view, 4> prefixes{"systole-", "master-", "clients-of-", "late-"};
+  constexpr std::array<std::string_view, 5> prefixes{"systole-", "master-", "clients-of-", "late-", "unstopped-"};
   if (std::ranges::count(orders, name) > 0 || resources.contains(name)) return true;
   for (std::size_t at = name.find_first_of("-_"); at != std::string_view::npos; at = name.find_first_of("-_", at + 1))
     if (resources.contains(name.substr(0, at))) return true;
@@ -147,6 +157,11 @@ ReservedValues reserved_in(const Tree& cib, const Configuration& configuration, 
   for (const AttributeSet& set : configuration.cluster_properties) add("", set);
   for (const Node& node : configuration.nodes)
     for (const AttributeSet& set : node.attributes) add(node.id + " " + node.uname.value, set);
+  // The agents' tools take the first pair that has the name, even one that crmd ignores.
+  for (const char* const section : {"crm_config", "nodes"})
+    for (const xmlNode* each : descendants(child(child(root_of(cib), "configuration"), section)))
+      if (is_element(each, "nvpair"))
+        add(path_of(each), {{}, {}, {}, {{text_of(each, "name"), join({std::from_range, words_of(each)}, " ")}}});
   const Status status = read_status(child(root_of(cib), "status")).status;
   for (const auto& [node, state] : status.nodes) add(node.value, {{}, {}, {}, state.transient});
   return found;
@@ -220,6 +235,25 @@ bool may_read_all(const xmlNode* element, const Rights& rights) {
          std::ranges::all_of(elements(element), [&](const xmlNode* inner) { return may_read_all(inner, rights); });
 }
 
+/// A reference copies its target to where the user can see it, if only in a message about an invalid value.
+Result<void> check_references(const Tree& before, const Tree& after, const Rights& rights) {
+  const auto references_in = [](const xmlNode* top) {
+    std::vector<const xmlNode*> all = descendants(top);
+    std::erase_if(all, [](const xmlNode* each) { return !attribute(each, "id-ref"); });
+    return all;
+  };
+  std::set<std::pair<std::string, std::multiset<std::string>>> known;
+  for (const xmlNode* each : references_in(root_of(before))) known.emplace(path_of(each->parent), words_of(each));
+  std::map<std::string, bool> is_open;  // by id
+  for (const xmlNode* each : descendants(child(root_of(after), "configuration")))
+    if (const auto id = attribute(each, "id"))
+      is_open.try_emplace(*id, true).first->second &= may_read_all(each, rights) && references_in(each).empty();
+  for (const xmlNode* each : references_in(root_of(after)))
+    if (!known.contains({path_of(each->parent), words_of(each)}) && !is_open[text_of(each, "id-ref")])
+      return denied("refer to hidden elements in", each->parent);
+  return {};
+}
+
 void remove_digests(xmlNode* element) {
   for (const char* const name : {"op-digest", "op-restart-digest", "op-secure-digest"}) remove_attribute(element, name);
   for (xmlNode* inner : elements(element)) remove_digests(inner);
@@ -255,6 +289,8 @@ bool hide_unreadable(const Tree& cib, const std::vector<Permission>& permissions
 Result<void> check_changes(const Tree& before, const Tree& after, const std::vector<Permission>& permissions) {
   if (const auto fine = Comparison(before, after, permissions).compare(root_of(before), root_of(after)); !fine)
     return fine;
+  if (const Rights rights(after, permissions); !may_read_all(root_of(after), rights))
+    if (const auto fine = check_references(before, after, rights); !fine) return fine;
   if (Rights(before, permissions).may_write(root_of(before))) return {};
   // is_enabled() does not read the property as crmd reads others.
   const auto reserved =

@@ -29,6 +29,22 @@ struct Node {
 };
 using Nodes = std::map<std::string, Node>;
 
+/// Removes comments, CDATA and processing instructions, in which anything can look like an element.
+std::string only_elements(std::string xml) {
+  for (std::size_t at = 0; (at = xml.find('<', at)) != xml.npos;) {
+    const std::string_view rest = std::string_view(xml).substr(at);
+    const std::string_view end = rest.starts_with("<!--")  ? "-->"
+                                 : rest.starts_with("<![") ? "]]>"
+                                 : rest.starts_with("<?")  ? "?>"
+                                                           : "";
+    if (end.empty())
+      ++at;
+    else
+      xml.erase(at, rest.find(end, end.size() + 1));
+  }
+  return xml;
+}
+
 Result<Nodes> read_nodes(const agents::Call& call) {
   const auto ran = run_program({"cibadmin", "--query", "--xpath", "/cib/configuration/nodes"}, call.environment(),
                                boot_time() + manager_timeout);
@@ -36,11 +52,11 @@ Result<Nodes> read_nodes(const agents::Call& call) {
   if (ran->code != 0) return Error{Errc::io, fmt::format("cibadmin exited with {}: {}", ran->code, trim(ran->err))};
   Nodes nodes;
   std::string name;
-  for (const std::string& element : split(ran->out, '<')) {
+  for (const std::string& element : split(only_elements(ran->out), '<')) {
     const auto field = [&](const std::string& key) { return between(element, " " + key + "=\"", "\"").value_or(""); };
     if (element.starts_with("node ")) name = field("uname");
     if (element.starts_with("node ")) nodes[name].host = name;
-    if (field("value").empty()) continue;
+    if (!element.starts_with("nvpair ") || field("value").empty()) continue;
     if (field("name") == call.meta().resource() + "_mysql_master_IP") nodes[name].host = field("value");
     if (field("name") == sources_attribute(call.meta().resource())) nodes[name].sources = words(field("value"));
   }

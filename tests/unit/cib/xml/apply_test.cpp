@@ -420,8 +420,9 @@ TEST(CibAccess, reserved_names_need_all_rights_in_every_section) {
   const std::string parts =
                         with_acl(R"(<acl_permission id="p" kind="write" xpath="//nodes | //crm_config | //status"/>)"),
                     all = with_acl(R"(<acl_permission id="p" kind="write" xpath="/cib"/>)");
-  for (const std::string name : {"terminate", "shutdown", "systole-fenced", "systole-web-listen", "master-seen", "seen",
-                                 "seen-certificate", "seen_mysql_master_IP", "standby", "seenery", "fail-count-seen"}) {
+  for (const std::string name :
+       {"terminate", "shutdown", "systole-fenced", "systole-web-listen", "master-seen", "seen", "seen-certificate",
+        "seen_mysql_master_IP", "unstopped-seen", "standby", "seenery", "fail-count-seen"}) {
     const bool reserved = name != "standby" && name != "seenery" && name != "fail-count-seen";
     const std::string pair = fmt::format(R"(<nvpair id="new" name="{}" value="1"/>)", name),
                       set = R"(<instance_attributes id="status-1">)" + pair + "</instance_attributes>";
@@ -437,6 +438,37 @@ TEST(CibAccess, reserved_names_need_all_rights_in_every_section) {
     EXPECT_EQ(is_denied(check_status_change(parts, {"ann"}, without, with)), reserved) << name;
     EXPECT_EQ(is_denied(check_status_change(parts, {"ann"}, with, without)), reserved) << name;
   }
+}
+
+TEST(CibAccess, no_pair_that_crmd_ignores_has_a_reserved_name) {
+  const std::string pair = R"(<nvpair id="old" name="seen" value="true"/>)";
+  const auto set = [](const std::string& pairs) {
+    return R"(<cluster_property_set id="records">)" + pairs + "</cluster_property_set>";
+  };
+  std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//crm_config | //nodes"/>)");
+  cib.insert(cib.find("</crm_config>"), set(pair));
+  const auto replace = [&](const std::string& pairs) {
+    return apply_as({"ann"}, cib, {}, {}, {.kind = ChangeKind::replace, .scope = "crm_config", .xml = set(pairs)},
+                    sunday);
+  };
+  EXPECT_TRUE(replace(R"(<nvpair id="x" name="other" value="1"/>)" + pair));
+  EXPECT_TRUE(is_denied(replace(R"(<nvpair id-ref="old"/><nvpair id="x" name="seen" value="false"/>)" + pair)));
+  EXPECT_TRUE(is_denied(replace(R"(<nvpair id="x" name="seen"/>)" + pair)));
+  EXPECT_TRUE(is_denied(modify_as_ann(cib, "nodes",
+                                      R"(<node id="1" uname="n1"><utilization id="u">)"
+                                      R"(<nvpair id="x" name="seen_source_IPs" value="1"/></utilization></node>)")));
+}
+
+TEST(CibAccess, no_reference_leads_to_a_hidden_value) {
+  const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//crm_config | //rsc_defaults"/>)"
+                                   R"(<acl_permission id="q" kind="deny" reference="secret"/>)",
+                                   R"(<rsc_defaults><meta_attributes id="d"><nvpair id="secret" name="a" value="1"/>)"
+                                   R"(<nvpair id="plain" name="b" value="2"/></meta_attributes></rsc_defaults>)");
+  for (const std::string target : {"secret", "plain"})
+    EXPECT_EQ(is_denied(modify_as_ann(cib, "crm_config",
+                                      R"(<cluster_property_set id="s"><nvpair name="other" id-ref=")" + target +
+                                          R"("/></cluster_property_set>)")),
+              target == "secret");
 }
 
 TEST(CibAccess, a_writer_of_properties_cannot_switch_acls_off) {
