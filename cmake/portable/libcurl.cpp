@@ -4,6 +4,7 @@
 // the oldest on a supported system.
 extern "C" {
 void curl_easy_cleanup() {}
+void curl_easy_getinfo() {}
 void curl_easy_init() {}
 void curl_easy_perform() {}
 void curl_easy_setopt() {}

@@ -200,9 +200,10 @@ Message test_message(const health::StatusView& now) {
 
 std::string mail_text(const Message& message, const std::string& from, const std::string& to, std::int64_t now_s) {
   return fmt::format(
-      "From: {}\nTo: {}\nSubject: {}\nDate: {}\nMIME-Version: 1.0\nContent-Type: text/plain; "
+      "From: {}\nTo: {}\nSubject: {}\nDate: {}\nMessage-ID: <{}.{:x}@{}>\nMIME-Version: 1.0\nContent-Type: text/plain; "
       "charset=utf-8\nContent-Transfer-Encoding: 8bit\nAuto-Submitted: auto-generated\n\n{}",
-      from, to, header_value(message.subject), date_header(now_s), message.text);
+      from, to, header_value(message.subject), date_header(now_s), now_s,
+      std::hash<std::string>()(to + message.subject + message.text), from.substr(from.rfind('@') + 1), message.text);
 }
 
 std::string webhook_json(const Message& message, std::string_view host) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/alerts/schedule.hpp"
 
+#include "common/base/ip.hpp"
 #include "common/base/text.hpp"
 #include "health/failures.hpp"
 #include "health/incidents.hpp"
@@ -139,6 +140,14 @@ std::vector<health::Request> requests_since(const AlertSchedule::Entries& entrie
   return all;
 }
 
+/// Names can end with a number, and addresses can begin with one.
+bool is_measurement(std::string_view word) {
+  const std::size_t begin = word.find_first_not_of('(');
+  if (begin == word.npos || begin != word.find_first_of("0123456789")) return false;
+  const std::string_view bare = word.substr(begin, word.find_last_not_of(").,:;") + 1 - begin);
+  return !parse_ip(bare.substr(0, bare.find('/')));
+}
+
 /// Returns what stays the same while a fault lasts. Its text may have the free space, the lag or the error of the last
 /// attempt, but is all that tells two warnings apart.
 std::string identity_of(const health::Finding& finding) {
@@ -147,7 +156,7 @@ std::string identity_of(const health::Finding& finding) {
   if (std::ranges::contains(std::array{manager_problem, configuration_problem, agent_warning, database_warning},
                             finding.kind))
     for (const std::string& word : words(finding.text))
-      if (word.find_first_not_of("(") != word.find_first_of("0123456789")) text += word;  // names can end with a number
+      if (!is_measurement(word)) text += word;
   return join({std::string(name_of(finding.kind)), finding.node, finding.resource, text}, " ");
 }
 

@@ -68,7 +68,11 @@ Result<void> post(const Message& message, const std::string& url) {
   curl_easy_setopt(transfer.get(), CURLOPT_HTTPHEADER, headers.get());
   curl_easy_setopt(transfer.get(), CURLOPT_POSTFIELDS, body.c_str());
   curl_easy_setopt(transfer.get(), CURLOPT_FAILONERROR, 1L);
-  return perform(transfer, "the webhook");
+  if (const auto sent = perform(transfer, "the webhook"); !sent) return sent;
+  long status = 0;
+  curl_easy_getinfo(transfer.get(), CURLINFO_RESPONSE_CODE, &status);
+  if (status / 100 == 2) return {};
+  return Error{Errc::io, fmt::format("the webhook answers with the status {}: give its final address", status)};
 }
 
 Result<void> send_by_smtp(const std::string& mail, const std::string& server, const std::string& from,
@@ -81,6 +85,10 @@ Result<void> send_by_smtp(const std::string& mail, const std::string& server, co
   curl_easy_setopt(transfer.get(), CURLOPT_PROTOCOLS, long{CURLPROTO_SMTP | CURLPROTO_SMTPS});
   const bool logs_in = server.contains('@');  // a password is never sent unencrypted
   curl_easy_setopt(transfer.get(), CURLOPT_USE_SSL, static_cast<long>(logs_in ? CURLUSESSL_ALL : CURLUSESSL_TRY));
+  // Where TLS is optional, encryption without verification beats plain text (RFC 7435).
+  if (!logs_in && server.starts_with("smtp://"))
+    for (const CURLoption option : {CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST})
+      curl_easy_setopt(transfer.get(), option, 0L);
   curl_easy_setopt(transfer.get(), CURLOPT_MAIL_FROM, fmt::format("<{}>", from).c_str());
   curl_easy_setopt(transfer.get(), CURLOPT_MAIL_RCPT, recipients.get());
   curl_easy_setopt(transfer.get(), CURLOPT_READFUNCTION, &read_rest);

@@ -41,8 +41,10 @@ class Mail(socketserver.StreamRequestHandler):
 
 class Webhook(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        keep("webhook", self.rfile.read(int(self.headers["Content-Length"])).decode())
-        self.send_response(204)
+        text = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.path != "/moved":
+            keep("webhook", text)
+        self.send_response(301 if self.path == "/moved" else 204)
         self.end_headers()
 
 

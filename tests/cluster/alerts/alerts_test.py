@@ -92,6 +92,9 @@ class AlertsTest(unittest.TestCase):
 
     def test_outages_in_maintenance_and_without_a_mail_server(self):
         server = self.cluster.rig.address("cl")
+        self.tell(f"http://{server}:8080/moved")
+        redirected = self.cluster.at(self.primary, "systole", "alert", "test", check=False)
+        self.assertIn("status 301", redirected.stdout + redirected.stderr)
         self.tell(f"http://{server}:8080/hook")
         self.tell("ann@example.org", "--smtp", f"smtp://{server}:1")
         wait_until(lambda: self.told(self.primary, {f"notify-{server}"}), PATIENCE, "the recipient to be known")

@@ -112,6 +112,9 @@ TEST(Message, as_a_mail_has_valid_headers) {
                        "Date: Sat, 19 Dec 2026 03:12:04 +0000\n"))
       << mail;
   EXPECT_TRUE(mail.ends_with("\n\nGröße\n"));
+  const auto id_of = [](const std::string& text) { return between(text, "\nMessage-ID: <", "@n1>\n").value(); };
+  EXPECT_NE(id_of(mail), id_of(mail_text({.cluster = "shop", .subject = "other", .text = ""}, "systole@n1",
+                                         "ann@example.org", at_ms / 1000)));
 }
 
 TEST(Message, of_any_length_has_short_header_lines) {

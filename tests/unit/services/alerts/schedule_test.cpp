@@ -277,6 +277,9 @@ TEST(AlertTopic, has_the_problems_behind_a_worse_fault) {
   EXPECT_EQ(topic("its disk is full", "9 % are free"), topic("it does not start", "10 % are free"));
   EXPECT_NE(topic("its disk is full", "9 % are free"), topic("its disk is full", "a table differs"));
   EXPECT_NE(topic("", "the disk on n1 is nearly full"), topic("", "the disk on n2 is nearly full"));
+  EXPECT_NE(topic("", "it does not reach 192.0.2.1."), topic("", "it does not reach 192.0.2.2."));
+  EXPECT_NE(topic("", "no answer (2001:db8::1)"), topic("", "no answer (2001:db8::2)"));
+  EXPECT_EQ(topic("", "late since 14:05:00, by 1.5 s"), topic("", "late since 14:06:00, by 2.5 s"));
 }
 
 TEST(AlertTopic, changes_with_a_second_kind_of_problem) {
