@@ -106,7 +106,8 @@ const char* mode_of_stop(Context& context) {
   return context.bus().cluster_is_stopping() ? "ignore-dependencies" : "replace";
 }
 
-constexpr std::string_view file_name = "50-systole.conf";
+/// The last name wins, and `systemctl edit` uses override.conf.
+constexpr std::string_view file_name = "zz-systole-resource.conf";
 
 }  // namespace
 

@@ -14,6 +14,7 @@ namespace {
 bool is_known_to_end(const Primitive& primitive) {
   const std::string& type = primitive.type;
   if (primitive.standard == "stonith") return true;
+  if (hides_its_address(all_values(primitive.instance))) return false;
   if (primitive.standard != "ocf") {
     const std::string name = type.ends_with(".service") ? type.substr(0, type.rfind('.')) : type;
     return has({"apache2", "dnsmasq", "dovecot", "haproxy", "httpd", "lighttpd", "mariadb", "memcached", "mysql",
@@ -77,6 +78,11 @@ std::vector<Lasting> lasting_resources(const Configuration& configuration) {
     std::visit([&](const auto& which) { collect(which, {&configuration.resource_defaults}, as, all); }, resource);
   }
   return all;
+}
+
+bool hides_its_address(const Pairs& parameters) {
+  const auto value = [&](const char* name) { return parameters.contains(name) ? parameters.at(name) : ""; };
+  return parse_bool(value("unique_clone_address")).value_or(false) || !value("network_namespace").empty();
 }
 
 std::string unstopped_attribute(const ResourceId& resource) {

@@ -20,6 +20,10 @@ inline bool is_address(std::string_view type) {
   return type == "IPaddr" || type == "IPaddr2" || type == "IPv6addr";
 }
 
+/// Returns whether an address agent with these parameters uses another address than `ip`, or another network namespace.
+/// The guardian does not find it then.
+bool hides_its_address(const Pairs& parameters);
+
 /// A resource that only its agent or a reset can stop.
 struct Lasting {
   ResourceId id;

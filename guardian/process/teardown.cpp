@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "guardian/process/teardown.hpp"
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/rtnetlink.h>
 #include <unistd.h>
@@ -88,6 +89,11 @@ Result<unsigned> Addresses::drop(const std::vector<Ip>& unwanted) {
   const auto complete = route_.converse(list.fixed(ifaddrmsg{}), "cannot list the addresses", take);
   if (deletions.empty() && !complete) return complete.error();
   if (deletions.empty() && !*complete) return errno_error("cannot list the addresses", EINTR);
+  // With a primary address, the kernel would remove the others of its subnet, such as this node's own. The setting
+  // stays.
+  if (!deletions.empty())
+    if (const Fd setting(::open("/proc/sys/net/ipv4/conf/all/promote_secondaries", O_WRONLY | O_CLOEXEC)); setting)
+      std::ignore = ::write(setting.get(), "1", 1);
   Result<unsigned> dropped = static_cast<unsigned>(deletions.size());
   for (const net::Request& each : deletions) {
     route_.set_deadline(boot_time() + kernel_timeout);

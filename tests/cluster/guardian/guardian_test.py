@@ -287,6 +287,16 @@ class WhenTheLeaseEnds(Guarded):
         time.sleep(0.2)
         self.assertTrue(self.has("198.51.100.8") and self.has("fd00:77::8"))
 
+    def test_the_other_addresses_of_the_subnet_stay(self):
+        call("sysctl", "-qw", *(f"net.ipv4.conf.{each}.promote_secondaries=0" for each in ("all", "guard0")))
+        for each in ("203.0.113.1/24", "203.0.113.2/24"):
+            self.address(each)
+        crmd = self.begin_crmd()
+        crmd.hold("resource vip", "address 203.0.113.1")
+        crmd.crash()
+        wait_until(lambda: not self.has("203.0.113.1"), PATIENCE, "the address to be removed", state=self.logged)
+        self.assertTrue(self.has("203.0.113.2"))
+
     def test_teardown_defeats_an_agent_that_keeps_adding_the_address(self):
         again = f"while :; do ip address replace {VIP}/32 dev guard0; done"
         crmd, child = self.begin_crmd(), self.victim("sh", "-c", again)

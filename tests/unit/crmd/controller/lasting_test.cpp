@@ -316,6 +316,19 @@ TEST_F(LastingTest, counts_towards_the_instances_of_its_clone) {
   EXPECT_EQ(calls, Calls{"start fs n2"});
 }
 
+TEST_F(LastingTest, an_address_hidden_from_the_guardian_is_not_taken_over) {
+  const auto address = [](const char* id, cib::Pairs parameters) {
+    cib::Primitive made = of_agent(id, "IPaddr2");
+    made.instance = {{"", {}, {}, std::move(parameters)}};
+    return made;
+  };
+  begin({address("plain", {{"unique_clone_address", "false"}}), address("shifted", {{"unique_clone_address", "true"}}),
+         address("apart", {{"network_namespace", "blue"}})});
+  cores.kill(1);
+  cores.run(30s);
+  EXPECT_EQ(calls, Calls{"start plain n2"});
+}
+
 TEST_F(LastingTest, known_and_declared_resources_are_taken_over) {
   begin({of_agent("site", "apache"), of_agent("own", "daemon", {{cib::guardian_can_stop, "true"}}),
          of_agent("odd", "nginx", {{cib::guardian_can_stop, "false"}}),
