@@ -105,7 +105,7 @@ struct Core::Impl {
   void lapse(Now now, std::string why);
   void be_expelled(Now now, NodeId from, const Expelled& expelled);
   void end_lapse(Now now);
-  bool needs_stop_after_teardown(const std::string& agent) const;
+  bool needs_stop_after_teardown(const std::string& agent, const cib::Pairs& parameters) const;
   void stop_in_turn(Now now, const std::vector<executor::ActiveResource>& resources);
   std::vector<std::string> not_known_to_be_stopped() const;
   void say_what_is_stopped(Term term);
@@ -138,6 +138,11 @@ struct Core::Impl {
 
   // ---- leaving
   void end(Now now, std::string reason);
+  void answer_member(const SettingsApplied& done) {
+    if (members.up().contains(done.asker))
+      send(done.asker, SettingsAnswered{done.client, done.reply.exit_code, done.reply.text});
+  }
+  void begin_reexec(Now now, std::uint64_t client, bool will_be_alone);
   void check_reexec(Now now);
   bool led_by_another(Now now);
   void reconfigure(Now now, const std::vector<membership::Member>& nodes);
@@ -557,10 +562,8 @@ void Core::Impl::step(Now now, const Event& event) {
                  [&](const Reconfigure& wanted) { reconfigure(now, wanted.nodes); },
                  [&](const CarrierChecked& checked) { known.has_carrier = checked.has_carrier; },
                  [&](const AddressesChanged& changed) { addresses = changed.text; },
-                 [&](const SettingsApplied& done) {
-                   if (members.up().contains(done.asker))
-                     send(done.asker, SettingsAnswered{done.client, done.reply.exit_code, done.reply.text});
-                 },
+                 [&](const SettingsApplied& done) { answer_member(done); },
+                 [&](const ReexecAlone&) { begin_reexec(now, 0, true); },
                  [&](const Shutdown&) { shut_down(now); },
                  [&](const Decided& decided) { lead(now, decided); },
                  [&](const ChangeChecked& tried) { lead(now, tried); },
@@ -681,10 +684,7 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
               return reply(request.client, exit_code::permission, "this needs root");
             ask_member(request.client, question.member, MachineAsked{request.client, question});
           },
-          [&](const wire::ipc::Reexec&) {
-            run(now, reexec, Reexec::Request{request.client, members.restart_lease(), leaving, lapsed});
-            if (reexec.is_pending()) record_reexec(now, self_name().value);
-          },
+          [&](const wire::ipc::Reexec&) { begin_reexec(now, request.client, false); },
           [&](const wire::ipc::SetAttribute& wanted) {
             if (!record_for_agent(now, request.client, wanted)) set_attribute(request.client, wanted);
           },
@@ -1028,8 +1028,11 @@ void Core::Impl::end_lapse(Now now) {
   if (!lapsed || !all_dropped) return;
   std::vector<executor::ActiveResource> rest = runner.active().list();
   runner.active().clear();
-  std::erase_if(
-      rest, [this](const auto& each) { return each.as.agent.empty() || !needs_stop_after_teardown(each.as.agent); });
+  std::erase_if(rest, [this](const executor::ActiveResource& each) {
+    executor::Request started;
+    set_definition(started, each.as);
+    return each.as.agent.empty() || !needs_stop_after_teardown(each.as.agent, started.parameters);
+  });
   if (!rest.empty()) stop_in_turn(now, rest);
   if (!runner.idle()) return;
   // It will soon lose the lead.
@@ -1048,8 +1051,9 @@ void Core::Impl::end_lapse(Now now) {
 }
 
 /// Our own addresses and databases are made to be ended by the guardian.
-bool Core::Impl::needs_stop_after_teardown(const std::string& agent) const {
-  return !config.has_cgroups || (agent != "ocf:systole:IPaddr" && !agent.starts_with("ocf:systole:mysql"));
+bool Core::Impl::needs_stop_after_teardown(const std::string& agent, const cib::Pairs& parameters) const {
+  return !config.has_cgroups || cib::hides_its_address(parameters) ||
+         (agent != "ocf:systole:IPaddr" && !agent.starts_with("ocf:systole:mysql"));
 }
 
 void Core::Impl::stop_in_turn(Now now, const std::vector<executor::ActiveResource>& resources) {
@@ -1069,7 +1073,8 @@ std::vector<std::string> Core::Impl::not_known_to_be_stopped() const {
   for (const ResourceId& resource : runner.active().off())
     off.insert(resource.value.substr(0, resource.value.find(':')));
   for (const cib::Primitive* each : cib::primitives_of(*configuration))
-    if (needs_stop_after_teardown(fmt::format("{}:{}:{}", each->standard, each->provider, each->type)) &&
+    if (needs_stop_after_teardown(fmt::format("{}:{}:{}", each->standard, each->provider, each->type),
+                                  cib::all_values(each->instance)) &&
         !off.contains(each->id.value))
       left.insert(each->id.value);
   return {left.begin(), left.end()};
@@ -1203,6 +1208,11 @@ void Core::Impl::leave_alone(Now now) {
     stop_in_turn(now, runner.active().list());
   }
   if (stopping_alone && runner.idle()) end(now, "left without a leader");
+}
+
+void Core::Impl::begin_reexec(Now now, std::uint64_t client, bool will_be_alone) {
+  run(now, reexec, Reexec::Request{client, members.restart_lease(), leaving, lapsed, will_be_alone});
+  if (reexec.is_pending()) record_reexec(now, self_name().value);
 }
 
 void Core::Impl::check_reexec(Now now) {

@@ -85,6 +85,8 @@ struct Dropped {
 struct Reconfigure {
   std::vector<membership::Member> nodes;
 };
+/// Like the request Reexec, if cluster.conf has no other member any more.
+struct ReexecAlone {};
 struct Shutdown {};  // orderly: resources move away or stop, then Ended follows
 /// A watch has ended by itself. offered: the agent has this action.
 struct WatchEnded {
@@ -105,10 +107,10 @@ struct SettingsApplied {
   std::uint64_t client = 0;
   wire::ipc::Reply reply;
 };
-using Event =
-    std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
-                 DocumentStored, DocumentStoreFailed, AgentDone, WatchEnded, ClientRequest, Inherited, Dropped,
-                 Reconfigure, Shutdown, Decided, ChangeChecked, CarrierChecked, AddressesChanged, SettingsApplied>;
+using Event = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
+                           DocumentStored, DocumentStoreFailed, AgentDone, WatchEnded, ClientRequest, Inherited,
+                           Dropped, Reconfigure, ReexecAlone, Shutdown, Decided, ChangeChecked, CarrierChecked,
+                           AddressesChanged, SettingsApplied>;
 
 // ---- effects, besides those of membership and of the executor (except Report), Decide and CheckChange
 /// Write the document durably, then report DocumentStored or DocumentStoreFailed.

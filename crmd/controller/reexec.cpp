@@ -30,6 +30,7 @@ void Reexec::on(Now now, Request request) {
   client_ = request.client;
   begun_ = now.at;
   lease_ = request.lease;
+  will_be_alone_ = request.will_be_alone;
   asked_ = resigned_ = unanswered_since_ = std::nullopt;
   out_.note(Level::notice, "re-exec requested: crmd will be replaced by the installed version");
 }
@@ -44,7 +45,7 @@ void Reexec::on(Now now, const Check& node) {
         {exit_code::timeout, fmt::format("re-exec aborted after {}: {}; crmd keeps running", to_text(waited), what)}});
     client_.reset();
   };
-  if (config_.fences && node.up.size() == 1)
+  if (config_.fences && node.up.size() == 1 && !will_be_alone_)
     return waits_for("in mode fencing, a new process would manage nothing until the other node is back",
                      successor_timeout);
   const Duration lost_after = config_.deadtime + config_.takeover_delay;

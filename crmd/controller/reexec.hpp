@@ -19,6 +19,7 @@ class Reexec : public StateMachine<Reexec> {
     std::uint64_t client;
     Duration lease;  // the longest that the other members can promise
     bool is_leaving, has_lost_lease;
+    bool will_be_alone = false;  // the new process has no other member to wait for
   };
   enum class Lead { another, undecided, can_be_handed_over, has_no_successor };
   /// The state of the node, after each of its steps while is_pending().
@@ -60,6 +61,7 @@ class Reexec : public StateMachine<Reexec> {
   std::optional<std::uint64_t> client_;
   Time begun_{};
   Duration lease_{};  // see Request
+  bool will_be_alone_ = false;
   std::optional<Time> resigned_, unanswered_since_;
   std::uint64_t number_ = 0;  // of the question to the members
   std::optional<Time> asked_;

@@ -147,6 +147,7 @@ void Daemon::put_into_force(const SettingsFiles& before, const Setting& wanted, 
   const bool drops_witness = wanted.conf.nodes.size() == 1 && setting_.conf.has_witness();
   if (drops_witness || !config::compare(setting_.conf, wanted.conf, self).need_restart.empty()) {
     answer({exit_code::needs_force, "", {}, {}});
+    if (wanted.conf.nodes.size() == 1) return put(controller::ReexecAlone{});
     return put(controller::ClientRequest{0, ipc::Reexec{}, "root"});
   }
   propose(
