@@ -125,8 +125,9 @@ std::string why_impossible(const RolloutStep& step, const Rollout& rollout, cons
   if (rollout.by.empty() && machines.at(step.node).has(Trait::need_is_unknown))
     return "'dnf needs-restarting -r' fails there, so it is unknown whether one is needed";
   if (machines.at(step.node).has(Trait::would_not_return)) return "Systole is not enabled in systemd there";
-  const std::vector<Ending> endings = endings_in_standby(now, step.node);
-  return endings.empty() ? "" : fmt::format("{} would stop: {}", endings.front().resource, endings.front().why);
+  if (const auto endings = endings_in_standby(now, step.node); !endings.empty())
+    return fmt::format("{} would stop: {}", endings.front().resource, endings.front().why);
+  return without_node(now, step.node).cluster.quorate ? "" : "the others would lose their quorum";
 }
 
 }  // namespace

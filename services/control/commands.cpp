@@ -71,18 +71,10 @@ int answer(ToolContext& context, const Result<Reply>& reply) {
   return reply->exit_code;
 }
 
-/// client: the command, as 'systole events' and the CIB show it.
-Result<ipc::Reply> change(DaemonLink& daemon, const std::string& client, cib::ChangeKind kind, std::string xpath,
-                          std::string xml) {
-  ipc::ChangeCib change;
-  change.request.kind = kind;
-  change.request.scope = "constraints";
-  change.request.xpath = std::move(xpath);
-  change.request.xml = std::move(xml);
-  change.request.allow_create = true;
-  change.request.all_matches = true;
-  change.request.client = client;
-  return daemon.ask(change);
+/// Removes all matches. client: the command, as 'systole events' and the CIB show it.
+Result<ipc::Reply> erase(DaemonLink& daemon, const std::string& client, const std::string& xpath) {
+  return daemon.ask(
+      ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = xpath, .all_matches = true, .client = client}});
 }
 
 /// The configured resource that the user means. For a member of a group or clone, that is the group or clone.
@@ -133,8 +125,7 @@ int clear_moves(ToolContext& context, const std::string& resource, const std::st
   const std::string xpath = resource.empty()
                                 ? "//rsc_location[starts-with(@id,'cli-prefer-') or starts-with(@id,'cli-ban-')]"
                                 : own_constraints(resource);
-  const auto reply =
-      change(*context.daemon, health::to_client({"move--clear", "", as_typed}), cib::ChangeKind::erase, xpath, "");
+  const auto reply = erase(*context.daemon, health::to_client({"move--clear", "", as_typed}), xpath);
   if (const int code = answer(context, reply); code != 0 && code != exit_code::no_such) return code;
   context.out += fmt::format("Cleared the moves of {}. The cluster now places {} by its own rules again.\n",
                              resource.empty() ? "all resources" : resource, resource.empty() ? "them" : "it");
@@ -153,13 +144,25 @@ cib::Location constraint(const Target& target, const MoveOptions& options) {
           .discovery = {}};
 }
 
-std::string xml_of(const cib::Location& location, std::int64_t until_s) {
-  return location_xml({.id = location.id,
-                       .resource = location.resource.value,
-                       .node = location.node.value,
-                       .score = to_string(location.score),
-                       .role = location.role,
-                       .until_s = until_s});
+/// Returns a patch that also removes the earlier moves of the resource, which would contradict this one. Between two
+/// changes, the resource would set out for another node.
+std::string replacing_moves(const cib::Configuration& configuration, const cib::Location& wanted,
+                            std::int64_t until_s) {
+  constexpr std::string_view section = "/cib/configuration/constraints";
+  std::set<std::string> earlier{wanted.id, "cli-prefer-" + wanted.resource.value};
+  for (const cib::Location& each : configuration.locations)
+    if (is_own(each, wanted.resource.value)) earlier.insert(each.id);
+  std::string changes;
+  for (const std::string& id : earlier)
+    changes += fmt::format(R"(<change operation="delete" path="{}/rsc_location[@id='{}']"/>)", section, id);
+  return fmt::format(R"(<diff format="2">{}<change operation="create" path="{}" position="{}">{}</change></diff>)",
+                     changes, section, configuration.locations.size(),
+                     location_xml({.id = wanted.id,
+                                   .resource = wanted.resource.value,
+                                   .node = wanted.node.value,
+                                   .score = to_string(wanted.score),
+                                   .role = wanted.role,
+                                   .until_s = until_s}));
 }
 
 /// Returns exit code 107 and prints the reasons if services would stop.
@@ -248,9 +251,9 @@ std::vector<std::string> with_dependents(const cib::Configuration& configuration
 }
 
 /// Waits until the cluster is idle and everything that worked `before` works again, except what is `given_up` or
-/// depends on that.
+/// depends on that; and until nothing runs on the node that is `vacated`.
 int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause, const health::Situation& before,
-                     const std::vector<health::Ending>& given_up) {
+                     const std::vector<health::Ending>& given_up, const std::string& vacated = {}) {
   const health::StatusView status = health::make_status(before);
   const std::vector<std::string> ended = with_dependents(before.configuration, given_up);
   const auto top_of = [&](const std::string& id) { return cib::find_top(before.configuration, ResourceId{id}); };
@@ -263,6 +266,11 @@ int wait_for_service(ToolContext& context, Duration timeout, const Pause& pause,
       };
       if (std::ranges::none_of(status.findings.all(), is_same)) return outage.text;
     }
+    for (const health::ResourceView& resource : now.resources)
+      for (const health::InstanceView& instance : resource.instances)
+        if (!vacated.empty() && instance.node == vacated && instance.role != "Stopped")
+          return fmt::format("{} still runs on {}{}", resource.id, vacated,
+                             resource.managed ? "" : ", because the cluster does not manage it now");
     return {};
   });
 }
@@ -421,13 +429,12 @@ int move_resource(ToolContext& context, const MoveOptions& options, const Pause&
     const auto now = requests.empty() ? situation : gather_situation(*context.daemon);
     if (const int code = requests.empty() ? 0 : check_move(context, now, *target, options); code != 0) return code;
     const std::int64_t until_s = options.lasts > Duration{} ? now->now_s + lasts_s : 0;
-    // An earlier move of the resource would contradict this one.
     const bool is_switch = !requests.empty() && until_s > 0 && !options.node.empty();
     const char* const kind = is_switch ? "switch" : options.node.empty() ? "move--away" : "move";
     const std::string client = health::to_client({kind, options.node, options.resource});
-    const auto forgotten = change(*context.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
-    if (!forgotten) return fail(context, systole_tool, forgotten.error());
-    return answer(context, change(*context.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s)));
+    const std::string patch = replacing_moves(now->configuration, wanted, until_s);
+    return answer(
+        context, context.daemon->ask(ipc::ChangeCib{{.kind = cib::ChangeKind::patch, .xml = patch, .client = client}}));
   });
   if (!moved) return ask_for_force(context, moved.error());
   if (*moved != exit_code::ok) return *moved;
@@ -483,7 +490,8 @@ int standby(ToolContext& context, const StandbyOptions& options, const Pause& pa
                      ? fmt::format("{} may run resources again.\n", attribute.node)
                      : fmt::format("{0} goes to standby: {1}. Undo: systole standby {0} --off\n", attribute.node,
                                    given_up.empty() ? "its resources move away" : "a service ends");
-  return options.wait ? wait_for_service(context, options.timeout, pause, *situation, given_up) : 0;
+  if (!options.wait) return 0;
+  return wait_for_service(context, options.timeout, pause, *situation, given_up, options.off ? "" : attribute.node);
 }
 
 int maintenance(ToolContext& context, bool off) {
@@ -518,8 +526,8 @@ int probe_again(ToolContext& context, const std::string& resource, const std::st
   if (std::ranges::none_of(primitives, [&](const cib::Primitive* each) { return each->id.value == resource; }))
     return fail(context, systole_tool,
                 {Errc::invalid, fmt::format("'{}' is a group or clone: name a resource in it", resource)});
-  const auto reply = change(*context.daemon, "systole probe " + resource, cib::ChangeKind::erase,
-                            fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource), "");
+  const auto reply = erase(*context.daemon, "systole probe " + resource,
+                           fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource));
   if (!reply || reply->exit_code != exit_code::no_such)  // otherwise a probe is due already
     if (const int code = answer(context, reply); code != 0) return code;
   context.out += fmt::format("The cluster checks whether {} runs on {}.\n", resource, node);

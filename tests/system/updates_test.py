@@ -158,6 +158,13 @@ class Updates(ShopCase, Scenarios):
         self.expect_smooth([])
 
     @given("a cluster")
+    def test_the_first_cluster_of_a_shared_witness_leaves_it_out(self):
+        self.at("mon", r"printf '[Service]\nExecStart=sleep 999\n' >/run/systemd/system/systole-witness@other.service;"
+                       "systemctl daemon-reload; systemctl start systole-witness@other")
+        self.addCleanup(self.at, "mon", "systemctl stop systole-witness@other")
+        self.at("db1", "systole reboot mon 2>&1 | grep 'left out'")
+
+    @given("a cluster")
     def test_the_systems_tools_only_ask_for_a_reboot(self):
         self.at("db1", "systole config set --yes maintenance-window=\"$(date -d 3days +%a) 03:00-05:00\"")
         self.begin()

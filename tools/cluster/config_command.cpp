@@ -372,7 +372,7 @@ class ConfigCommand {
                         : verb == "diff" && !options_.file.empty() ? changes_to(read_whole(options_.file))
                                                                    : undone();
     if (!wanted) return fail(console_, wanted.error());
-    const auto code = change(*wanted, verb);
+    const auto code = change(verb == "set" || verb == "edit" ? with_implied(*wanted) : *wanted, verb);
     return code ? *code : fail(console_, code.error());
   }
 
@@ -506,15 +506,15 @@ class ConfigCommand {
     return parse_bool(trim(answer)).value_or(false);
   }
 
-  Result<void> commit(const std::string& document, const config::Words& shared, const Json& record) const {
+  Result<void> commit(const std::string& document, const config::Words& shared, const Json& record,
+                      bool is_undo) const {
     // The variables share one parameter, so this change would take another one back.
     const auto latest = Settings::read(daemon_);
     if (!latest) return latest.error();
     if (variables_in(latest->configuration()) != variables_in(now_.configuration()))
       return Error{Errc::refused, "another command has changed the servers' variables meanwhile: run this one again"};
-    if (const auto kept = record.empty() ? Result<void>() : write_file(last_change_file, printed(record), true, 0600);
-        !kept)
-      return kept;
+    if (!record.empty() && !is_undo)  // so that an undo can be repeated
+      if (const auto kept = write_file(last_change_file, printed(record), true, 0600); !kept) return kept;
     std::vector<CibSetting> in_cib;
     for (const Json& row : record)
       if (!is_shared_word(row[0])) in_cib.push_back({row[0], row[1], row[2]});
@@ -527,7 +527,7 @@ class ConfigCommand {
     for (const CibSetting& each : in_cib) names.push_back(each.name);
     const std::string client = health::to_client({"set", join(names, ",")});
     const auto patched = *was_request ? Result<void>() : patch_cib(daemon_, now_.document, document, client);
-    return patched ? await_reaction(servers_to_restart(*before, in_cib)) : patched;
+    return patched ? await_reaction(servers_to_restart(*before, in_cib), is_undo) : patched;
   }
 
   /// Says why the last restart of the database has failed.
@@ -575,7 +575,7 @@ class ConfigCommand {
     return {};
   }
 
-  Result<void> await_reaction(const std::vector<RunningServer>& old) const {
+  Result<void> await_reaction(const std::vector<RunningServer>& old, bool is_undo) const {
     Result<void> idle = control::wait_until_idle(true, 10min);
     if (idle && !old.empty()) idle = await_restarts(old);
     if (idle && !old.empty()) idle = control::wait_until_idle(true, 10min);
@@ -583,9 +583,18 @@ class ConfigCommand {
     const std::string trouble =
         view ? join(view->findings.texts(health::Health::out_of_service), "; ") : view.error().what;
     if (trouble.empty()) return {};
-    return Error{
-        Errc::refused,
-        fmt::format("the change was made, but {}. To take it back, on this node: systole config undo --yes", trouble)};
+    return Error{Errc::refused,
+                 fmt::format("the change was made, but {}{}", trouble,
+                             is_undo ? "" : ". To take it back, on this node: systole config undo --yes")};
+  }
+
+  /// A new deadtime lets the members compute the other two times, unless they are given with it.
+  Pairs with_implied(Pairs wanted) const {
+    if (!wanted.contains("deadtime")) return wanted;
+    const bool is_new = wanted.at("deadtime") != value_in(now_.values, "deadtime");
+    for (const char* const name : {"keepalive", "lease"})
+      wanted.try_emplace(name, is_new ? "" : value_in(now_.values, name));
+    return wanted;
   }
 
   Result<int> change(const Pairs& wanted, const std::string& verb) const {
@@ -613,10 +622,12 @@ class ConfigCommand {
     if (const auto seen = *document == now_.document ? Result<void>() : preview(*document, verb == "undo"); !seen)
       return seen.error();
     const bool changes = *concerns_members || !record.empty(), applies = changes && is_confirmed(verb);
-    if (const auto done = applies ? commit(*document, shared, record) : Result<void>(); !done) return done.error();
-    tell_(!changes  ? "Nothing had to be changed.\n"
-          : applies ? "\nChanged. To take it back, on this node: systole config undo\n"
-                    : "\nNothing was changed. To do it, add --yes.\n");
+    if (const auto done = applies ? commit(*document, shared, record, verb == "undo") : Result<void>(); !done)
+      return done.error();
+    tell_(!changes         ? "Nothing had to be changed.\n"
+          : !applies       ? "\nNothing was changed. To do it, add --yes.\n"
+          : verb == "undo" ? "\nTaken back.\n"
+                           : "\nChanged. To take it back, on this node: systole config undo\n");
     if (options_.json) console_.out(printed({{"result", !changes ? "unchanged" : applies ? "changed" : "dry run"}}));
     return changes && !applies ? exit_code::needs_force : exit_code::ok;
   }

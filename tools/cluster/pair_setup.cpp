@@ -172,6 +172,7 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
   if (!follow) return fail(console, {follow.error().code, without_controls(follow.error().what, "\n")});
   config::Founding& founding = options.founding;
   const bool is_new = ::access(options.paths.config.c_str(), F_OK) != 0;
+  if (founding.mode == "witness") founding.mode = "none";  // the witness sets it when it joins, after the second node
   if (founding.node_name.empty()) founding.node_name = host_name();
   if (founding.addresses.empty()) founding.addresses = obvious_address(wanted ? wanted->ip : "");
   if (const auto founded = is_new ? found_cluster(options) : Result<void>(); !founded)

@@ -48,16 +48,20 @@ Result<unsigned> examine_machine(bool asks_dnf) {
   if (!is_installing) return is_installing.error();
   unsigned traits = AskMachine::is_examined;
   if (*is_installing || may_exist("/run/systemd/shutdown/scheduled")) traits |= AskMachine::is_busy;
-  // The other clusters of a shared witness may need its vote.
-  if (may_exist(no_reboot_file) || SocketLink::default_run_directory().starts_with("/run/systole/"))
-    traits |= AskMachine::is_left_out;
+  if (may_exist(no_reboot_file)) traits |= AskMachine::is_left_out;
   const auto is_required = path_exists("/run/reboot-required");
   if (!is_required) return is_required.error();
   if (*is_required) traits |= AskMachine::wants_reboot;
   if (!systemd_runs()) return traits | AskMachine::would_not_return;
   const auto state = run_child({.argv = {"systemctl", "is-system-running"}}, deadline);
   const auto enabled = run_child({.argv = {"systemctl", "is-enabled", "systole", "systole-witness"}}, deadline);
-  if (!state || !enabled) return (state ? enabled : state).error();
+  const auto shared = run_child(
+      {.argv = {"systemctl", "list-units", "--no-legend", "--state=active,activating", "systole-witness@*"}}, deadline);
+  if (!state || !enabled || !shared) return (!state ? state : !enabled ? enabled : shared).error();
+  // The other clusters of a shared witness may need its vote.
+  if (!trim(shared->out).empty() || SocketLink::default_run_directory().starts_with("/run/systole/"))
+    traits |= AskMachine::is_left_out;
+  if (shared->code != 0) traits |= AskMachine::is_busy;
   if (!has({"running", "degraded", "starting"}, trim(state->out))) traits |= AskMachine::is_busy;
   if (!has(words(enabled->out), "enabled")) traits |= AskMachine::would_not_return;
   if (!asks_dnf || (traits & (AskMachine::is_busy | AskMachine::is_left_out | AskMachine::wants_reboot)) != 0)

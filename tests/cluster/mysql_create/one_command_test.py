@@ -204,6 +204,7 @@ class Story(Case):
                         for line in self.pair.file(node, "var/log/systole.log").splitlines()
                         if (found := re.search(r"timing check passed: lease (\d+)ms.* = (\d+)ms", line)))
         self.assertEqual(starts[-1][2], 6001)
+        self.assertIn("-lease=6001", self.systole("n1", "config", "set", "deadtime=9000", code=107))
         leases, patience = {}, {}
         for _, node, leases[node], patience[node] in starts:
             self.assertLess(max(leases.values()), min(patience.values()), starts)
@@ -226,8 +227,9 @@ class Story(Case):
         self.assertRegex(said, r"would do.*\n.*db-vip")
         self.pair.at("n2", "env", "EDITOR=sed -i $adb-vip.meta.priority=3", "systole", "config", "edit", "--yes")
         self.assertEqual(self.systole("n1", "config", "get", "db-vip.meta.priority"), "3\n")
-        self.systole("n2", "config", "undo", "--yes")
-        self.systole("n1", "config", "get", "db-vip.meta.priority", code=1)
+        for _ in range(2):
+            self.systole("n2", "config", "undo", "--yes")
+            self.systole("n1", "config", "get", "db-vip.meta.priority", code=1)
 
     @given("a pair and a witness")
     def test_parameters_that_the_agent_fails_on_are_refused(self):
@@ -347,6 +349,15 @@ class Modes(Case):
         self.change_mode("fencing")
         self.until_status("durability lossless")
         self.assertEqual(self.pair.switch.cut, [])
+
+    @given("fencing", leaves=SPENT)
+    def test_a_fenced_server_is_removed(self):
+        self.pair.rig.poweroff("n2")
+        self.until_status("n2 is offline", "ONLY ONE COPY|runs on 1 of 2")
+        self.systole("n1", "node", "remove", "n2", "--yes")
+        self.assertNotIn("n2", self.pair.file("n1", CONF))
+        self.assertEqual(self.pair.server("n1"), self.server)
+        self.pair.sql("n1", "CREATE DATABASE alone")
 
     @given("fencing", leaves=SPENT)
     def test_majority_and_a_third_server(self):

@@ -137,7 +137,9 @@ TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
 
 TEST_F(EndingTest, forced_standby_does_not_wait_for_the_service) {
   record("-");
-  daemon.on_change = [this] { done("n1", "db", "demote"); };
+  daemon.on_change = [this] {
+    for (const char* const each : {"vip", "db"}) done("n1", each, "stop");
+  };
   EXPECT_EQ(to_standby("n1", true, true), 0) << context.err;
   EXPECT_TRUE(has_facts(context.out, {"a service ends"}));
 }
@@ -154,8 +156,7 @@ TEST_F(EndingTest, forced_standby_gives_up_a_chain_of_dependents) {
   done("n1", "app", "start");
   record("-");
   daemon.on_change = [this] {
-    for (const char* const each : {"app", "vip"}) done("n1", each, "stop");
-    done("n1", "db", "demote");
+    for (const char* const each : {"app", "vip", "db"}) done("n1", each, "stop");
   };
   EXPECT_EQ(to_standby("n1", true, true), 0) << context.err;
 }
@@ -165,6 +166,25 @@ TEST_F(EndingTest, standby_that_waits_fails_when_the_service_ended) {
   daemon.on_change = [this] { done("n1", "db", "demote"); };
   EXPECT_EQ(to_standby("n1", false, true), 124);
   EXPECT_TRUE(has_facts(context.err, {"db", "no primary"}));
+}
+
+TEST_F(EndingTest, standby_that_waits_fails_while_the_node_runs_something) {
+  record("n2");
+  ASSERT_EQ(maintenance(context, false), 0);
+  EXPECT_EQ(to_standby("n2", false, true), 124);
+  EXPECT_TRUE(has_facts(context.err, {"db", "still runs on n2", "does not manage"}));
+}
+
+TEST_F(EndingTest, a_move_replaces_the_earlier_one_in_one_change) {
+  int changes = 0;
+  daemon.on_change = [&] { ++changes; };
+  for (const char* const node : {"n2", "n2", "", "n1"}) {
+    ASSERT_EQ(move_resource(context, {.resource = "vip", .node = node, .force = true}, [](Duration) {}), 0)
+        << context.err;
+    EXPECT_EQ(std::exchange(changes, 0), 1);
+    EXPECT_EQ(daemon.document.contains("cli-ban-vip"), *node == 0);
+    EXPECT_EQ(daemon.document.contains("cli-prefer-vip"), *node != 0);
+  }
 }
 
 TEST_F(EndingTest, banning_the_last_available_node_needs_force) {

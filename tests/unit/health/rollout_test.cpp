@@ -104,6 +104,8 @@ class RolloutSteps : public testing::Test {
       machines_[name].traits = wire::ipc::AskMachine::wants_reboot;
     }
     now_.databases["db"].record.primary = "n1";
+    now_.cluster.mode = "witness";
+    now_.cluster.quorate = true;
   }
   std::string steps() {
     for (std::string all;;) {
@@ -128,6 +130,13 @@ TEST_F(RolloutSteps, all_primaries_leave_a_machine_before_its_reboot) {
   now_.databases["other"].record.primary = "n2";
   machines_["mon"].traits |= wire::ipc::AskMachine::is_left_out;
   EXPECT_EQ(steps(), "db n1 db other n2 ");
+}
+
+TEST_F(RolloutSteps, no_reboot_ends_the_quorum) {
+  now_.databases.clear();
+  now_.cluster.nodes.pop_back();
+  now_.cluster.mode = "majority";
+  EXPECT_TRUE(tests::has_facts(steps(), {"not possible", "quorum"}));
 }
 
 TEST_F(RolloutSteps, nothing_begins_if_the_last_step_is_impossible) {
