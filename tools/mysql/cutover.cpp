@@ -270,8 +270,8 @@ Result<void> confirm_closure(OwnPrimary& own, const mysql::FollowState& state) {
   if (is_unchanged && *is_unchanged) return {};
   return Error{Errc::refused,
                fmt::format("THIS DATABASE MAY LACK WRITES: it takes over, but the old server {}. If no application has "
-                           "written there since, stop that server, and repeat this with --force. Otherwise keep using "
-                           "it, remove this cluster, and move in again",
+                           "written there since, stop that server, and run 'systole mysql cutover --force --yes'. If "
+                           "they write only there, remove this cluster, and move in again",
                            is_unchanged ? "was opened again" : "cannot be asked (" + is_unchanged.error().what + ")")};
 }
 
@@ -282,7 +282,8 @@ Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceO
     return Error{Errc::refused, "the copy is not complete: see 'systole status'"};
   const bool is_decided =
       state->stage >= FollowStage::open || (state->stage == FollowStage::opening && options.until.empty());
-  if (is_decided && !state->source_is_cluster && !options.forces)
+  const bool has_concluded = state->stage == FollowStage::done && !state->progress.defect.empty();
+  if (is_decided && !has_concluded && !state->source_is_cluster && !options.forces)
     if (const auto confirmed = confirm_closure(own, *state); !confirmed) return confirmed.error();
   const bool forces = options.forces && !is_decided;
   std::optional<OldServers> old;

@@ -195,7 +195,10 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
                                                       without_controls(account.name))});
       std::ranges::move(grants_by_column(line), std::back_inserter(lines));
     }
+    const bool is_maintainer = maintainer && account.name == maintainer->name;  // this server may have its own
     for (std::string& line : lines) {
+      if (const std::size_t login = line.find(" IDENTIFIED "); is_maintainer && login != line.npos)
+        line = line.substr(0, login) + (line.contains(" WITH GRANT OPTION") ? " WITH GRANT OPTION" : "");
       all += line;
       for (const std::string& kept : words(has(definers, account.plain) ? "SELECT EXECUTE" : "SELECT"))
         if (const std::string part = reading_grant(line, kept); !part.empty() && !has_exceptions)
@@ -203,7 +206,7 @@ AccountSteps account_steps(Dialogue& source, const Settings& settings) {
       if (!line.starts_with("GRANT USAGE ") || line.contains(" GRANT OPTION"))
         steps.opening.push_back({definition, std::move(line)});
     }
-    if (maintainer && account.name == maintainer->name) continue;  // this server may have its own
+    if (is_maintainer) continue;
     const char* const verb = is_public         ? "REVOKE ALL PRIVILEGES, GRANT OPTION FROM"
                              : account.is_role ? "DROP ROLE IF EXISTS"
                                                : "DROP USER IF EXISTS";

@@ -80,6 +80,7 @@ struct DumpedRows {
   RowCopy columns = {};
   std::string from = {};
   bool may_depend_on_zone = false;  // a generated column
+  bool stores_generated = false;    // otherwise only an index has their values, and the checksum does not
 };
 
 DumpedRows rows_of(Dialogue& server, const DumpedTable& table) {
@@ -101,7 +102,10 @@ DumpedRows rows_of(Dialogue& server, const DumpedTable& table) {
     const bool is_generated = !has({"", "ROW START", "ROW END"}, expression);
     if (expression == "ROW START") hides_period = false;
     if (!is_generated) add(name, type);
-    if (is_generated && all.text(i, "e").contains("STORED")) rows.columns.add_to_sum(name, type);
+    if (is_generated && all.text(i, "e").contains("STORED")) {
+      rows.columns.add_to_sum(name, type);
+      rows.stores_generated = true;
+    }
     generates |= is_generated;
     has_times |= type == "timestamp" || lower(expression).contains("unix");
   }
@@ -135,23 +139,22 @@ std::string constraints_of(Dialogue& server, const ComparedTable& table) {
 }
 
 /// SHOW CREATE TABLE can print a question mark for a character of four bytes, and prints six digits of a FLOAT.
-ReplaySteps exact_defaults(Dialogue& source) {
+ReplaySteps exact_defaults(Dialogue& source, const std::vector<DumpedTable>& tables) {
   const sql::Table all = source.ask(
-      fmt::format("SELECT TABLE_SCHEMA s, TABLE_NAME t, COLUMN_NAME c, DATA_TYPE d FROM information_schema.COLUMNS "
-                  "WHERE EXTRA = '' AND BINARY TABLE_SCHEMA NOT IN {} AND (CHARACTER_SET_NAME = 'utf8mb4' AND "
-                  "DATA_TYPE LIKE '%char' AND "
-                  "COLUMN_DEFAULT LIKE CONCAT(/*M! '\\'', */ '%?%') OR DATA_TYPE = 'float' AND "
-                  "COLUMN_DEFAULT RLIKE '^[-0.]*[1-9][-+.0-9e]*$')",
-                  system_schemas),
+      "SELECT TABLE_SCHEMA s, TABLE_NAME t, COLUMN_NAME c, DATA_TYPE d FROM information_schema.COLUMNS WHERE EXTRA = "
+      "'' "
+      "AND (CHARACTER_SET_NAME = 'utf8mb4' AND DATA_TYPE LIKE '%char' AND COLUMN_DEFAULT LIKE CONCAT(/*M! '\\'', */ "
+      "'%?%') OR DATA_TYPE = 'float' AND COLUMN_DEFAULT RLIKE '^[-0.]*[1-9][-+.0-9e]*$')",
       catalog_timeout);
   ReplaySteps steps;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
-    const std::string table = ComparedTable{all.text(i, "s"), all.text(i, "t")}.quoted(),
-                      column = sql_identifier(all.text(i, "c"));
+    const ComparedTable name{all.text(i, "s"), all.text(i, "t")};
+    if (!std::ranges::contains(tables, name, &DumpedTable::name)) continue;  // reading a view can take hours
+    const std::string table = name.quoted(), column = sql_identifier(all.text(i, "c"));
     const auto found =
         source.attempt(fmt::format("SELECT DEFAULT(t.{}){} FROM (SELECT 1) one LEFT JOIN {} t ON 1 LIMIT 1", column,
                                    all.text(i, "d") == "float" ? " * 1e0" : "", table));
-    if (found && !found->value().empty())  // the table may be empty, or a view
+    if (found && !found->value().empty())  // the table may be empty
       steps.push_back({ReplayStep::Kind::attempt, fmt::format("ALTER TABLE {} ALTER {} SET DEFAULT {}", table, column,
                                                               sql_literal(found->value()))});
   }
@@ -240,7 +243,7 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
     add(before_rows, {"TABLE", table.name});
     rows.push_back(rows_of(session, table));
   }
-  std::ranges::move(exact_defaults(session), std::back_inserter(before_rows));
+  std::ranges::move(exact_defaults(session, tables), std::back_inserter(before_rows));
   for (const std::string_view list : {routine_list, view_list, trigger_list})
     for (const DumpedObject& object : list_objects(session, list, source.from)) {
       add(after_rows, object);
@@ -254,16 +257,22 @@ void copy_snapshot(Snapshot& source, const Version& version, Dialogue& own,
   replace_tablespaces(session, version, own);
   create_all(own, before_rows);
   make_transactional(own);
-  for (std::size_t i = 0; i < tables.size(); ++i)
-    copy_rows(source.session_for(tables[i]), rows[i], own, tables[i].name);
+  ReplaySteps rebuilds;
+  for (std::size_t i = 0; i < tables.size(); ++i) {
+    Dialogue& from = source.session_for(tables[i]);
+    copy_rows(from, rows[i], own, tables[i].name);
+    // The rows are inserted in UTC, in which no time is ambiguous. Their clients may have used the server's zone.
+    const auto sum_on = [&](Dialogue& server) {
+      return server.ask(rows[i].columns.sum_question(rows[i].from), long_statement).text(0, "x");
+    };
+    if (rows[i].may_depend_on_zone && (!rows[i].stores_generated || sum_on(from) != sum_on(own)))
+      rebuilds.push_back({.text = fmt::format("ALTER TABLE {} FORCE, ALGORITHM = COPY", tables[i].name.quoted()),
+                          .context = "SET time_zone = DEFAULT",
+                          .schema = tables[i].name.schema});
+  }
   source.locked.reset();
   session.ask(source.release);
-  // The rows were inserted in UTC, in which no time is ambiguous. Clients have the server's zone.
-  for (std::size_t i = 0; i < tables.size(); ++i)
-    if (rows[i].may_depend_on_zone)
-      create_all(own, {{.text = fmt::format("ALTER TABLE {} FORCE, ALGORITHM = COPY", tables[i].name.quoted()),
-                        .context = "SET time_zone = DEFAULT",
-                        .schema = tables[i].name.schema}});
+  create_all(own, rebuilds);
   own.ask("SET @unused = 0 /*M! , system_versioning_insert_history = 0 */");
   copy_accounts();
   create_all(own, after_rows);

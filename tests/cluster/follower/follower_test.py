@@ -38,7 +38,8 @@ OLD_ROWS = """USE `old-shop`; SELECT id, f * 1e0, d, n, b + 0, e + 0, s, day, at
   SHA2(x, 256), HEX(g), twice FROM kinds; SELECT f * 1e0, page FROM visits; SELECT * FROM sessions;
   SELECT gross(1), sorted(''); SELECT * FROM sales;
   /*M! SELECT id, n, hidden, row_start, row_end FROM bills FOR SYSTEM_TIME ALL */;
-  SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = SCHEMA() ORDER BY ACTION_ORDER"""
+  SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = SCHEMA()
+  ORDER BY EVENT_OBJECT_TABLE, ACTION_ORDER"""
 ZONE = """USE mysql; INSERT time_zone VALUES (1, 'N'); INSERT time_zone_name VALUES ('Shop/Town', 1);
   INSERT time_zone_transition_type VALUES (1, 0, 3600, 0, 'ST'); SET GLOBAL time_zone = 'Shop/Town'"""
 LEDGER = "SELECT COUNT(*), SUM(CRC32(CONCAT_WS(' ', id, writer, seq, mark))) FROM demo.ledger"
@@ -408,6 +409,8 @@ class MovingIn(Case):
         self.assertEqual(self.as_client(primary, "teller", "USE `old-shop`; INSERT narrowed VALUES (1);"
                                                            "SELECT id FROM narrowed"), "")
         self.assertIn("locked", self.as_client(primary, "former", "DO 1"))
+        self.assertEqual(self.sql(primary, "SELECT authentication_string FROM mysql.user WHERE User LIKE 'debian%' "
+                                           "AND authentication_string <> ''"), [])
         self.assertEqual(self.as_client(primary, "late", "DO 1"), "")
         self.assertIn("denied", self.as_client(primary, "boss", "SELECT * FROM demo.ledger"))
         face = "USE `old-shop`; INSERT moods (id) VALUES (1); SELECT face, size * 1e0 FROM moods WHERE id = 1"
