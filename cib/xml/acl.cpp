@@ -289,6 +289,10 @@ bool hide_unreadable(const Tree& cib, const std::vector<Permission>& permissions
 Result<void> check_changes(const Tree& before, const Tree& after, const std::vector<Permission>& permissions) {
   if (const auto fine = Comparison(before, after, permissions).compare(root_of(before), root_of(after)); !fine)
     return fine;
+  constexpr std::size_t id_bytes_max = 512;  // the checks below copy an id for each element inside it
+  for (const xmlNode* each : descendants(child(root_of(after), "configuration")))
+    if (text_of(each, "id").size() + text_of(each, "uname").size() > id_bytes_max)
+      return Error{Errc::invalid, fmt::format("with ACLs, an id has at most {} bytes", id_bytes_max)};
   if (const Rights rights(after, permissions); !may_read_all(root_of(after), rights))
     if (const auto fine = check_references(before, after, rights); !fine) return fine;
   if (Rights(before, permissions).may_write(root_of(before))) return {};

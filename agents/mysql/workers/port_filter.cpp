@@ -30,19 +30,18 @@ struct Node {
 using Nodes = std::map<std::string, Node>;
 
 /// Removes comments, CDATA and processing instructions, in which anything can look like an element.
-std::string only_elements(std::string xml) {
-  for (std::size_t at = 0; (at = xml.find('<', at)) != xml.npos;) {
-    const std::string_view rest = std::string_view(xml).substr(at);
-    const std::string_view end = rest.starts_with("<!--")  ? "-->"
-                                 : rest.starts_with("<![") ? "]]>"
-                                 : rest.starts_with("<?")  ? "?>"
-                                                           : "";
-    if (end.empty())
-      ++at;
-    else
-      xml.erase(at, rest.find(end, end.size() + 1));
+std::string only_elements(std::string_view xml) {
+  std::string kept;
+  while (!xml.empty()) {
+    const std::string_view end = xml.starts_with("<!--")  ? "-->"
+                                 : xml.starts_with("<![") ? "]]>"
+                                 : xml.starts_with("<?")  ? "?>"
+                                                          : "";
+    const std::string_view part = xml.substr(0, end.empty() ? xml.find('<', 1) : xml.find(end, end.size() + 1));
+    if (end.empty()) kept += part;
+    xml.remove_prefix(part.size());
   }
-  return xml;
+  return kept;
 }
 
 Result<Nodes> read_nodes(const agents::Call& call) {

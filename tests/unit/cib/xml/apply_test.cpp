@@ -454,6 +454,7 @@ TEST(CibAccess, no_pair_that_crmd_ignores_has_a_reserved_name) {
   EXPECT_TRUE(replace(R"(<nvpair id="x" name="other" value="1"/>)" + pair));
   EXPECT_TRUE(is_denied(replace(R"(<nvpair id-ref="old"/><nvpair id="x" name="seen" value="false"/>)" + pair)));
   EXPECT_TRUE(is_denied(replace(R"(<nvpair id="x" name="seen"/>)" + pair)));
+  EXPECT_FALSE(replace(fmt::format(R"(<nvpair id="{:x<600}" name="other" value="1"/>{})", "", pair)));
   EXPECT_TRUE(is_denied(modify_as_ann(cib, "nodes",
                                       R"(<node id="1" uname="n1"><utilization id="u">)"
                                       R"(<nvpair id="x" name="seen_source_IPs" value="1"/></utilization></node>)")));
