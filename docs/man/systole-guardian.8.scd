@@ -22,6 +22,8 @@ and *majority*, the other nodes take such a resource over only after fencing, a 
 to each agent that is not known to need only the guardian, unless the resource has the meta attribute *guardian-can-stop=true*. _fencing.md_
 lists the known agents.
 
+Before it removes an address, it sets _net.ipv4.conf.all.promote_secondaries_, so that the others of that subnet stay.
+
 The kernel enforces the lease as well. While the node has cluster addresses, nftables tables named _systole_lease_ drop all packets to and
 from these addresses once the lease has expired. So even a machine whose processes are all frozen does not answer for an address that
 another node has taken over. The guardian renews these tables, and removes them when the node has no cluster addresses left. They do not

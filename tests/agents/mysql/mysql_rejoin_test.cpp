@@ -172,7 +172,7 @@ TEST(MysqlRejoin, needs_a_new_copy_when_the_rollback_fails_for_good) {
     Rig rig({"n1", "n2"});
     ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
     ASSERT_EQ(rig.sql("n2", "SET GLOBAL mysql56_temporal_format = 0"), "");
-    ASSERT_EQ(rig.sql("n1", common), "");
+    for (const std::string& each : split(common, ';')) ASSERT_EQ(rig.sql("n1", each), "");
     ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) > 0 FROM d.x") == "1"; }));
     ASSERT_NO_FATAL_FAILURE(part(rig, {errant}));
     ASSERT_EQ(rig.call("n1", "start", without_copy(joining("n2"))).code, 0);

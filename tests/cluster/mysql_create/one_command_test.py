@@ -353,7 +353,8 @@ class Modes(Case):
     @given("fencing", leaves=SPENT)
     def test_a_fenced_server_is_removed(self):
         self.pair.rig.poweroff("n2")
-        self.until_status("n2 is offline", "ONLY ONE COPY|runs on 1 of 2")
+        wait_until(lambda: self.pair.record()["s"] == "-", PATIENCE, "n1 to continue alone")
+        self.until_status("REDUNDANCY IS GONE", r"(?s)\A(?!.*(OUT OF SERVICE|UNKNOWN))")
         self.systole("n1", "node", "remove", "n2", "--yes")
         self.assertNotIn("n2", self.pair.file("n1", CONF))
         self.assertEqual(self.pair.server("n1"), self.server)
