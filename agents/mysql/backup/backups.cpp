@@ -454,8 +454,10 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   const char* const lenient =
       settings_.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
   auto options = words(backup.emptied.empty() ? "" : lenient);
-  // Otherwise MariaDB would replace a table whose DROP is skipped, at its next CREATE.
-  if (!plan.skipped.empty()) options.emplace_back("--loose-slave-ddl-exec-mode=STRICT");
+  // Otherwise MariaDB would replace a table whose DROP is skipped, at its next CREATE. It also logs a DROP of
+  // tables of which some were missing (1051).
+  if (!plan.skipped.empty() && settings_.product == Product::mariadb)
+    options.insert(options.end(), {"--slave-ddl-exec-mode=STRICT", "--slave-skip-errors=1051"});
   auto side = done ? start(options) : done.error();
   if (!side) return side;
   const auto apply = [&] {
