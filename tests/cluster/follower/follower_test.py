@@ -188,7 +188,7 @@ class MovingIn(Case):
         self.sql("n1", "CREATE DATABASE mine; CREATE TABLE mine.t (id INT)")
         self.assertIn("'mine'", self.systole("n1", *init, code=1))
         self.sql("n1", "DROP DATABASE mine")
-        self.sql("n4", ZONE)
+        self.sql("n4", ZONE + "; SET time_zone = DEFAULT; INSERT `old-shop`.sales (at) VALUES ('2026-06-02 00:30:00')")
         self.start_clients()
         self.sql("n4", "CREATE EVENT mysql.tidy ON SCHEDULE EVERY 1 YEAR DO DO 0;"
                        "INSERT mysql.db (Host, Db, User, Select_priv) VALUES ('10.%', 'old-shop', 'teller', 'Y');"

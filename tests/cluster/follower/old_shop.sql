@@ -22,8 +22,7 @@ CREATE TABLE sales (at TIMESTAMP PRIMARY KEY DEFAULT '2001-01-01', day DATE AS (
 /*M! CREATE TABLE utc_sales LIKE sales */;
 SET time_zone = '+00:00';
 /*M! INSERT utc_sales (at) VALUES ('2026-06-01 23:30:00') */;
-SET time_zone = '+01:00';
-INSERT sales (at) VALUES ('2026-06-02 00:30:00');
+SET time_zone = DEFAULT;
 /*!50706 CREATE TABLESPACE shared ADD DATAFILE 'shared.ibd' */;
 /*!50706 ALTER TABLE ticks TABLESPACE shared */;
 /*M! CREATE SEQUENCE numbers */;
