@@ -456,7 +456,7 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   auto options = words(backup.emptied.empty() ? "" : lenient);
   // Otherwise MariaDB would replace a table whose DROP is skipped, at its next CREATE. It also logs a DROP of
   // tables of which some were missing (1051).
-  if (!plan.skipped.empty() && settings_.product == Product::mariadb)
+  if (!plan.skipped.empty() && !settings_.traits().clones)
     options.insert(options.end(), {"--slave-ddl-exec-mode=STRICT", "--slave-skip-errors=1051"});
   auto side = done ? start(options) : done.error();
   if (!side) return side;

@@ -169,12 +169,13 @@ Result<std::string> switch_target(const Overview& view, const std::string& wante
 }
 
 Result<LeavePlan> plan_leaving(const Overview& view, const std::vector<std::string>& copies) {
-  if (copies.empty() && view.record.exists() && view.record.primary != view.self)
+  if (copies.empty()) {
+    if (!view.record.exists() || view.record.primary == view.self) return LeavePlan{.dissolves = true};
     return Error{Errc::refused,
                  fmt::format("{} was the last primary, so this database may lack writes, or may not have applied them "
                              "yet. Wait for its promotion, or run 'systole mysql force {}'",
                              view.record.primary, view.resource)};
-  if (copies.empty()) return LeavePlan{.dissolves = true};
+  }
   if (const auto turn = check_turn({.kind = AdminRequest::Kind::leave, .node = view.self}, facts_of(view)); !turn)
     return turn.error();
   if (view.record.primary != view.self && is_primary(view)) return LeavePlan{};
