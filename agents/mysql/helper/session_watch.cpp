@@ -40,6 +40,7 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 }  // namespace
 
 void SessionWatch::step(const ServerView& seen, bool urgent) {
+  if (seen.writable) free_clients(seen);
   const Time now = boot_time();
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
@@ -57,6 +58,48 @@ void SessionWatch::step(const ServerView& seen, bool urgent) {
   if (!sessions_due && events_failures_ == 1) events_error_ = done.error().what;
   if (!done && std::exchange(complaint_, done.error().what) != done.error().what)
     log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
+}
+
+/// Ends the sessions behind which clients wait because of the cluster's own work. Either wait could last for hours.
+void SessionWatch::free_clients(const ServerView& seen) {
+  const Time now = boot_time();
+  if (now < next_freeing_) return;
+  // To hold writes, the helper flushes the tables. On MySQL, no client can then open one until the statements that were
+  // reading it have ended. Ending the hold does not change that.
+  if (const Duration since = now - sampler_.held_at(); since > sessions_every && seen.longest_statement >= since)
+    end_holders("Waiting for table flush", fmt::format("TIME_MS >= {} AND STATE <> ''", to_ms(since)),
+                "its query began before writes were held for the replica");
+  // A remote copy reads a table in one statement. An ALTER or TRUNCATE waits for that, and all others wait behind it.
+  if (seen.blocked)
+    end_holders("Waiting for table metadata lock", fmt::format("LOCATE('{}', USER) = 1", follower_prefix),
+                "it belongs to a remote copy");
+}
+
+/// Ends the sessions that meet the condition and read a table for which others wait in this state. A commit has closed
+/// its tables, so it is not in the way.
+void SessionWatch::end_holders(std::string_view state, const std::string& condition, std::string_view why) {
+  const Time begin = boot_time();
+  const Deadline deadline = Deadline::in(sessions_timeout);
+  const auto find = [&](LocalServer& server) {
+    return server.threads(
+        fmt::format(
+            "{0} AND IFNULL(STATE, '') NOT RLIKE '^(Waiting for|Commit)' AND ID IN (SELECT PROCESSLIST_ID FROM "
+            "(SELECT DISTINCT OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME FROM {1} WHERE OBJECT_TYPE = 'TABLE' AND "
+            "PROCESSLIST_ID IN (SELECT ID FROM {2} WHERE STATE = '{3}')) AS awaited JOIN ({1}) USING "
+            "(OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) WHERE LOCK_STATUS = 'GRANTED' AND LOCK_TYPE = 'SHARED_READ')",
+            condition,
+            "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID",
+            server.dialect()[Phrase::sessions], state),
+        deadline);
+  };
+  const auto server = sampler_.connect(deadline);
+  const auto ids = server ? find(**server) : server.error();
+  if (!ids && std::exchange(complaint_, ids.error().what) != ids.error().what)
+    log_.warning("cannot check why clients wait for a table: {}", complaint_);
+  for (const std::string& id : ids ? *ids : std::vector<std::string>())
+    if ((*server)->run("KILL CONNECTION " + id, deadline))
+      log_.warning("ended session {}, which held up other clients: {}", id, why);
+  next_freeing_ = boot_time() + std::max(sessions_every, 4 * (boot_time() - begin));
 }
 
 void SessionWatch::add_findings(ServerView& seen) const {

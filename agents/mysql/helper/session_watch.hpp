@@ -27,6 +27,8 @@ class SessionWatch {
 
  private:
   Result<void> watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline);
+  void free_clients(const ServerView& seen);
+  void end_holders(std::string_view state, const std::string& condition, std::string_view why);
   Result<void> watch_event_states(LocalServer& server, Deadline deadline);
 
   const Settings& settings_;
@@ -34,7 +36,7 @@ class SessionWatch {
   Log& log_;
   SessionGuard applier_{settings_, log_, "replication"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
-  Time next_check_{}, next_events_{};
+  Time next_check_{}, next_events_{}, next_freeing_{};
   bool was_urgent_ = false;
   std::optional<Time> crowded_since_;
   std::optional<std::string> kept_digest_;  // of the events whose states are noted

@@ -67,7 +67,8 @@ std::string helper_columns(const Dialect& dialect, const std::string& watched, u
       "(SELECT GROUP_CONCAT(CONCAT_WS(' ', ID, HOST, USER) SEPARATOR '/') FROM {3} WHERE COMMAND = 'Binlog Dump' AND "
       "NOT DB <=> 'systole') AS readers FROM "
       "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
-      "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
+      "MAX(IF(STATE IN ('Waiting for table metadata lock', 'Waiting for table flush'), CAST(TIME_MS AS UNSIGNED), 0)) "
+      "AS blocked, "
       "MAX(ID = {2}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
       "MAX(IF(COMMAND NOT IN ('Sleep', 'Daemon', 'Binlog Dump'), CAST(TIME_MS AS UNSIGNED), 0)) AS busy, "
       "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
@@ -276,6 +277,7 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   seen.alone = *alone;
   seen.lapses = *lapses;
   seen.readers = readers_in(text("readers"), settings_.replication.user);
+  if (holder_) held_at_ = boot_time();
   if (number("holds") != 1U) holder_.reset();
   seen.holds_writes = holder_.has_value();
   seen.logged = variables->logged();
@@ -491,6 +493,7 @@ Result<void> Sampler::hold_writes(bool on, Duration timeout) {
     // The server notices late that the client of a waiting statement has gone.
     const auto ended = end_connection(holder_->connection().thread_id(), timeout);
     holder_.reset();
+    held_at_ = boot_time();
     return ended;
   }
   if (!on || holder_ || boot_time() < next_hold_) return {};

@@ -108,6 +108,8 @@ class Sampler {
   Result<void> forget(const DeletedLogs& deleted, Duration timeout);
   Result<void> end_streams(Duration timeout);
   Result<void> hold_writes(bool on, Duration timeout);
+  /// Returns when writes were last held. An earlier helper may have done so until this one began.
+  Time held_at() const { return held_at_; }
   Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration timeout);
   /// Returns when the server's TLS certificate expires, in seconds since 1970; 0 if there is none that does.
   Result<std::int64_t> certificate_end(Duration timeout);
@@ -167,7 +169,7 @@ class Sampler {
   bool flushes_lazily_ = true;         // when the manifest was last readable; if it never was, the server may
   bool may_restart_ = true;            // a failed receiver, once for each time that it has acknowledged
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
-  Time next_hold_{};
+  Time next_hold_{}, held_at_ = boot_time();
   LagMeter lag_meter_;
   ApplyEstimate estimate_;
   std::optional<ProxyRoute> proxy_;  // at the last sample

@@ -36,9 +36,12 @@ class Shop(CrmdGrounds):
 
 
 class Case(unittest.TestCase):
+    product = "mariadb"
+
     @classmethod
     def setUpClass(cls):
         cls.cluster = Shop(BUILD, f"sq{os.getpid() % 10000}", BUILD / f"sessions-{cls.__name__}", "witness", 3000, 2)
+        cls.cluster.product = cls.product
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.build_up()
 
@@ -263,6 +266,39 @@ class IntoSync(Case):
         self.cluster.at(self.replica, "systole", "mysql", "reseed", "--yes")
         self.wait(lambda: self.copies(self.replica) > before, "the copy")
         self.assert_ended(self.primary, session, "owner")
+
+
+class LongReads(Case):
+    def test_only_a_remote_copy_gives_way_to_an_alter(self):
+        self.sql(self.primary, "CREATE USER systole_copy_far; GRANT SELECT ON demo.* TO systole_copy_far; "
+                               "CREATE TABLE demo.big (id INT PRIMARY KEY); INSERT demo.big VALUES (1)")
+        readers = "SELECT USER FROM information_schema.PROCESSLIST WHERE STATE = 'User sleep'"
+        for user, login in (("systole_copy_far", ()), ("reader", ("-preader",))):
+            self.cluster.background(user, self.primary, *MARIADB, f"-u{user}", *login, "-e",
+                                    "SELECT SLEEP(3600) FROM demo.big")
+        self.wait(lambda: len(self.sql(self.primary, readers)) == 2, "both to read")
+        self.cluster.background("alter", self.primary, *MARIADB, "-e", "ALTER TABLE demo.big ADD v INT")
+        self.wait(lambda: self.sql(self.primary, readers) == [["reader"]], "the copy's session to end")
+        self.sql(self.primary, "KILL " + self.sql(self.primary, readers.replace("USER", "ID"))[0][0])
+        self.assertEqual(self.cluster.children.pop("alter").wait(PATIENCE), 0)
+
+
+class LongReadsOnMySQL(LongReads):
+    product = "mysql"
+
+    def test_a_report_does_not_block_writers_after_the_replicas_loss(self):
+        self.sql(self.primary, "CREATE TABLE demo.quiet (id INT PRIMARY KEY); INSERT demo.quiet VALUES (1)")
+        reports = "SELECT INFO FROM performance_schema.processlist WHERE STATE = 'User sleep'"
+        for table in ("t", "quiet"):
+            self.cluster.background(table, self.primary, *MARIADB, "-e", f"SELECT SLEEP(3600) FROM demo.{table}")
+        self.wait(lambda: len(self.sql(self.primary, reports)) == 2, "the reports to run")
+        self.cluster.rig.poweroff(self.replica)
+        self.sql(self.primary, f"BEGIN; {WRITE}; COMMIT")  # a waiting COMMIT does not delay the flush
+        self.assertEqual(self.cluster.record(self.primary)["s"], "-")
+        self.sql(self.primary, WRITE)
+        self.assertEqual(self.sql(self.primary, reports), [["SELECT SLEEP(3600) FROM demo.quiet"]],
+                         "only a statement that others wait for is ended")
+        self.sql(self.primary, "KILL " + self.sql(self.primary, reports.replace("INFO", "ID"))[0][0])
 
 
 class Defaults(Case):
