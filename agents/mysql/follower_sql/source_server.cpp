@@ -167,19 +167,26 @@ SourcePosition SourceServer::committed() {
   return {cluster_.origin, place_in(end.text(0, "Value"), end.text(1, "Value"), error)};
 }
 
-/// All writers would wait with the snapshot's lock, until a statement that uses a table has ended. If the server
-/// reports locks at all, it reports those of the question for them.
+/// Even after the snapshot's flush has given up, all users of a table would wait until a statement that uses it has
+/// ended, or a dump has unlocked it. If the server reports locks at all, it reports those of the question for them.
 void SourceServer::expect_no_long_statement() {
   const sql::Table running =
       session.ask(fmt::format("SELECT ID FROM {} WHERE INFO IS NOT NULL AND TIME > 1", process_list));
-  if (running.rows.empty()) return;
   const auto holders = session.attempt(
-      "SELECT PROCESSLIST_ID FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "
-      "THREAD_ID = OWNER_THREAD_ID WHERE OBJECT_TYPE <> 'USER LEVEL LOCK'");
-  for (const auto& row : running.rows)
-    if (!holders || holders->rows.empty() || std::ranges::count(holders->rows, row) > 0)
-      session.error.note({Errc::refused, "the snapshot waits for a long statement on the source, in the session " +
-                                             row.front().value_or("")});
+      "SELECT PROCESSLIST_ID, LOCK_TYPE IN ('SHARED_READ_ONLY', 'SHARED_NO_READ_WRITE') FROM "
+      "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID WHERE "
+      "OBJECT_TYPE <> 'USER LEVEL LOCK'");
+  const auto refuse = [&](const std::optional<std::string>& id) {
+    session.error.note(
+        {Errc::refused,
+         "the snapshot waits for a long statement or a table lock on the source, in the session " + id.value_or("")});
+  };
+  if (!holders || holders->rows.empty()) {
+    if (!running.rows.empty()) refuse(running.rows.front().front());
+    return;
+  }
+  for (const auto& row : holders->rows)
+    if (row.back() == "1" || std::ranges::contains(running.rows, std::vector{row.front()})) refuse(row.front());
 }
 
 SourcePosition SourceServer::begin_snapshot(const std::function<void()>& lock_tables) {
