@@ -54,6 +54,10 @@ constexpr std::array guarded{
     GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
     GuardedSetting{"relay-log-purge", AtStart::overruled, false, "ON", never_purged},
     GuardedSetting{"relay-log-space-limit", AtStart::overruled, false, "0", unacknowledged},
+    GuardedSetting{"read-binlog-speed-limit", AtStart::overruled, false, "0",
+                   "the replica's limit would slow down all writers of the primary"},
+    GuardedSetting{"slave-max-statement-time", AtStart::overruled, false, "0",
+                   "a replica and a restore would stop at a long statement that the primary has completed", true},
     GuardedSetting{"slave-max-allowed-packet", AtStart::overruled, false, "1G", too_long},
     GuardedSetting{"master-info-file", AtStart::overruled, false, "master.info", not_found},
     GuardedSetting{"relay-log-info-file", AtStart::overruled, false, "relay-log.info", not_found},
@@ -154,7 +158,7 @@ std::vector<std::string> overruling_options(Product product) {
   std::vector<std::string> all;
   for (const GuardedSetting& setting : guarded_settings(product))
     if (setting.at_start == AtStart::overruled)
-      all.push_back(fmt::format("--{}{}={}", setting.needs_plugin ? "loose-" : "", setting.option, setting.wanted));
+      all.push_back(fmt::format("--{}{}={}", setting.is_optional ? "loose-" : "", setting.option, setting.wanted));
   return all;
 }
 
@@ -176,7 +180,7 @@ std::string kept_columns(Product product, bool with_plugins) {
   std::vector<std::string> all;
   if (product == Product::mariadb) all.push_back(fmt::format("@@global.{0} AS {0}", skips_marked));
   for (const GuardedSetting& setting : guarded_settings(product))
-    if (setting.kept && (with_plugins || !setting.needs_plugin))
+    if (setting.kept && (with_plugins || !setting.is_optional))
       all.push_back(fmt::format("@@global.{0} AS {0}", variable_of(setting)));
   return join(all, ", ");
 }

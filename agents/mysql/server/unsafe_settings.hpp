@@ -22,10 +22,10 @@ enum class AtStart {
 struct GuardedSetting {
   std::string_view option;  // with "-"; the system variable has "_" instead
   AtStart at_start;
-  bool kept;                // the resident helper sets it back to `wanted`
-  std::string_view wanted;  // "" if the setting is refused or must be empty
-  std::string_view why;     // what happens otherwise, as the end of a sentence
-  bool needs_plugin = false;
+  bool kept;                 // the resident helper sets it back to `wanted`
+  std::string_view wanted;   // "" if the setting is refused or must be empty
+  std::string_view why;      // what happens otherwise, as the end of a sentence
+  bool is_optional = false;  // only some releases or plugins know it
 };
 std::span<const GuardedSetting> guarded_settings(Product product = Product::mariadb);
 /// Returns whether either product has a guarded setting with this variable, such as sync_binlog.

@@ -142,6 +142,8 @@ constexpr std::array guards{
     Guard{"default-storage-engine", "MyISAM", "--default-storage-engine=InnoDB",
           "SET GLOBAL default_storage_engine='InnoDB'"},
     Guard{"slave-max-allowed-packet", "16M", "--slave-max-allowed-packet=1G", ""},
+    Guard{"read-binlog-speed-limit", "500", "--read-binlog-speed-limit=0", ""},
+    Guard{"slave-max-statement-time", "60", "--loose-slave-max-statement-time=0", ""},
     Guard{"relay-log-purge", "0", "--relay-log-purge=ON", ""},
     Guard{"relay-log-space-limit", "4M", "--relay-log-space-limit=0", ""},
     Guard{"master-info-file", "/var/log/mysql/master.info", "--master-info-file=master.info", ""},
