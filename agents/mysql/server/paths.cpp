@@ -277,8 +277,10 @@ Result<void> check_log_paths(const std::string& datadir, const std::vector<std::
 }
 
 std::vector<std::string> flat_layout_options() {
-  std::vector<std::string> all{"--innodb-temp-data-file-path=ibtmp1:12M:autoextend",
-                               "--loose-log-ddl-recovery=ddl_recovery.log", "--log-tc=tc.log"};
+  std::vector<std::string> all = words(
+      "--innodb-temp-data-file-path=ibtmp1:12M:autoextend --loose-log-ddl-recovery=ddl_recovery.log --log-tc=tc.log "
+      "--loose-server-audit-file-path=server_audit.log --loose-sql-error-log-filename=sql_errors.log "
+      "--loose-audit-log-file=audit.log --loose-s3-slave-ignore-updates=ON");
   for (const EngineFolder& each : engine_folders) all.push_back(fmt::format("--loose-{}=./", each.option));
   return all;
 }
