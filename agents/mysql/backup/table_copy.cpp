@@ -64,9 +64,9 @@ Result<LocalServer> connect_for_copy(const Settings& settings, const std::string
   auto done = server ? run_on_primary(*server, exact_session()) : server.error();
   if (done) done = server->run("USE " + sql_identifier(table_named(copy).schema), deadline);
   if (!done) return done.error();
-  const auto follows = server->ask("SELECT 1 FROM systole.source_state WHERE stage NOT IN ('open', 'done')", deadline);
-  if (!follows && !follows.error().is_missing_table()) return Error(follows.error());
-  if (follows && !follows->rows.empty()) return Error{Errc::refused, "this database is a read-only copy: use --beside"};
+  const auto follows = server->follows_source(deadline);
+  if (!follows) return follows.error();
+  if (*follows) return Error{Errc::refused, "this database is a read-only copy: use --beside"};
   const auto found = describe_table(*server, "1 FROM information_schema.TABLES", table_named(copy));
   if (!found) return Error(found.error());
   if (!found->rows.empty()) return Error{Errc::exists, fmt::format("{} exists already: choose another name", copy)};

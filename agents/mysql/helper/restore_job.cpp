@@ -95,9 +95,20 @@ class RestoreJob {
     }
     for (const Time end = instance_.within(15min);;) {
       const auto serves = put_to_use();
-      if (serves) return fmt::format("{} is the primary, and the dropped writes are kept {}", self_, order_.dropped);
+      if (serves)
+        return fmt::format("{} is the primary, and the dropped writes are kept {}{}", self_, order_.dropped,
+                           note_on_cutover());
       if (serves.error().code == errc::conflict || !pause_for(200ms, end)) return serves.error();
     }
+  }
+
+  std::string note_on_cutover() const {
+    const Deadline deadline = Deadline::in(settings_.sql_timeout);
+    auto server = LocalServer::connect(settings_, deadline);
+    const auto follows = server ? server->follows_source(deadline) : server.error();
+    if (!follows) return ". See whether 'systole status' has anything to add";
+    return *follows ? ". CLIENTS CANNOT WRITE: at that moment it was a read-only copy; 'systole status' says what to do"
+                    : "";
   }
 
   /// The archive has grown since the dry run, and may have more backups.

@@ -453,6 +453,12 @@ Result<Record> LocalServer::stored_record(std::string_view advice, Deadline dead
   return Error{Errc::corrupt, fmt::format("the row in systole.record is damaged, {}", advice)};
 }
 
+Result<bool> LocalServer::follows_source(Deadline deadline) {
+  const auto row = ask("SELECT 1 FROM systole.source_state WHERE stage NOT IN ('open', 'done')", deadline);
+  if (!row && !row.error().is_missing_table()) return Error(row.error());
+  return row && !row->rows.empty();
+}
+
 Result<std::vector<std::string>> LocalServer::threads(std::string_view condition, Deadline deadline) {
   const auto found = ask(fmt::format("SELECT ID FROM {} WHERE {}", dialect_[Phrase::sessions], condition), deadline);
   if (!found) return found.error();

@@ -62,6 +62,8 @@ class LocalServer {
   /// Returns the row in systole.record; without the table or the row, the record that does not exist. Errc::corrupt:
   /// the row is damaged. The text then ends with `advice`.
   Result<Record> stored_record(std::string_view advice, Deadline deadline);
+  /// Returns whether this database is a read-only copy of a source outside its cluster.
+  Result<bool> follows_source(Deadline deadline);
   /// Returns the ids of the threads that meet a condition on Phrase::sessions.
   Result<std::vector<std::string>> threads(std::string_view condition, Deadline deadline);
   Result<void> run(const std::string& statement, Deadline deadline);
