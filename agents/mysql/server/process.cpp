@@ -85,17 +85,25 @@ Result<bool> runs_as_server(pid_t pid, const ServerPlace& place) {
   return wanted ? Result<bool>(wanted->user == datadir.st_uid) : wanted.error();
 }
 
-/// A container has pids of its own, and its paths can mean other files. A server in a sandbox has the same datadir.
-bool has_datadir_in_container(pid_t pid, const ServerPlace& place) {
-  const auto differs = [](const std::string& our_path, const std::string& its_path) {
-    struct stat ours {
-    }, its{};
-    if (::stat(its_path.c_str(), &its) != 0) return false;
-    if (::stat(our_path.c_str(), &ours) != 0) return errno == ENOENT;
-    return ours.st_dev != its.st_dev || ours.st_ino != its.st_ino;
+/// Returns whether the second file exists, and is not the first one. It does not wait for a file server.
+bool is_other_file(const std::string& ours, const std::string& its) {
+  const auto identity = [](const std::string& path) -> Result<std::tuple<unsigned, unsigned, std::uint64_t>> {
+    struct statx file = {};
+    if (::statx(AT_FDCWD, path.c_str(), AT_STATX_DONT_SYNC, STATX_INO, &file) != 0) return errno_error(path);
+    return std::tuple<unsigned, unsigned, std::uint64_t>(file.stx_dev_major, file.stx_dev_minor, file.stx_ino);
   };
-  return !place.datadir.empty() && differs("/proc/self/ns/pid", fmt::format("/proc/{}/ns/pid", pid)) &&
-         differs(place.datadir, fmt::format("/proc/{}/root{}", pid, real_path(place.datadir)));
+  const auto one = identity(ours), other = identity(its);
+  return other && (one ? *one != *other : one.error().code == Errc::not_found);
+}
+
+/// A container has pids or a network of its own, and its paths can mean other files. Another datadir alone proves
+/// nothing: our server keeps a disk in its sandbox that is no longer mounted here. In doubt, a server is ours.
+bool has_datadir_in_container(pid_t pid, const ServerPlace& place) {
+  const auto has_own = [&](std::string_view kind) {
+    return is_other_file(fmt::format("/proc/self/ns/{}", kind), fmt::format("/proc/{}/ns/{}", pid, kind));
+  };
+  return !place.datadir.empty() && (has_own("pid") || has_own("net")) &&
+         is_other_file(place.datadir, fmt::format("/proc/{}/root{}", pid, real_path(place.datadir)));
 }
 
 Result<bool> is_our_server(pid_t pid, const ServerPlace& place) {

@@ -285,14 +285,14 @@ TEST(MysqlDangers, only_the_servers_user_gets_a_login) {
 
 TEST(MysqlDangers, a_containers_server_is_ours_only_with_our_datadir) {
   if (::geteuid() != 0) GTEST_SKIP() << "only root can make namespaces";
-  for (const bool shares_data : {false, true}) {
+  for (const auto& [namespaces, shares_data] : {std::pair("-mpf", false), {"-mnf", false}, {"-mpnf", true}}) {
     std::string data = testing::TempDir() + "datadir-XXXXXX";
     ASSERT_NE(::mkdtemp(data.data()), nullptr);
     const std::string script =
         fmt::format("{1} mount -t tmpfs none {0}; cd {0}; exec sleep 600", data, shares_data ? ":" : "");
     const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
     const auto container =
-        ServerProcess::spawn({"/usr/bin/unshare", "-mpf", "--kill-child", "/bin/sh", "-c", script}, null, {});
+        ServerProcess::spawn({"/usr/bin/unshare", namespaces, "--kill-child", "/bin/sh", "-c", script}, null, {});
     ASSERT_TRUE(container);
     const Deadline deadline = Deadline::in(1min);
     const auto has_begun = [&] {
