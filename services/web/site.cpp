@@ -176,10 +176,11 @@ void Site::check(const Login& login) {
 }
 
 /// Ends the session that the user has not used for the longest time, so that one user cannot occupy all workers.
+/// Directory services ignore the case of names.
 void Site::make_room_for(const std::string& user) {
   std::multimap<Time, std::string> own;
   for (const auto& [token, session] : sessions_)
-    if (session.user == user) own.emplace(session.used, token);
+    if (lower(trim(session.user)) == lower(trim(user))) own.emplace(session.used, token);
   if (own.size() >= sessions_per_user_max) log_out(own.begin()->second);
 }
 

@@ -172,13 +172,21 @@ void serve_user(const Fd& server) {
   SocketLink daemon;
   daemon.set_timeout(daemon_timeout);
   Answers answers(daemon, name);
-  Time checked = boot_time();
-  while (const auto request = read_request(server.get(), 2)) {
-    const std::string& path = request->front();
-    if (path != "/api/state" || boot_time() > checked + account_check_every) {
-      if (!is_unchanged(name, *user) || http::version_of_file("/etc/shadow") != passwords) return;
-      checked = boot_time();
+  const auto is_revoked = [&] {
+    return !is_unchanged(name, *user) || http::version_of_file("/etc/shadow") != passwords;
+  };
+  // The plots do not pass through this worker, so it also checks while it gets no request.
+  for (Time next_check = boot_time() + account_check_every;;) {
+    if (boot_time() >= next_check) {
+      if (is_revoked()) return;
+      next_check = boot_time() + account_check_every;
     }
+    pollfd waits{server.get(), POLLIN, 0};
+    if (::poll(&waits, 1, poll_ms(next_check)) <= 0) continue;
+    const auto request = read_request(server.get(), 2);
+    if (!request) return;
+    const std::string& path = request->front();
+    if (path != "/api/state" && is_revoked()) return;
     if (!write_frame(server.get(), reply_text(answers.answer(path, parse_body(request->back()), epoch_ms())))) return;
   }
 }

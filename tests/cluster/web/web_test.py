@@ -256,6 +256,13 @@ class WebTest(unittest.TestCase):
         self.cluster.at("n1", "usermod", "-L", "carl")
         self.assertNotEqual(browser.ask("/api/act", {"action": "cleanup", "resource": "db", "really": True})[0], 200)
 
+    def test_a_locked_account_loses_the_plots_too(self):
+        self.cluster.add_user("n1", "dora", "-G", "haclient")
+        browser = self.browser(user="dora")
+        self.assertEqual(browser.ask("/api/recent")[0], 200)
+        self.cluster.at("n1", "usermod", "-L", "dora")
+        wait_until(lambda: browser.ask("/api/recent")[0] == 401, 120, "the session to end", 1)
+
     def test_slow_clients_do_not_block_others(self):
         self.cluster.background("slow", "gw", "/usr/bin/python3", "-c", SLOW_CLIENTS, self.cluster.rig.address("n1"),
                                 PORT)

@@ -38,10 +38,10 @@ class SiteTest : public testing::Test {
     while (!got && context_.run_one() > 0) continue;
     return got.value_or(Response{.status = 0});
   }
-  std::string log_in(const std::string& password = "right") {
+  std::string log_in(const std::string& password = "right", const std::string& user = "ann") {
     Response response = ask({.method = "POST",
                              .target = "/api/login",
-                             .body = Json{{"user", "ann"}, {"password", password}}.dump(),
+                             .body = Json{{"user", user}, {"password", password}}.dump(),
                              .headers = {{"x-systole", ""}}});
     const std::size_t begin = response.headers["Set-Cookie"].find('=') + 1;
     return response.status == 200
@@ -176,6 +176,12 @@ TEST(LoginLimits, bound_the_guesses_of_an_address_for_all_accounts) {
 TEST_F(SiteTest, ends_the_oldest_of_too_many_sessions) {
   const std::string first = log_in();
   for (unsigned i = 0; i < Site::sessions_per_user_max; ++i) EXPECT_NE(log_in(), "");
+  EXPECT_EQ(status(first), 401U);
+}
+
+TEST_F(SiteTest, counts_the_sessions_of_all_spellings_together) {
+  const std::string first = log_in();
+  for (unsigned i = 0; i < Site::sessions_per_user_max; ++i) EXPECT_NE(log_in("right", "Ann"), "");
   EXPECT_EQ(status(first), 401U);
 }
 
