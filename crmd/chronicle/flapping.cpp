@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -18,8 +19,11 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
   std::map<std::string, std::vector<std::string>> stations;  // by resource
   for (auto each = entries.rbegin(); each != entries.rend(); ++each) {
     const wire::ChronicleEntry& entry = *each;
-    if (entry.at_ms < now_ms - window_ms || entry.what == Happened::configured || entry.what == Happened::shuts_down)
-      break;
+    if (entry.at_ms < now_ms - window_ms || entry.what == Happened::configured) break;
+    const auto has_served = [&](const wire::ChronicleEntry& other) {
+      return other.node == entry.node && (other.what == Happened::in_service || other.what == Happened::done);
+    };
+    if (entry.what == Happened::shuts_down && std::ranges::any_of(entries, has_served)) break;  // not a witness
     const auto request = entry.what == Happened::noted ? wire::parse_request_event(entry.operation) : std::nullopt;
     if (request && has({"switch", "restart", "upgrade", "restore"}, request->kind)) break;
     if (entry.what != Happened::in_service && (entry.what != Happened::done || entry.operation != "migrate_from"))

@@ -745,7 +745,10 @@ void Core::Impl::settings_answered(NodeId from, const SettingsAnswered& answer) 
   const auto asked = settings_asked.find(answer.client);
   if (asked == settings_asked.end() || asked->second != from) return;
   settings_asked.erase(asked);
-  reply(answer.client, answer.exit_code, without_controls(answer.text));
+  // A refusal is stored with the request, and a witness must not be able to make that too large.
+  constexpr std::size_t refusal_bytes_max = 16 << 10;
+  const std::size_t bytes = answer.exit_code == exit_code::ok ? answer.text.size() : refusal_bytes_max;
+  reply(answer.client, answer.exit_code, without_controls(utf8_prefix(answer.text, bytes)));
 }
 
 void Core::Impl::forwarded(Now now, NodeId from, const Forward& forward) {

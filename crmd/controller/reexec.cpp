@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::controller {
 namespace {
@@ -38,7 +39,7 @@ void Reexec::on(Now now, Request request) {
 void Reexec::on(Now now, const Check& node) {
   if (!client_) return;
   const Duration waited = now.at - begun_;
-  const auto waits_for = [&](const char* what, Duration timeout) {
+  const auto waits_for = [&](std::string_view what, Duration timeout) {
     if (waited <= timeout) return;
     out_.add(Reply{
         *client_,
@@ -50,7 +51,7 @@ void Reexec::on(Now now, const Check& node) {
                      successor_timeout);
   const Duration lost_after = config_.deadtime + config_.takeover_delay;
   if (node.lead == Lead::can_be_handed_over) {
-    if (!all_agreed(now, node)) return waits_for("not all members have agreed to wait for this node", pause_timeout);
+    if (!all_agreed(now, node)) return waits_for(who_is_missing(), pause_timeout);
     resigned_ = resigned_.value_or(now.at);
     out_.add(Resign{});
   }
@@ -62,7 +63,7 @@ void Reexec::on(Now now, const Check& node) {
   if (needs_election && node.has_active_resources && lease_ < lost_after + config_.keepalive + reexec_lease_min)
     return waits_for("the lease is too short for a re-exec while no other node can lead", successor_timeout);
   if (node.runs_agents) return waits_for("agents were running all the time", pause_timeout);
-  if (!all_agreed(now, node)) return waits_for("not all members have agreed to wait for this node", pause_timeout);
+  if (!all_agreed(now, node)) return waits_for(who_is_missing(), pause_timeout);
   out_.add(ReplaceProcess{*client_});
   client_.reset();
 }
@@ -85,6 +86,14 @@ bool Reexec::all_agreed(Now now, const Check& node) {
   }
   if (missing_.empty() && node.has_active_resources) out_.add(ExtendLease{*asked_});
   return missing_.empty();
+}
+
+std::string Reexec::who_is_missing() const {
+  std::vector<std::string> names;
+  for (const membership::Member& each : config_.nodes)
+    if (missing_.contains(each.id)) names.push_back(each.name);
+  return fmt::format("not all members have agreed to wait for this node (if that lasts, switch {} off)",
+                     join(names, " and "));
 }
 
 void Reexec::on(Now /*now*/, Agreed promise) {

@@ -56,6 +56,7 @@ class Reexec : public StateMachine<Reexec> {
   void on(Now now, Agreed promise);
   void on(Now /*now*/, MembersChanged /*changed*/) { asked_.reset(); }
   bool all_agreed(Now now, const Check& node);
+  std::string who_is_missing() const;
 
   const membership::Config& config_;
   std::optional<std::uint64_t> client_;

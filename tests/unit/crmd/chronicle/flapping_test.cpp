@@ -41,6 +41,14 @@ TEST_F(Flapping, does_not_count_what_other_nodes_have_measured) {
   EXPECT_TRUE(found().empty());
 }
 
+TEST_F(Flapping, is_explained_only_by_shutdowns_of_nodes_with_resources) {
+  visits("db", "12121");
+  add({.what = wire::Happened::shuts_down, .node = "witness"});
+  EXPECT_EQ(found().size(), 1U);
+  add({.what = wire::Happened::shuts_down, .node = "n2"});
+  EXPECT_TRUE(found().empty());
+}
+
 TEST_F(Flapping, counts_live_migrations) {
   for (const char* const node : {"n1", "n2", "n1", "n2", "n1"})
     add({.what = wire::Happened::done, .node = node, .resource = "vm", .operation = "migrate_from"});
