@@ -5,6 +5,7 @@
 
 #include "cib/xml/alerts.hpp"
 #include "common/base/names.hpp"
+#include "common/base/text.hpp"
 #include "services/control/commands.hpp"
 
 namespace systole::alerts {
@@ -187,7 +188,7 @@ Result<void> Reporter::inform(const cib::Recipient& recipient, const health::Sta
   if (!is_due) return {};
   Failure& failure = failures_[recipient.id] = {.at_ms = now_ms};
   if (const auto sent = outlets_.send(message_about(view, chronicle_.entries, known), recipient); !sent) {
-    failure.why = sent.error().what.substr(0, reason_bytes_max);
+    failure.why = utf8_prefix(sent.error().what, reason_bytes_max);
     outlets_.log(fmt::format("cannot tell {}: {}; trying again in a minute", recipient.id, sent.error().what));
     return {};
   }

@@ -49,8 +49,8 @@ Reply close_for_writers(const Instance& instance, Time deadline) {
   if (const auto killed = instance.server.kill(); !killed) return failure(killed.error().what);
   cover("demote: killed while commits waited");
   return failure(
-      "commits are waiting for the replica or for the disk: the server was killed, so that none of them is "
-      "acknowledged");
+      "commits are waiting for the replica or for the disk, or a large write is being rolled back: the server was "
+      "killed, so that no commit is acknowledged");
 }
 
 Reply demote_server(const Instance& instance, const Request& request) {

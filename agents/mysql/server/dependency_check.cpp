@@ -215,7 +215,8 @@ Result<ServerNeeds> read_needs(const CheckedServer& server, const Profile& profi
   needs.unreplicated = *objects;
   // Their loader can bypass the binary log, and the comparison leaves the schema mysql out.
   const auto zones = server.ask("SELECT COUNT(*) FROM mysql.time_zone_name", server.deadline);
-  needs.time_zones = zones && !zones->empty() ? zones->front().front() : "unknown";
+  if (!zones) return zones.error();
+  if (!zones->empty()) needs.time_zones = zones->front().front();
 
   const auto is_pam = [](const auto& plugin) { return plugin.first.contains("pam"); };
   if (std::ranges::none_of(profile.plugins, is_pam)) return needs;
