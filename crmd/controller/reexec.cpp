@@ -92,8 +92,7 @@ std::string Reexec::who_is_missing() const {
   std::vector<std::string> names;
   for (const membership::Member& each : config_.nodes)
     if (missing_.contains(each.id)) names.push_back(each.name);
-  return fmt::format("not all members have agreed to wait for this node (if that lasts, switch {} off)",
-                     join(names, " and "));
+  return fmt::format("not all members have agreed to wait for this node (no answer from {})", join(names, " and "));
 }
 
 void Reexec::on(Now /*now*/, Agreed promise) {
