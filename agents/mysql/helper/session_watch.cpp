@@ -40,7 +40,7 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 }  // namespace
 
 void SessionWatch::step(const ServerView& seen, bool urgent) {
-  if (seen.writable) free_clients(seen);
+  if (seen.writable && seen.longest_wait == Duration::zero()) free_clients(seen);  // waiting commits come first
   const Time now = boot_time();
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
