@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/web/worker_link.hpp"
 
+#include <poll.h>
+
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 #include <utility>
@@ -59,8 +61,14 @@ void WorkerLink::answer(Reply reply) {
   receiver(std::move(reply));
 }
 
+bool WorkerLink::has_ended() {
+  pollfd hangup{socket_.native_handle(), 0, 0};
+  if (waiting_.empty() && ::poll(&hangup, 1, 0) == 1) end();
+  return !socket_.is_open();
+}
+
 void WorkerLink::end() {
-  if (has_ended()) return;
+  if (!socket_.is_open()) return;
   boost::system::error_code ignored;
   socket_.close(ignored);
   bound_.cancel();

@@ -26,7 +26,8 @@ class WorkerLink : public std::enable_shared_from_this<WorkerLink> {
   /// `request`: see request_text(). The answer has status 502 if the worker has ended, and 429 if too many requests
   /// wait.
   void ask(const std::string& request, Receiver receiver);
-  bool has_ended() const { return !socket_.is_open(); }
+  /// Also notices a worker that has exited while it had no request.
+  bool has_ended();
   /// The worker then ends, too.
   void end();
 
