@@ -3,6 +3,8 @@
 // shell may have secrets under any name.
 #pragma once
 
+#include <sys/stat.h>
+
 #include "common/base/text.hpp"
 #include "common/os/process.hpp"
 
@@ -15,6 +17,11 @@ inline Environment inherited_by_another_user(Environment env) {
   std::erase_if(env, [](const auto& variable) {
     return !has(names, variable.first) && !variable.first.starts_with("LC_") && !variable.first.starts_with("LD_");
   });
+  // With libpam-tmpdir, root has a private one.
+  struct stat folder = {};
+  if (env.contains("TMPDIR") && ::stat(env["TMPDIR"].c_str(), &folder) == 0 && folder.st_uid == 0 &&
+      (folder.st_mode & (S_IWGRP | S_IWOTH)) == 0)
+    env.erase("TMPDIR");
   return env;
 }
 

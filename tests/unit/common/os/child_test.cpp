@@ -13,6 +13,7 @@
 #include "common/base/limits.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/inherited.hpp"
 
 namespace systole::agents {
 namespace {
@@ -55,6 +56,11 @@ TEST(RunProgram, leaves_nothing_of_its_session_to_another_user) {
       boot_time() + 1min);
   ::unsetenv("ANY_SECRET");
   EXPECT_EQ(seen.value().out, " / 1\n");
+}
+
+TEST(Inherited, tmpdir_is_not_one_of_root_alone) {
+  EXPECT_TRUE(inherited_by_another_user({{"TMPDIR", "/tmp"}}).contains("TMPDIR"));
+  EXPECT_FALSE(inherited_by_another_user({{"TMPDIR", "/usr"}}).contains("TMPDIR"));
 }
 
 TEST(RunProgram, passes_words_as_they_are) {
