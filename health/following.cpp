@@ -45,6 +45,8 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover' with --yes or --cancel");
   if (copy.stage >= FollowStage::following && std::abs(now_s - copy.as_of_s) <= copy_lag_max_s && copy.defect.empty())
     return std::nullopt;
+  if (copy.is_remote && (copy.stage == FollowStage::copying || !copy.defect.empty()))  // it has reached this cluster
+    return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}", copy.name));
   if (copy.is_remote)
     return finding(Kind::copy_behind,
                    fmt::format("see 'systole status' on {0}. If a node is new, repeat 'systole node add --remote {0}'",

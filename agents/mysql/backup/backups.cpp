@@ -307,7 +307,9 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
   const auto after = done ? catch_up() : done.error();
   if (!after) return after.error();
   if (after->path != before->path || diverged(position_of(backup->state), after->state))
-    return Error{Errc::refused, "the history of the database has changed meanwhile, as by RESET MASTER"};
+    return Error{Errc::refused,
+                 "the archive has got a gap meanwhile, as by RESET MASTER, or because binary logs were purged before "
+                 "they were archived"};
   const auto path = as_user(owner_, [&] {
     const auto written = write_manifest(*backup);
     return written ? publish_folder(backup->path, after->path, "backup") : written.error();
