@@ -244,8 +244,11 @@ Result<void> SqlServer::repair_history(const Lock&, const RepairHistory& repair,
 }
 
 Result<void> SqlServer::drop_lost_tables(const Lock&, Time deadline) {
-  return with_connection(
-      deadline, [&](LocalServer& server, Deadline end) { return mysql::drop_lost_tables(server, settings_, end); });
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    if (const auto logged = log_empty_memory_tables(server, end); !logged)
+      call_.log().warning("other servers may keep rows of MEMORY tables that are empty here: {}", logged.error().what);
+    return mysql::drop_lost_tables(server, settings_, end);
+  });
 }
 
 Result<void> SqlServer::open(const Lock&, Time deadline) {

@@ -16,6 +16,7 @@
 
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/transactions.hpp"
+#include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/policy/crash_doubts.hpp"
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/manifest.hpp"
@@ -337,6 +338,48 @@ Result<std::string> mark_unrecovered_tables(const Settings& settings) {
   if (const IncompleteMark mark(settings); !mark.is_set())
     if (const auto set = mark.set(why + "\n"); !set) return set.error();
   return why;
+}
+
+namespace {
+
+/// Opens each MEMORY table without logging, and calls `if_empty` with its quoted name. Returns the first error.
+Result<void> visit_memory_tables(LocalServer& server, Duration search_max, Deadline deadline,
+                                 const std::function<Result<void>(const std::string&)>& if_empty) {
+  if (server.dialect().is_mysql()) return {};
+  const auto tables = server.ask(
+      fmt::format("SET STATEMENT max_statement_time = {} FOR SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM "
+                  "information_schema.TABLES WHERE ENGINE = 'MEMORY' AND TABLE_SCHEMA NOT IN {}",
+                  search_max / 1.0s, system_schemas),
+      deadline);
+  if (!tables) return Error(tables.error());
+  Result<void> all;
+  for (std::size_t i = 0; i < tables->rows.size(); ++i) {
+    const std::string name = ComparedTable{tables->text(i, "db"), tables->text(i, "name")}.quoted();
+    const auto row = server.ask(
+        "SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 0 FOR SELECT 1 FROM " + name + " LIMIT 1", deadline);
+    const auto done = !row ? Error(row.error()) : row->rows.empty() ? if_empty(name) : Result<void>();
+    if (all) all = done;
+  }
+  return all;
+}
+
+}  // namespace
+
+Result<void> open_memory_tables(LocalServer& server, Deadline deadline) {
+  return visit_memory_tables(server, 2s, deadline, [](const std::string&) { return Result<void>(); });
+}
+
+Result<void> log_empty_memory_tables(LocalServer& server, Deadline deadline) {
+  const Deadline last_begin = deadline.within(1s);
+  return visit_memory_tables(server, 250ms, deadline, [&](const std::string& name) -> Result<void> {
+    // A statement that was given up could run later, so only its begin is limited.
+    if (last_begin.over()) return Error{Errc::timeout, "there are too many"};
+    // If this is on, the server has not followed another one, and the statement could wait for a replica.
+    const auto waits = server.ask("SELECT @@global.rpl_semi_sync_master_enabled", deadline);
+    if (!waits) return Error(waits.error());
+    return waits->value() == "0" ? server.run(fmt::format("TRUNCATE {} {}", name, was_empty_mark), deadline)
+                                 : Result<void>();
+  });
 }
 
 std::string why_a_copy_is_needed(const Settings& settings) {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "agents/mysql/policy/comparison.hpp"
 #include "agents/mysql/protocol/drain.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/lost_tables.hpp"
@@ -29,26 +28,6 @@ Result<History> as_history(Result<GtidList> list) {
 }
 
 constexpr unsigned er_master_info = 1201;  // the files with the replication settings are damaged
-
-/// The first session that opens a MEMORY table after a start logs a TRUNCATE. If that is the applier, the statement
-/// can take the primary's next GTID, and replication fails.
-Result<void> open_memory_tables(LocalServer& server, Deadline deadline) {
-  constexpr int search_max_s = 2;  // with very many tables, redundancy comes first
-  const auto tables = server.ask(
-      fmt::format("SET STATEMENT max_statement_time = {} FOR SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM "
-                  "information_schema.TABLES WHERE ENGINE = 'MEMORY' AND TABLE_SCHEMA NOT IN {}",
-                  search_max_s, system_schemas),
-      deadline);
-  if (!tables) return Error(tables.error());
-  Result<void> all;
-  for (std::size_t i = 0; i < tables->rows.size(); ++i) {
-    const std::string name = ComparedTable{tables->text(i, "db"), tables->text(i, "name")}.quoted();
-    const auto opened = server.run(
-        "SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 0 FOR SELECT 1 FROM " + name + " LIMIT 0", deadline);
-    if (all) all = opened;
-  }
-  return all;
-}
 
 class SqlDrainSteps final : public DrainSteps {
  public:
