@@ -297,7 +297,7 @@ class Helper {
   MonitorService monitors_{instance_};
   DrainService drains_{instance_};
   ServerGuard guard_{instance_, sync_, log_};
-  SessionWatch sessions_{settings_, instance_.server.sampler(), call_.log()};
+  SessionWatch sessions_{settings_, instance_.server.sampler(), call_};
   AddressWatch address_{instance_};
   WarmUp warm_up_{call_, settings_};
   Observer observer_{instance_, settings_, process_, driver_, log_};

@@ -7,7 +7,9 @@
 #include <set>
 #include <utility>
 
+#include "agents/kit/manager.hpp"
 #include "agents/mysql/protocol/source_report.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/workers/disk_check.hpp"
@@ -75,30 +77,41 @@ void SessionWatch::free_clients(const ServerView& seen) {
                 "it belongs to a remote copy");
 }
 
-/// Ends the sessions that meet the condition and read a table for which others wait in this state. A commit has closed
-/// its tables, so it is not in the way.
+/// Ends the sessions that meet the condition and read a table for which others wait in this state. After a write, a
+/// query reuses that lock. A commit has closed its tables, so it is not in the way.
 void SessionWatch::end_holders(std::string_view state, const std::string& condition, std::string_view why) {
   const Time begin = boot_time();
   const Deadline deadline = Deadline::in(sessions_timeout);
   const auto find = [&](LocalServer& server) {
-    return server.threads(
+    return server.ask(
         fmt::format(
-            "{0} AND IFNULL(STATE, '') NOT RLIKE '^(Waiting for|Commit)' AND ID IN (SELECT PROCESSLIST_ID FROM "
-            "(SELECT DISTINCT OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME FROM {1} WHERE OBJECT_TYPE = 'TABLE' AND "
-            "PROCESSLIST_ID IN (SELECT ID FROM {2} WHERE STATE = '{3}')) AS awaited JOIN ({1}) USING "
-            "(OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) WHERE LOCK_STATUS = 'GRANTED' AND LOCK_TYPE = 'SHARED_READ')",
+            "SELECT ID, USER, HOST FROM {2} WHERE {0} AND COMMAND <> 'Killed' AND IFNULL(STATE, '') NOT RLIKE "
+            "'^(Waiting for|Commit)' AND ID IN "
+            "(SELECT PROCESSLIST_ID FROM (SELECT DISTINCT OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME FROM {1} WHERE "
+            "OBJECT_TYPE = 'TABLE' AND PROCESSLIST_ID IN (SELECT ID FROM {2} WHERE STATE = '{3}')) AS awaited JOIN "
+            "({1}) USING (OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) WHERE LOCK_STATUS = 'GRANTED' AND LOCK_TYPE IN "
+            "('SHARED_READ', 'SHARED_WRITE'))",
             condition,
             "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID",
             server.dialect()[Phrase::sessions], state),
         deadline);
   };
   const auto server = sampler_.connect(deadline);
-  const auto ids = server ? find(**server) : server.error();
-  if (!ids && std::exchange(complaint_, ids.error().what) != ids.error().what)
+  const auto found = server ? find(**server) : sql::Failure(server.error());
+  if (!found && std::exchange(complaint_, found.error().what) != found.error().what)
     log_.warning("cannot check why clients wait for a table: {}", complaint_);
-  for (const std::string& id : ids ? *ids : std::vector<std::string>())
-    if ((*server)->run("KILL CONNECTION " + id, deadline))
-      log_.warning("ended session {}, which held up other clients: {}", id, why);
+  std::vector<std::string> ended;
+  for (std::size_t i = 0; found && i < found->rows.size(); ++i) {
+    const Session session{parse_int<SessionId>(found->text(i, "ID")).value_or(0), found->text(i, "USER"),
+                          found->text(i, "HOST")};
+    if ((*server)->run(fmt::format("KILL CONNECTION {}", session.id), deadline))
+      ended.push_back(without_controls(to_string(session)));
+  }
+  if (!ended.empty()) {  // its owner, such as a nightly dump, may not tell anyone
+    const std::string text = fmt::format("ended {}, which held up other clients: {}", named(ended), why);
+    log_.warning("{}", text);
+    agents::report_event(call_, text, true);
+  }
   next_freeing_ = boot_time() + std::max(sessions_every, 4 * (boot_time() - begin));
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "agents/kit/agent.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/server/sessions.hpp"
 
@@ -14,8 +15,8 @@ namespace systole::mysql {
 class SessionWatch {
  public:
   /// All arguments must outlive this object.
-  SessionWatch(const Settings& settings, Sampler& sampler, Log& log)
-      : settings_(settings), sampler_(sampler), log_(log) {}
+  SessionWatch(const Settings& settings, Sampler& sampler, agents::Call& call)
+      : settings_(settings), sampler_(sampler), call_(call) {}
 
   /// Call this after each sample that the server has answered.
   /// `urgent`: a second copy, or a promotion, waits for this server.
@@ -33,7 +34,8 @@ class SessionWatch {
 
   const Settings& settings_;
   Sampler& sampler_;
-  Log& log_;
+  agents::Call& call_;
+  Log& log_ = call_.log();
   SessionGuard applier_{settings_, log_, "replication"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
   Time next_check_{}, next_events_{}, next_freeing_{};

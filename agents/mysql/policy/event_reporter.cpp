@@ -54,6 +54,8 @@ std::vector<Sentences> problems_in(const EventReporter::Seen& seen) {
   if (server.locked)
     all.emplace_back("writes wait for a lock of all tables, such as that of a backup",
                      "writes no longer wait for the lock");
+  if (server.blocked && server.writable)
+    all.emplace_back("statements have been waiting for a table for seconds", "statements no longer wait for a table");
   if (!server.closed_ports.empty())
     all.emplace_back(fmt::format("the port for clients seems to be closed on {}", server.closed_ports),
                      "the port for clients is open again");

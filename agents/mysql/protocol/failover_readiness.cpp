@@ -416,7 +416,8 @@ void add_warnings_of_node(const DatabaseFacts& facts, const std::string& node, c
   if (!report.held_up_by.empty())
     all.push_back(
         fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
-                    "writes wait. For backups, use a physical copy, or a dump with --single-transaction",
+                    "writes wait. For backups, use a physical copy, or a dump with --single-transaction (on MySQL, "
+                    "also --set-gtid-purged=OFF)",
                     report.held_up_by, node));
   if (!report.events_off.empty())
     all.push_back(
@@ -467,10 +468,11 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
   if (const auto congestion = outage_of_primary(facts) ? std::nullopt : congestion_of_primary(facts))
     all.push_back(fmt::format("{}: {}", congestion->why, congestion->advice));
   if (leads && primary->second.blocked)
-    all.push_back(fmt::format(
-        "statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE that waits "
-        "for a long transaction: 'SHOW PROCESSLIST' shows them",
-        facts.record.primary));
+    all.push_back(
+        fmt::format("statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE or a "
+                    "dump's FLUSH TABLES that waits "
+                    "for a long transaction: 'SHOW PROCESSLIST' shows them",
+                    facts.record.primary));
   for (const auto& [node, report] : facts.reports) add_warnings_of_node(facts, node, report, all);
   return all;
 }
@@ -533,8 +535,8 @@ bool is_known_to_serve(const DatabaseFacts& facts) {
   const Fault* const own = find(facts, facts.record.primary);
   if (own != nullptr && (own->kind == Fault::Kind::sample || own->kind == Fault::Kind::folder)) return false;
   for (const auto& [node, report] : facts.reports)
-    if (report.epoch == facts.record.epoch &&
-        (report.canary.state == CanaryReport::State::blind || report.canary.state == CanaryReport::State::fails_alone))
+    if (report.epoch == facts.record.epoch && (report.blocked || report.canary.state == CanaryReport::State::blind ||
+                                               report.canary.state == CanaryReport::State::fails_alone))
       return false;
   return !fault_of_primary(facts);
 }

@@ -289,15 +289,19 @@ class LongReadsOnMySQL(LongReads):
     def test_a_report_does_not_block_writers_after_the_replicas_loss(self):
         self.sql(self.primary, "CREATE TABLE demo.quiet (id INT PRIMARY KEY); INSERT demo.quiet VALUES (1)")
         reports = "SELECT INFO FROM performance_schema.processlist WHERE STATE = 'User sleep'"
-        for table in ("t", "quiet"):
-            self.cluster.background(table, self.primary, *MARIADB, "-e", f"SELECT SLEEP(3600) FROM demo.{table}")
-        self.wait(lambda: len(self.sql(self.primary, reports)) == 2, "the reports to run")
+        batch = "BEGIN; INSERT demo.t VALUES (2, 0);"  # its query reuses the lock of that write
+        for name, before, table in (("report", "", "t"), ("batch", batch, "t"), ("quiet", "", "quiet")):
+            self.cluster.background(name, self.primary, *MARIADB, "-e",
+                                    f"{before} SELECT SLEEP(3600) FROM demo.{table}")
+        self.wait(lambda: len(self.sql(self.primary, reports)) == 3, "the reports to run")
         self.cluster.rig.poweroff(self.replica)
-        self.sql(self.primary, f"BEGIN; {WRITE}; COMMIT")  # a waiting COMMIT does not delay the flush
+        self.sql(self.primary, f"BEGIN; {WRITE} WHERE id = 1; COMMIT")  # a waiting COMMIT does not delay the flush
         self.assertEqual(self.cluster.record(self.primary)["s"], "-")
         self.sql(self.primary, WRITE)
         self.assertEqual(self.sql(self.primary, reports), [["SELECT SLEEP(3600) FROM demo.quiet"]],
                          "only a statement that others wait for is ended")
+        self.wait(lambda: "(root@localhost), which held up other clients" in self.cluster.at(
+            self.primary, "systole", "events", "--verbose").stdout, "an event")
         self.sql(self.primary, "KILL " + self.sql(self.primary, reports.replace("INFO", "ID"))[0][0])
 
 
@@ -386,6 +390,22 @@ class Copies(Case):
 
 
 class MemoryTables(Case):
+    def test_a_new_primary_logs_that_its_table_is_empty(self):
+        tables = "SELECT (SELECT COUNT(*) FROM demo.hits), (SELECT COUNT(*) FROM demo.kept)"
+        self.as_owner(self.primary, "CREATE TABLE demo.hits (id INT PRIMARY KEY) ENGINE=MEMORY; "
+                                    f"CREATE TABLE demo.kept LIKE demo.hits; INSERT demo.hits VALUES (1); {WRITE}")
+        self.wait_for_redundancy()
+        server = self.cluster.server(self.replica)
+        self.sql(self.replica, "SHUTDOWN")
+        self.wait(lambda: self.cluster.server(self.replica) not in (server, None), "a restart")
+        self.as_owner(self.primary, f"INSERT demo.kept VALUES (1); {WRITE}")
+        self.wait_for_redundancy()
+        self.switch_over()
+        self.sql(self.primary, WRITE)
+        self.wait_for_redundancy()
+        self.assertEqual([self.sql(node, tables) for node in self.cluster.names], [[["0", "1"]]] * 2)
+        self.as_owner(self.primary, "DROP TABLE demo.hits, demo.kept")
+
     def test_the_named_cure_is_enough(self):
         self.as_owner(self.primary, "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY; INSERT demo.cache VALUES (1)")
         self.wait(lambda: self.cluster.sql(self.replica, "SELECT * FROM demo.cache"), "the row")

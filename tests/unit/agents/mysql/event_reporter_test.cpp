@@ -32,6 +32,13 @@ TEST_F(NewsTest, tells_a_flickering_problem_once) {
   EXPECT_TRUE(tests::each_has_facts(during(1min), {{"11.9 s"}}));
 }
 
+TEST_F(NewsTest, tells_that_statements_wait_for_a_table) {
+  seen.server.writable = true;
+  during(1s);
+  seen.server.blocked = true;
+  EXPECT_TRUE(tests::each_has_facts(during(10s), {{"waiting for a table"}}));
+}
+
 TEST_F(NewsTest, tells_how_long_commits_waited_when_it_is_over) {
   seen.server.writable = true;
   seen.in_sync = "n2";
