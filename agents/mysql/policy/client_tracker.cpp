@@ -136,9 +136,11 @@ void ClientTracker::note_activity(const ClientAccount& account, const ClientRule
     if (!is_certain && !(wrote && briefly_used.contains(address))) continue;
     route.write_expires =
         std::max(route.write_expires, route.used + (is_certain ? write_remembered : client_remembered));
+    // The last session of a client that has just been changed shows together with its first ones at the right address.
+    const bool was_only_way = route.written && !route.host_used_both && route.used - *route.written < doubted_after;
     route.written = route.used;
     route.first_written = std::min(route.first_written, route.used);
-    route.host_used_both = may_be_right;
+    route.host_used_both = may_be_right && !was_only_way;
   }
   if (wrote && is_right) note_cure(account, rules);
   if (!wrote || !may_be_right || !used.contains("")) return;

@@ -143,6 +143,12 @@ TEST_F(TrackedClients, are_cured_beside_a_monitor_on_their_host) {
   EXPECT_EQ(run(15, {{"php", "vip"}, {"monitor", "n1", false}}).find(",b"), std::string::npos);
 }
 
+TEST_F(TrackedClients, are_cured_although_their_last_wrong_session_was_seen_open) {
+  run(9, {{"php", "n1"}, {"monitor", "n1", false}});
+  run(1, {{"php", "n1"}, {"php", "n1", true, 0}, {"monitor", "n1", false}});
+  EXPECT_EQ(run(15, {{"php", "vip"}, {"monitor", "n1", false}}).find(",b"), std::string::npos);
+}
+
 TEST_F(TrackedClients, stay_named_after_one_open_session_has_shown_them) {
   run(1, {{"old", "n1"}, {"old", "n1", true, 0}, {"new", "vip"}});
   EXPECT_EQ(run(60, {{"old", "n1"}, {"new", "vip"}}), "old,web,n1,b;new,web,,w");
