@@ -291,7 +291,8 @@ std::vector<Effect> Executor::tick(Now now) {
 void Executor::begin_watch(Now now, const Request& request, Lane& lane, std::vector<Effect>& effects) {
   const std::string agent = request.provider + "/" + request.type;
   const bool script = request.standard == "lsb" || request.standard == "heartbeat" || request.standard == "stonith";
-  if (script || without_watch_.contains(agent)) return;
+  const bool must_be_off = request.expected_rc == static_cast<int>(OcfCode::not_running);
+  if (script || must_be_off || without_watch_.contains(agent)) return;
   if (!lane.watch) lane.watch = Watch{};
   Watch& watch = *lane.watch;
   if (watch.call != 0 || now.at < watch.next) return;

@@ -53,6 +53,12 @@ TEST_F(Watched, no_watch_begins_after_a_probe_or_a_failed_monitor) {
   EXPECT_TRUE(only<BeginWatch>(run(1s, make("monitor", 10s), 7)).empty());
 }
 
+TEST_F(Watched, no_watch_begins_where_the_resource_must_be_stopped) {
+  Request stopped = make("monitor", 10s);
+  stopped.expected_rc = 7;
+  EXPECT_TRUE(only<BeginWatch>(run(0s, stopped, 7)).empty());
+}
+
 TEST_F(Watched, watch_runs_once_however_many_monitors_there_are) {
   watching();
   EXPECT_TRUE(only<BeginWatch>(run(2s, make("monitor", 11s))).empty());
