@@ -96,13 +96,13 @@ bool is_other_file(const std::string& ours, const std::string& its) {
   return other && (one ? *one != *other : one.error().code == Errc::not_found);
 }
 
-/// A container has pids or a network of its own, and its paths can mean other files. Another datadir alone proves
-/// nothing: our server keeps a disk in its sandbox that is no longer mounted here. In doubt, a server is ours.
+/// A container has pids, a network or a root directory of its own, and its paths can mean other files. Another datadir
+/// alone proves nothing: our server keeps a disk in its sandbox that is no longer mounted here. In doubt, it is ours.
 bool has_datadir_in_container(pid_t pid, const ServerPlace& place) {
-  const auto has_own = [&](std::string_view kind) {
-    return is_other_file(fmt::format("/proc/self/ns/{}", kind), fmt::format("/proc/{}/ns/{}", pid, kind));
+  const auto has_own = [&](std::string_view link) {
+    return is_other_file(fmt::format("/proc/self/{}", link), fmt::format("/proc/{}/{}", pid, link));
   };
-  return !place.datadir.empty() && (has_own("pid") || has_own("net")) &&
+  return !place.datadir.empty() && (has_own("ns/pid") || has_own("ns/net") || has_own("root")) &&
          is_other_file(place.datadir, fmt::format("/proc/{}/root{}", pid, real_path(place.datadir)));
 }
 

@@ -285,14 +285,17 @@ TEST(MysqlDangers, only_the_servers_user_gets_a_login) {
 
 TEST(MysqlDangers, a_containers_server_is_ours_only_with_our_datadir) {
   if (::geteuid() != 0) GTEST_SKIP() << "only root can make namespaces";
-  for (const auto& [namespaces, shares_data] : {std::pair("-mpf", false), {"-mnf", false}, {"-mpnf", true}}) {
+  constexpr std::string_view volume = "mount -t tmpfs none $0; cd $0; exec sleep 600", shared = "cd $0; exec sleep 600";
+  constexpr std::string_view image =
+      "mount -t tmpfs none $0; mkdir -p $0$0; for d in /usr /bin /lib*; do mkdir $0$d; mount -R $d $0$d; done; "
+      "cd $0; mkdir old; /sbin/pivot_root . old; cd $0; exec sleep 600";
+  for (const auto& [namespaces, script, is_ours] :
+       {std::tuple("-mpf", volume, false), {"-mnf", volume, false}, {"-mf", image, false}, {"-mpnf", shared, true}}) {
     std::string data = testing::TempDir() + "datadir-XXXXXX";
     ASSERT_NE(::mkdtemp(data.data()), nullptr);
-    const std::string script =
-        fmt::format("{1} mount -t tmpfs none {0}; cd {0}; exec sleep 600", data, shares_data ? ":" : "");
     const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
-    const auto container =
-        ServerProcess::spawn({"/usr/bin/unshare", namespaces, "--kill-child", "/bin/sh", "-c", script}, null, {});
+    const auto container = ServerProcess::spawn(
+        {"/usr/bin/unshare", namespaces, "--kill-child", "/bin/sh", "-c", std::string(script), data}, null, {});
     ASSERT_TRUE(container);
     const Deadline deadline = Deadline::in(1min);
     const auto has_begun = [&] {
@@ -305,7 +308,8 @@ TEST(MysqlDangers, a_containers_server_is_ours_only_with_our_datadir) {
     EXPECT_TRUE(has_begun());
     EXPECT_EQ(ServerProcess::find({.binary = "/bin/sleep", .datadir = data, .pid_file = data + "/pid", .user = "root"})
                   .has_value(),
-              shares_data);
+              is_ours)
+        << namespaces;
     EXPECT_TRUE(container->signal(SIGKILL) && container->ended_by(deadline));
     std::filesystem::remove_all(data);
   }
