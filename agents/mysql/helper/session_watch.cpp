@@ -23,6 +23,8 @@ namespace {
 constexpr Duration sessions_every = 1s, sessions_timeout = 1s;
 /// How long a session may hold up a replica, or take the cluster's connections, while no replica is in sync.
 constexpr Duration one_copy_grace = 2s;
+constexpr std::string_view locks_and_owners =
+    "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID";
 
 /// The server does not say which port a client has used.
 Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadline) {
@@ -42,7 +44,7 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 }  // namespace
 
 void SessionWatch::step(const ServerView& seen, bool urgent) {
-  if (seen.writable && seen.longest_wait == Duration::zero()) free_clients(seen);  // waiting commits come first
+  if (seen.writable && seen.longest_wait < 100ms) free_clients(seen);  // commits that hang come first
   const Time now = boot_time();
   const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
@@ -67,10 +69,15 @@ void SessionWatch::free_clients(const ServerView& seen) {
   const Time now = boot_time();
   if (now < next_freeing_) return;
   // To hold writes, the helper flushes the tables. On MySQL, no client can then open one until the statements that were
-  // reading it have ended. Ending the hold does not change that.
+  // reading it have ended. Ending the hold does not change that. Our flush does not begin while a write runs, so a
+  // write can only be in the way of someone else's.
   if (const Duration since = now - sampler_.held_at(); since > sessions_every && seen.longest_statement >= since)
-    end_holders("Waiting for table flush", fmt::format("TIME_MS >= {} AND STATE <> ''", to_ms(since)),
-                "its query began before writes were held for the replica");
+    end_holders(
+        "Waiting for table flush",
+        fmt::format("TIME_MS >= {} AND STATE <> '' AND NOT EXISTS (SELECT 1 FROM {} WHERE PROCESSLIST_ID = ID AND "
+                    "OBJECT_TYPE = 'GLOBAL')",
+                    to_ms(since), locks_and_owners),
+        "its query began before writes were held for the replica");
   // A remote copy reads a table in one statement. An ALTER or TRUNCATE waits for that, and all others wait behind it.
   if (seen.blocked)
     end_holders("Waiting for table metadata lock", fmt::format("LOCATE('{}', USER) = 1", follower_prefix),
@@ -91,27 +98,22 @@ void SessionWatch::end_holders(std::string_view state, const std::string& condit
             "OBJECT_TYPE = 'TABLE' AND PROCESSLIST_ID IN (SELECT ID FROM {2} WHERE STATE = '{3}')) AS awaited JOIN "
             "({1}) USING (OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) WHERE LOCK_STATUS = 'GRANTED' AND LOCK_TYPE IN "
             "('SHARED_READ', 'SHARED_WRITE'))",
-            condition,
-            "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID",
-            server.dialect()[Phrase::sessions], state),
+            condition, locks_and_owners, server.dialect()[Phrase::sessions], state),
         deadline);
   };
   const auto server = sampler_.connect(deadline);
   const auto found = server ? find(**server) : sql::Failure(server.error());
   if (!found && std::exchange(complaint_, found.error().what) != found.error().what)
     log_.warning("cannot check why clients wait for a table: {}", complaint_);
+  std::vector<Session> holders;
+  for (std::size_t i = 0; found && i < found->rows.size(); ++i)
+    holders.push_back(
+        {parse_int<SessionId>(found->text(i, "ID")).value_or(0), found->text(i, "USER"), found->text(i, "HOST")});
   std::vector<std::string> ended;
-  for (std::size_t i = 0; found && i < found->rows.size(); ++i) {
-    const Session session{parse_int<SessionId>(found->text(i, "ID")).value_or(0), found->text(i, "USER"),
-                          found->text(i, "HOST")};
-    if ((*server)->run(fmt::format("KILL CONNECTION {}", session.id), deadline))
-      ended.push_back(without_controls(to_string(session)));
-  }
-  if (!ended.empty()) {  // its owner, such as a nightly dump, may not tell anyone
-    const std::string text = fmt::format("ended {}, which held up other clients: {}", named(ended), why);
-    log_.warning("{}", text);
-    agents::report_event(call_, text, true);
-  }
+  for (const Session& session : found ? clients_.end(**server, holders, deadline) : holders)
+    ended.push_back(without_controls(to_string(session)));
+  if (!ended.empty())  // its owner, such as a nightly dump, may not tell anyone
+    agents::report_event(call_, fmt::format("ended {}, which held up other clients: {}", named(ended), why), true);
   next_freeing_ = boot_time() + std::max(sessions_every, 4 * (boot_time() - begin));
 }
 

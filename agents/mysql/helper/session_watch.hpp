@@ -37,6 +37,7 @@ class SessionWatch {
   agents::Call& call_;
   Log& log_ = call_.log();
   SessionGuard applier_{settings_, log_, "replication"};
+  SessionGuard clients_{settings_, log_, "other clients"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
   Time next_check_{}, next_events_{}, next_freeing_{};
   bool was_urgent_ = false;

@@ -342,44 +342,71 @@ Result<std::string> mark_unrecovered_tables(const Settings& settings) {
 
 namespace {
 
-/// Opens each MEMORY table without logging, and calls `if_empty` with its quoted name. Returns the first error.
-Result<void> visit_memory_tables(LocalServer& server, Duration search_max, Deadline deadline,
-                                 const std::function<Result<void>(const std::string&)>& if_empty) {
-  if (server.dialect().is_mysql()) return {};
-  const auto tables = server.ask(
+Result<std::vector<ComparedTable>> memory_tables(LocalServer& server, Duration search_max, Deadline deadline) {
+  const auto rows = server.ask(
       fmt::format("SET STATEMENT max_statement_time = {} FOR SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM "
                   "information_schema.TABLES WHERE ENGINE = 'MEMORY' AND TABLE_SCHEMA NOT IN {}",
                   search_max / 1.0s, system_schemas),
       deadline);
-  if (!tables) return Error(tables.error());
-  Result<void> all;
-  for (std::size_t i = 0; i < tables->rows.size(); ++i) {
-    const std::string name = ComparedTable{tables->text(i, "db"), tables->text(i, "name")}.quoted();
-    const auto row = server.ask(
-        "SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 0 FOR SELECT 1 FROM " + name + " LIMIT 1", deadline);
-    const auto done = !row ? Error(row.error()) : row->rows.empty() ? if_empty(name) : Result<void>();
-    if (all) all = done;
-  }
+  if (!rows) return Error(rows.error());
+  std::vector<ComparedTable> all;
+  for (std::size_t i = 0; i < rows->rows.size(); ++i) all.push_back({rows->text(i, "db"), rows->text(i, "name")});
   return all;
+}
+
+/// Returns whether it is empty.
+Result<bool> open_unlogged(LocalServer& server, const ComparedTable& table, Deadline deadline) {
+  const auto row = server.ask(
+      "SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 0 FOR SELECT 1 FROM " + table.quoted() + " LIMIT 1",
+      deadline);
+  return row ? Result<bool>(row->rows.empty()) : Error(row.error());
+}
+
+/// A queue is often empty, and must not hand out its numbers again.
+Result<void> log_if_empty(LocalServer& server, const ComparedTable& table, Deadline deadline) {
+  const auto is_empty = open_unlogged(server, table, deadline);
+  if (!is_empty || !*is_empty) return is_empty ? Result<void>() : is_empty.error();
+  const auto counter = server.ask(
+      fmt::format("SELECT AUTO_INCREMENT FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {}",
+                  name_literal(table.schema), name_literal(table.table)),
+      deadline);
+  if (!counter) return Error(counter.error());
+  const auto logged = server.run(fmt::format("TRUNCATE {} {}", table.quoted(), was_empty_mark), deadline);
+  const std::uint64_t next = parse_int<std::uint64_t>(counter->value()).value_or(1);  // NULL: it has none
+  if (!logged || next <= 1) return logged;
+  return server.run(fmt::format("ALTER TABLE {} AUTO_INCREMENT = {}", table.quoted(), next), deadline);
 }
 
 }  // namespace
 
 Result<void> open_memory_tables(LocalServer& server, Deadline deadline) {
-  return visit_memory_tables(server, 2s, deadline, [](const std::string&) { return Result<void>(); });
+  if (server.dialect().is_mysql()) return {};
+  const auto tables = memory_tables(server, 2s, deadline);
+  if (!tables) return tables.error();
+  Result<void> all;
+  for (const ComparedTable& table : *tables)
+    if (const auto opened = open_unlogged(server, table, deadline); all && !opened) all = opened.error();
+  return all;
 }
 
 Result<void> log_empty_memory_tables(LocalServer& server, Deadline deadline) {
+  if (server.dialect().is_mysql()) return {};
   const Deadline last_begin = deadline.within(1s);
-  return visit_memory_tables(server, 250ms, deadline, [&](const std::string& name) -> Result<void> {
-    // A statement that was given up could run later, so only its begin is limited.
+  // If this is on, the server has not followed another one, and a statement could wait for a replica.
+  const auto waits = server.ask("SELECT @@global.rpl_semi_sync_master_enabled", deadline);
+  if (!waits) return Error(waits.error());
+  if (waits->value() == "1") return {};
+  if (waits->value() != "0") return Error{Errc::invalid, "the server does not say whether commits wait"};
+  const auto tables = memory_tables(server, 250ms, deadline);
+  if (!tables) return tables.error();
+  Result<void> all;
+  for (const ComparedTable& table : *tables) {
+    // A statement that was given up could run later, so only the begin is limited. The server itself logs a table
+    // that a client opens first.
     if (last_begin.over()) return Error{Errc::timeout, "there are too many"};
-    // If this is on, the server has not followed another one, and the statement could wait for a replica.
-    const auto waits = server.ask("SELECT @@global.rpl_semi_sync_master_enabled", deadline);
-    if (!waits) return Error(waits.error());
-    return waits->value() == "0" ? server.run(fmt::format("TRUNCATE {} {}", name, was_empty_mark), deadline)
-                                 : Result<void>();
-  });
+    if (const auto logged = log_if_empty(server, table, deadline); all) all = logged;
+  }
+  return all;
 }
 
 std::string why_a_copy_is_needed(const Settings& settings) {

@@ -168,10 +168,18 @@ void SessionGuard::enforce(LocalServer& server, const SeenSessions& seen, Durati
   end(server, ended, deadline);
 }
 
-void SessionGuard::end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline) {
-  for (const Session& session : sessions)
-    if (server.run(fmt::format("KILL CONNECTION {}", session.id), deadline))  // it may have ended by itself
+std::vector<Session> SessionGuard::end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline) {
+  constexpr unsigned has_ended_by_itself = 1094;
+  std::vector<Session> ended;
+  for (const Session& session : sessions) {
+    if (const auto killed = server.ask(fmt::format("KILL CONNECTION {}", session.id), deadline)) {
       log_.warning("ended {}, which held up {}", to_string(session), work_);
+      ended.push_back(session);
+    } else if (killed.error().number != has_ended_by_itself && std::exchange(unended_, session.id) != session.id) {
+      log_.warning("cannot end {}, which holds up {}: {}", to_string(session), work_, killed.error().what);
+    }
+  }
+  return ended;
 }
 
 Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadline deadline) {

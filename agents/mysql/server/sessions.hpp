@@ -29,7 +29,8 @@ class SessionGuard {
   Result<SeenSessions> read(LocalServer& server, Deadline deadline);
   /// Ends the sessions that have held up the work for `grace`, and refuses users that take their locks again.
   void enforce(LocalServer& server, const SeenSessions& seen, Duration grace, Deadline deadline);
-  void end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline);
+  /// Returns those that it has ended.
+  std::vector<Session> end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline);
   /// Ends the sessions whose locks would keep clients from writing.
   Result<void> clear_the_way_for_writers(LocalServer& server, Deadline deadline);
   /// Lets the users in again that enforce() has refused.
@@ -49,6 +50,7 @@ class SessionGuard {
   sql::Table transactions_;
   Time transactions_at_{}, renew_refusal_at_{};
   std::vector<std::string> refused_;
+  SessionId unended_ = 0;  // the last one whose failure was logged
 };
 
 /// While this object exists, no session can hold up the applier or a statement on `server` for longer than `grace`. It

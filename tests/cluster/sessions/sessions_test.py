@@ -286,6 +286,24 @@ class LongReads(Case):
 class LongReadsOnMySQL(LongReads):
     product = "mysql"
 
+    def test_no_write_is_ended_for_a_dumps_flush(self):
+        def seconds_in(state):
+            rows = self.sql(self.primary, f"SELECT TIME FROM performance_schema.processlist WHERE STATE = '{state}'")
+            return sorted(int(seconds) for seconds, in rows)
+
+        def run(name, statement):
+            self.cluster.background(name, self.primary, *MARIADB, "-e", statement)
+        self.sql(self.primary, "CREATE TABLE demo.slow (id INT PRIMARY KEY, v INT); INSERT demo.slow VALUES (1, 1)")
+        run("write", "UPDATE demo.slow SET v = SLEEP(3600)")
+        self.wait(lambda: seconds_in("User sleep") >= [2], "the write to run")
+        self.cluster.at(self.primary, "systole", "config", "set", "db.max_slave_lag=3000", "--yes")  # a new helper
+        run("dump", "FLUSH LOCAL TABLES")
+        self.wait(lambda: seconds_in("Waiting for table flush"), "the flush to wait")
+        run("client", "SELECT * FROM demo.slow")
+        self.wait(lambda: seconds_in("Waiting for table flush") >= [5] or not seconds_in("User sleep"), "a long wait")
+        (session,), = self.sql(self.primary, "SELECT ID FROM performance_schema.processlist WHERE STATE = 'User sleep'")
+        self.sql(self.primary, f"KILL {session}")
+
     def test_a_report_does_not_block_writers_after_the_replicas_loss(self):
         self.sql(self.primary, "CREATE TABLE demo.quiet (id INT PRIMARY KEY); INSERT demo.quiet VALUES (1)")
         reports = "SELECT INFO FROM performance_schema.processlist WHERE STATE = 'User sleep'"
@@ -405,6 +423,14 @@ class MemoryTables(Case):
         self.wait_for_redundancy()
         self.assertEqual([self.sql(node, tables) for node in self.cluster.names], [[["0", "1"]]] * 2)
         self.as_owner(self.primary, "DROP TABLE demo.hits, demo.kept")
+
+    def test_an_empty_queue_keeps_its_counter(self):
+        self.as_owner(self.primary, "CREATE TABLE demo.queue (id INT PRIMARY KEY AUTO_INCREMENT) ENGINE=MEMORY; "
+                                    f"INSERT demo.queue VALUES (), (); DELETE FROM demo.queue WHERE id > 0; {WRITE}")
+        self.wait_for_redundancy()
+        self.switch_over()
+        self.assertEqual(self.sql(self.primary, "INSERT demo.queue VALUES (); SELECT id FROM demo.queue"), [["3"]])
+        self.as_owner(self.primary, "DROP TABLE demo.queue")
 
     def test_the_named_cure_is_enough(self):
         self.as_owner(self.primary, "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY; INSERT demo.cache VALUES (1)")
