@@ -27,6 +27,7 @@
 namespace systole::mysql {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SideServer::Applied, position, refusal, lacks_table)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RefusedTransaction, text, time_s)
 
 namespace {
 
@@ -344,7 +345,7 @@ Result<void> Backups::prove(const std::string& workspace) const {
       if (sound.error().code != Errc::corrupt && sound.error().code != Errc::not_found) return sound.error();
       std::tie(previous.tested_s, previous.restore_s, previous.failure) =
           std::tuple(newest.tested_s, 0, sound.error().what);
-      newest.is_unreached = false;  // the archive was not tried
+      newest.replayed_to_s = 0;  // the archive was not tried
       if (const auto noted = write_manifest(previous); !noted) return noted;
     }
     return write_manifest(newest);
@@ -354,19 +355,21 @@ Result<void> Backups::prove(const std::string& workspace) const {
 }
 
 Result<void> Backups::compare(const Backup& previous, Backup& newest, const std::string& workspace) const {
+  std::int64_t refused_s = 0;
   const auto restore = [&](const Backup& from) {
     const Time begin = boot_time();
     const RestoreTarget target{.up_to = position_of(newest.state)};
     auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
     auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_) : planned.error();
     newest.restore_s = (boot_time() - begin) / 1s + 1;
+    if (planned) refused_s = planned->refused_s;
     const auto sum_up = [&] { return side->checksums(settings_); };
     return side ? as_user(server_user_, sum_up, {side->session.connection().descriptor()}) : side.error();
   };
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
-  newest.is_unreached = expected && !found;
+  if (expected && !found) newest.replayed_to_s = std::max(refused_s, previous.time_s + 1);
   if (!found) return found.error();
   std::vector<std::string> names;
   std::string unreadable;
@@ -484,7 +487,8 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
     }
   }
   const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, applied->refusal); });
-  return Error{Errc::corrupt, without_controls(named ? *named : applied->refusal)};
+  if (named) plan.refused_s = named->time_s;
+  return Error{Errc::corrupt, without_controls(named ? named->text : applied->refusal)};
 }
 
 Result<std::string> Backups::fetch_table(RestorePlan plan, const std::string& table, const std::string& copy) const {

@@ -226,15 +226,16 @@ Result<void> write_planned_log(const RestorePlan& plan, FileWriter& writer) {
   return read ? writer.flush() : read;
 }
 
-Result<std::string> name_refused(const RestorePlan& plan, const History& applied, const std::string& why) {
-  std::string text = why;
+Result<RefusedTransaction> name_refused(const RestorePlan& plan, const History& applied, const std::string& why) {
+  RefusedTransaction refused{why};
   const auto read = visit_planned(plan, [&](const LoggedTransaction& each) {
     if (contains(applied, each.gtid)) return true;
-    text = fmt::format("the server refuses {} ({}). To restore without it, add --skip {}", transaction_in_words(each),
-                       why, to_string(each.gtid));
+    refused = {fmt::format("the server refuses {} ({}). To restore without it, add --skip {}",
+                           transaction_in_words(each), why, to_string(each.gtid)),
+               each.time_s};
     return false;
   });
-  return read ? Result<std::string>(text) : read.error();
+  return read ? Result<RefusedTransaction>(refused) : read.error();
 }
 
 Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity, std::int64_t now_s) {

@@ -30,6 +30,7 @@ struct RestorePlan {
   History state = {};                    // after them
   std::string last = {}, left_out = {};  // describe the last transaction to apply and the next one; "": there is none
   std::vector<std::string> notes = {};   // what else the administrator must know, as clauses
+  std::int64_t refused_s = 0;            // after a failed restore; see RefusedTransaction
 };
 std::string plan_in_words(const RestorePlan& plan);
 
@@ -40,8 +41,12 @@ std::string plan_in_words(const RestorePlan& plan);
 Result<RestorePlan> plan_restore(const std::string& folder, const RestoreTarget& target, const std::string& first = {});
 /// Writes the plan's transactions as one log.
 Result<void> write_planned_log(const RestorePlan& plan, FileWriter& writer);
-/// Says which is the plan's first transaction that the position lacks, and how to skip it.
-Result<std::string> name_refused(const RestorePlan& plan, const History& applied, const std::string& why);
+struct RefusedTransaction {
+  std::string text;         // which it is, and how to skip it
+  std::int64_t time_s = 0;  // a restore until then leaves it out; 0: unknown
+};
+/// Finds the plan's first transaction that the position lacks.
+Result<RefusedTransaction> name_refused(const RestorePlan& plan, const History& applied, const std::string& why);
 /// Prepares a timeline that begins with the plan's result. The archive continues it when the database with this
 /// identity has become the primary.
 Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity, std::int64_t now_s);

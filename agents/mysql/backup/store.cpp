@@ -167,9 +167,9 @@ BackupReport summary_of(const std::vector<Timeline>& all, const std::string& ser
       const auto next = std::next(each);
       const std::int64_t next_s = next != timeline.backups.end() && lacks >= next->first_log ? next->time_s : 0;
       const bool fits = series.empty() || each->series == series;
-      if (each->is_unreached && each != timeline.backups.begin())  // when that stretch stops working is not known
+      if (each->replayed_to_s != 0)
         for (TimeSpan& earlier : std::span(report.spans).subspan(first_span))
-          earlier.to_s = std::min(earlier.to_s, std::max(std::prev(each)->time_s, timeline.span.from_s) + 1);
+          earlier.to_s = std::min(earlier.to_s, std::max(each->replayed_to_s, timeline.span.from_s + 1));
       if (fits && !each->is_unusable())
         report.spans.push_back(
             {std::max(each->time_s, timeline.span.from_s) + 1, is_whole ? timeline.span.to_s : next_s});

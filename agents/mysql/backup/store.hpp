@@ -34,7 +34,8 @@ struct Backup {
   std::vector<std::string> emptied = {};     // the tables that were copied without their rows
   std::int64_t tested_s = 0, restore_s = 0;  // the duration is 0 unless the backup itself is sound
   std::string failure = {};                  // of that test
-  bool is_unreached = false;                 // that test could not replay the archive from the previous backup
+  // If that test could not replay the archive from the previous backup: the last moment that it has reached.
+  std::int64_t replayed_to_s = 0;
   bool is_unusable() const { return tested_s != 0 && restore_s == 0; }
 };
 

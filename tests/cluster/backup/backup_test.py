@@ -232,13 +232,15 @@ class Defects(Inspected):
     def test_a_refused_transaction_is_named_and_can_be_skipped(self):
         self.back_up()
         self.on_both("CREATE TABLE demo.unlogged (id INT PRIMARY KEY)")
+        self.sql("n1", "DO SLEEP(2)")  # the backup alone reaches the next second
         self.sql("n1", "ALTER TABLE demo.unlogged ADD x INT COMMENT 'secret'; CREATE DATABASE afterwards")
         gtid = self.gtid_before("ALTER TABLE")
         for said in (self.systole("n2", "restore", "--from", DIR, "--beside", code=1), self.back_up(code=1)):
             refusal = said[said.index("refuses"):]
             self.assertRegex(refusal, rf"GTID {gtid} of \d{{4}}-.*ALTER TABLE demo.unlogged.*--skip {gtid}")
             self.assertNotIn("secret", said)
-        self.assertIn('"is_unreached": true', (self.backups()[-1] / "manifest").read_text())
+        reached = re.search(r'"replayed_to_s": (\d+)', (self.backups()[-1] / "manifest").read_text())[1]
+        self.assertIn(self.pair.at("n2", "date", f"-d@{reached}", "+of %F %T").stdout.strip(), refusal)
         with self.beside(DIR, "--skip", gtid) as socket:
             self.pair.at("n2", *MARIADB, *socket, "-e", "USE afterwards")
 

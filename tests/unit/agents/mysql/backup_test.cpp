@@ -132,11 +132,11 @@ TEST_F(MysqlArchive, promises_no_stretch_that_could_not_be_replayed) {
   back_up(1, day_s);
   back_up(2, 2 * day_s);
   Backup third = back_up(3, 3 * day_s);
-  third.is_unreached = true;
+  third.replayed_to_s = 2 * day_s + 600;
   ASSERT_TRUE(write_manifest(third));
   back_up(4, 4 * day_s);
   archive_up_to(5, 5 * day_s);
-  EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{day_s + 1, 2 * day_s + 1}, {3 * day_s + 1, 5 * day_s}}));
+  EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{day_s + 1, 2 * day_s + 600}, {3 * day_s + 1, 5 * day_s}}));
 }
 
 TEST_F(MysqlArchive, many_new_timelines_push_no_old_backup_out) {
