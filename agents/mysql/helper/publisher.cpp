@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/helper/publisher.hpp"
+#include <fmt/format.h>
 #include <ctime>
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/jobs/runner.hpp"
 #include "agents/mysql/protocol/record_access.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
@@ -26,11 +28,7 @@ void Publisher::step(const ServerView& seen, const Record& record, std::optional
     else
       agents::report_service(call_, {"commits", agents::ServiceChange::Kind::interruption, event.outage, event.text});
   }
-  if (const std::pair copies(record.primary, record.in_sync); copies != copies_) {
-    copies_ = copies;
-    metrics_.since_s = std::time(nullptr);
-    next_metrics_ = now;
-  }
+  note_copies(fmt::format("{} {}.{} {} {}", seen.pid, record.epoch, record.sequence, record.primary, record.in_sync));
   if (now < next_metrics_) return;
   next_metrics_ = now + metrics_interval;
   metrics_.lag_s = to_ms(sampler_.lag()) / 1000;
@@ -38,6 +36,19 @@ void Publisher::step(const ServerView& seen, const Record& record, std::optional
     next_certificate_ = now + certificate_every;
     if (const auto end = sampler_.certificate_end(timeout)) metrics_.expires_s = *end;
   }
+}
+
+/// The time outlasts this helper, which a change of the parameters replaces.
+void Publisher::note_copies(const std::string& copies) {
+  if (std::exchange(copies_, copies) == copies) return;
+  const StateFile file = state_file(call_);
+  const State stored = file.read_or_empty();
+  metrics_.since_s = stored.copies == copies ? stored.copies_since_s : std::time(nullptr);
+  next_metrics_ = {};
+  static_cast<void>(file.change([&](State& state) {  // otherwise the next helper shows a later time
+    state.copies = copies;
+    state.copies_since_s = metrics_.since_s;
+  }));
 }
 
 // Each change is a message to all nodes, so a problem that ends within a moment is not published.

@@ -26,10 +26,12 @@ class Publisher {
   const Metrics& metrics() const { return metrics_; }
 
  private:
+  void note_copies(const std::string& copies);
+
   agents::Call& call_;
   Sampler& sampler_;
   EventReporter reporter_;
-  std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
+  std::string copies_;  // see State::copies
   Metrics metrics_;
   Time next_metrics_{}, next_certificate_{};
 };

@@ -64,7 +64,7 @@ std::optional<Fault> parse_fault(std::string_view text);
 /// For displays and for warnings of commands; the protocol does not use these. Times are in seconds since 1970, and 0
 /// means unknown.
 struct Metrics {
-  std::int64_t since_s = 0;    // when the helper first saw the present primary and in-sync replica
+  std::int64_t since_s = 0;    // when a helper of this server first saw the present record
   std::int64_t lag_s = 0;      // of a replica
   std::int64_t expires_s = 0;  // the end of the server's TLS certificate
   bool operator==(const Metrics&) const = default;

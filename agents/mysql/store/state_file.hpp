@@ -71,6 +71,8 @@ struct State {
   // helper, so the next one reports it.
   std::int64_t served_ms = 0;
   std::uint64_t served_epoch = 0;
+  std::string copies = {};          // this server's pid and the primary record,
+  std::int64_t copies_since_s = 0;  // and Metrics::since_s for them
   RememberedClients clients = {};
   BackupState backups = {};
 };

@@ -113,10 +113,13 @@ class Cases:
         self.wait(lambda: application.acknowledged, f"a statement of {user}")
         return application
 
+    def databases(self):
+        return json.loads(self.systole("status", "--json")[1])["databases"]
+
     def clients(self, fact="user"):
         """Returns the user and the address of the clients of which the fact is true."""
-        databases = json.loads(self.systole("status", "--json")[1])["databases"]
-        return {(each["user"], each["address"]) for one in databases for each in one["clients"] if each[fact]}
+        return {(each["user"], each["address"])
+                for one in self.databases() for each in one["clients"] if each[fact]}
 
     def switch(self, *options):
         code, said = self.systole("mysql", "switch", *options)
@@ -169,10 +172,12 @@ class Cases:
         job = self.application("hourly", self.own_address)
         self.wait(lambda: ("hourly", self.own_address) in self.clients("wrong_address"), "the finding")
         job.close()
+        since_s = self.databases()[0]["since_s"]
         self.assertEqual(self.systole("config", "set", "db.max_slave_lag=3000", "--yes")[0], 0)
         self.application("later", VIP, pooled=True)
         self.wait(lambda: ("later", VIP) in self.clients("writes"), "a census after the change")
         self.assertIn(("hourly", self.own_address), self.clients("wrong_address"))
+        self.assertEqual(self.databases()[0]["since_s"], since_s, "since when there are two copies")
         self.assertEqual(self.systole("config", "set", "db.direct_clients=balancer@* hourly@*", "--yes")[0], 0)
         self.wait_for_status(r"All is well\.")
 
