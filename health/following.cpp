@@ -43,14 +43,12 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover --yes'");
   if (copy.stage >= FollowStage::closing)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover' with --yes or --cancel");
+  if (!copy.unknown_node.empty())
+    return finding(Kind::copy_behind,
+                   fmt::format("run 'systole node add --remote {}', and the command that it prints", copy.name));
   if (copy.stage >= FollowStage::following && std::abs(now_s - copy.as_of_s) <= copy_lag_max_s && copy.defect.empty())
     return std::nullopt;
-  if (copy.is_remote && (copy.stage == FollowStage::copying || !copy.defect.empty()))  // it has reached this cluster
-    return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}", copy.name));
-  if (copy.is_remote)
-    return finding(Kind::copy_behind,
-                   fmt::format("see 'systole status' on {0}. If a node is new, repeat 'systole node add --remote {0}'",
-                               copy.name));
+  if (copy.is_remote) return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}", copy.name));
   if (copy.stage != FollowStage::following) return finding(Kind::copy_behind, "");
   return finding(
       Kind::copy_behind,
@@ -78,6 +76,8 @@ std::vector<FollowView> follow_views(const std::string& resource, const mysql::D
                          copy.stage >= FollowStage::closing ? " is closed" : "", copy.name, state_of_copy(copy, now_s));
     for (const std::string& more : {copy.defect, copy.is_remote && copy.stage >= FollowStage::open ? "" : copy.fault})
       if (!more.empty()) text += "; " + more;
+    if (!copy.unknown_node.empty() && copy.stage < FollowStage::closing)
+      text += fmt::format("; it could not follow {}, because it does not know that server", copy.unknown_node);
     all.push_back({resource, copy, text});
     all.back().finding = finding_about(all.back(), now_s);
   }

@@ -327,18 +327,23 @@ Result<int> cut_over(OwnPrimary& own, const std::string& resource, const SourceO
   return conclude_cutover(own, resource, forces);
 }
 
-/// Returns the token's part with the hosts and the fingerprints.
-Result<std::string> ways_to_cluster(const OwnServer& server, const std::string& resource,
-                                    std::vector<std::string> hosts) {
+struct Ways {
+  std::string token;                 // its part with the hosts and the fingerprints
+  std::vector<std::string> servers;  // see mysql::server_known_as()
+};
+
+Result<Ways> ways_to_cluster(const OwnServer& server, const std::string& resource, std::vector<std::string> hosts) {
   Log log;
   const ClusterSeen seen = check_cluster({}, SetupNames{resource}, log);
   if (!seen.answers) return Error{Errc::not_connected, join(seen.faults, "; ")};
   const bool uses_nodes = hosts.empty();
-  std::vector<std::string> fingerprints;
+  const mysql::PeerTls peers(agents::paths_from(process_environment()), resource);
+  std::vector<std::string> fingerprints, servers;
   for (const std::string& node : seen.cib.databases) {
     const auto login = replication_login_at(node, SetupNames{resource}, server);
     if (!login) return login.error();
     if (!login->tls.encrypts()) return Error{Errc::refused, fmt::format("the server on {} offers no TLS", node)};
+    servers.push_back(mysql::server_known_as(node, peers));
     if (uses_nodes) hosts.push_back(login->host);
     if (login->tls.ca.empty() || login->tls.ca == server.settings.tls.ca) continue;
     const auto fingerprint = sql::fingerprint_of(login->tls.ca);
@@ -347,7 +352,7 @@ Result<std::string> ways_to_cluster(const OwnServer& server, const std::string& 
   }
   const auto all = with_ports(hosts, server.settings.replication_port);
   if (!all) return all.error();
-  return join(*all, ",") + "/" + (fingerprints.size() == seen.cib.databases.size() ? join(fingerprints, ",") : "");
+  return Ways{join(*all, ",") + "/" + (fingerprints.size() == servers.size() ? join(fingerprints, ",") : ""), servers};
 }
 
 Result<int> invite_remote(OwnPrimary& own, const std::string& resource, const SourceOptions& options) {
@@ -363,19 +368,20 @@ Result<int> invite_remote(OwnPrimary& own, const std::string& resource, const So
     return node ? Error{Errc::exists, name + " is the name of a node"} : node.error();
   const auto delay = parse_delay(options.delay);
   const auto ways = delay ? ways_to_cluster(own.server, resource, options.addresses) : delay.error();
-  const auto known = ways ? parameter_of(resource, "remote_copies") : ways;
+  const auto known = ways ? parameter_of(resource, "remote_copies") : ways.error();
   const auto password = known ? mysql::new_password() : known;
   if (!password) return password.error();
-  mysql::Remotes(own.session, own.server.settings).add(name, *password, *own.server.release);
+  mysql::Remotes(own.session, own.server.settings).add(name, *password, *own.server.release, ways->servers);
   const bool is_new = !has(words(*known), name);
   auto done = own.session.error.result();
   if (done && is_new) done = set_parameter(resource, "remote_copies", join(words(*known + " " + name), " "));
   if (!done) return done.error();
+  const std::string& token = ways->token;
   say(fmt::format(
       "On {}, which must reach {}:\n\n  systole init --database none --from {}/{}{}{}\n\n"
       "It asks for this password, which works once, within {} hours. Keep it as secret as the data.\n\n  {}\n",
       is_new ? fmt::format("a machine with an empty {}", own.server.version) : name + ", whose old password is void",
-      ways->substr(0, ways->find('/')), name, *ways, ways->ends_with('/') ? " --from-ca FILE" : "",
+      token.substr(0, token.find('/')), name, token, token.ends_with('/') ? " --from-ca FILE" : "",
       *delay > 0 ? " --delay " + options.delay : "", mysql::remote_invitation_lasts.count(), *password));
   return exit_code::ok;
 }

@@ -11,8 +11,13 @@
 namespace systole::mysql {
 namespace {
 
+/// Locks, a kill, a shutdown and read_only say nothing about the statement.
+bool is_interruption(const sql::Failure& failure) {
+  return std::ranges::contains(std::array{1205U, 1213U, 1317U, 1927U, 1053U, 1290U, 1836U}, failure.number);
+}
+
 sql::Table noted(sql::Reply reply, FirstError& error) {
-  if (!reply) error.note(reply.error());
+  if (!reply) error.note(is_interruption(reply.error()) ? Error{Errc::io, reply.error().what} : reply.error());
   return reply ? std::move(*reply) : sql::Table();
 }
 
@@ -29,11 +34,11 @@ sql::Table Dialogue::script(const std::string& statements, Duration longer) {
 }
 
 sql::Reply Dialogue::attempt(const std::string& statement) {
-  // Locks, a kill, a shutdown, read_only and a full disk say nothing about the statement.
-  constexpr std::array<unsigned, 10> passing{1205, 1213, 1317, 1927, 1053, 1290, 1836, 1021, 1114, 0};
+  constexpr std::array<unsigned, 3> full_or_local{1021, 1114, 0};  // a full disk, or no error of the server
   if (error.is_set()) return sql::Table();
   sql::Reply reply = connection.query(statement, Deadline::in(timeout));
-  if (!reply && (connection.is_broken() || std::ranges::count(passing, reply.error().number) > 0))
+  if (!reply && (connection.is_broken() || is_interruption(reply.error()) ||
+                 std::ranges::contains(full_or_local, reply.error().number)))
     error.note({Errc::io, reply.error().what});
   return reply;
 }

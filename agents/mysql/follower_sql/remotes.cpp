@@ -7,10 +7,12 @@
 
 #include <ctime>
 
+#include "agents/mysql/backup/store.hpp"
 #include "agents/mysql/follower_sql/dump.hpp"
 #include "agents/mysql/follower_sql/tables.hpp"
 #include "agents/mysql/sql/literal.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -57,11 +59,18 @@ std::optional<std::string> closures_of(Dialogue& source) {
   return sums.value() == "0" ? std::optional(sums.text(0, "n")) : std::nullopt;
 }
 
-void Remotes::add(const std::string& name, const std::string& password, const Version& version) {
+std::string server_known_as(const std::string& node, const PeerTls& peers) {
+  const std::string file = peers.towards(node).ca;  // none if the server has the administrator's certificate
+  const auto certificate = file.empty() ? std::string() : read_file(file);
+  return node + "=" + (certificate ? Digest().add(*certificate).finish() : "unknown");
+}
+
+void Remotes::add(const std::string& name, const std::string& password, const Version& version,
+                  const std::vector<std::string>& servers) {
   own_.ask(
       "CREATE TABLE IF NOT EXISTS systole.remotes (name VARBINARY(32) PRIMARY KEY, serial BIGINT, stage VARBINARY(16), "
       "as_of_s BIGINT, delay_s BIGINT, fault BLOB, defect BLOB, is_closed BOOL, closures INT, reopening MEDIUMBLOB, "
-      "expires_s BIGINT) ENGINE = InnoDB");
+      "expires_s BIGINT, servers BLOB) ENGINE = InnoDB");
   if (const auto other = own_.ask(fmt::format("SELECT name FROM systole.remotes WHERE {}", wants_closure));
       !other.rows.empty())
     return own_.error.note(
@@ -69,10 +78,10 @@ void Remotes::add(const std::string& name, const std::string& password, const Ve
   const std::string user = std::string(follower_prefix) + name;
   provide_reader(own_, version, {user, password}, true);
   end_sessions_of(own_, user);
-  own_.ask(
-      fmt::format("INSERT systole.remotes VALUES ({0}, 0, '', 0, 0, 'it has not connected yet', '', 0, 0, '', {1}) ON "
-                  "DUPLICATE KEY UPDATE serial = 0, expires_s = {1}",
-                  sql_literal(name), std::time(nullptr) + remote_invitation_lasts / 1s));
+  own_.ask(fmt::format(
+      "INSERT systole.remotes VALUES ({0}, 0, '', 0, 0, 'it has not connected yet', '', 0, 0, '', {1}, {2}) "
+      "ON DUPLICATE KEY UPDATE serial = 0, expires_s = {1}, servers = {2}",
+      sql_literal(name), std::time(nullptr) + remote_invitation_lasts / 1s, sql_literal(join(servers, " "))));
   own_.ask(
       fmt::format("CREATE OR REPLACE VIEW {} AS SELECT serial, stage, as_of_s, delay_s, fault, defect, expires_s "
                   "FROM systole.remotes WHERE name = {} AND stage <> 'open'",
@@ -125,7 +134,7 @@ void Remotes::reopen(const std::string& name) {
 }
 
 /// Only one copy at a time gets the closure, so two cannot take over.
-std::vector<FollowReport> Remotes::supervise() {
+std::vector<FollowReport> Remotes::supervise(const std::vector<std::string>& nodes) {
   const sql::Table all =
       own_.ask(fmt::format("SELECT *, {} AS wants, expires_s < UNIX_TIMESTAMP() AND NOT {} AS expired "
                            "FROM systole.remotes ORDER BY reopening = '', wants DESC, name",
@@ -159,6 +168,9 @@ std::vector<FollowReport> Remotes::supervise() {
     reports.push_back({all.text(i, "name"), true, parse_follow_stage(all.text(i, "stage")), seconds("as_of_s"),
                        seconds("delay_s"), all.text(i, "fault"), all.text(i, "defect")});
     if (reports.back().stage == FollowStage::done) reports.back().stage.reset();  // it would hide from the status
+    for (const std::string& node : nodes)
+      if (!has(words(all.text(i, "servers")), server_known_as(node, settings_.peers)))
+        reports.back().unknown_node = node;
   }
   return reports;
 }

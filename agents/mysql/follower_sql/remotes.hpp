@@ -19,18 +19,24 @@ bool report_to_cluster(Dialogue& source, const std::string& user, const FollowSt
 /// Returns a text that changes whenever the cluster closes itself; nullopt: accounts may be locked for a cutover now.
 std::optional<std::string> closures_of(Dialogue& source);
 
+/// Returns a word that changes whenever a copy needs a new invitation to follow the server on this node.
+std::string server_known_as(const std::string& node, const PeerTls& peers);
+
 /// For the cluster's primary.
 class Remotes {
  public:
   /// Both must outlive this object.
   Remotes(Dialogue& own, const Settings& settings) : own_(own), settings_(settings) {}
 
-  /// Creates the copy's account and its row. An existing copy only gets the new password.
-  void add(const std::string& name, const std::string& password, const Version& version);
+  /// Creates the copy's account and its row. An existing copy only gets the new password. `servers` are those that
+  /// its invitation names; see server_known_as().
+  void add(const std::string& name, const std::string& password, const Version& version,
+           const std::vector<std::string>& servers);
   /// Also opens this database again if it was closed for that copy.
   void remove(const std::string& name);
-  /// Closes this database while a copy takes over or has done so, and opens it if that is cancelled.
-  std::vector<FollowReport> supervise();
+  /// Closes this database while a copy takes over or has done so, and opens it if that is cancelled. Reports
+  /// whether each copy knows the servers of these nodes.
+  std::vector<FollowReport> supervise(const std::vector<std::string>& nodes);
 
  private:
   void drop_account(const std::string& name);

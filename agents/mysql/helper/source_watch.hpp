@@ -16,7 +16,7 @@ class SourceWatch {
   /// `instance` must outlive this object.
   explicit SourceWatch(LocalInstance& instance) : instance_(instance) {}
   /// Call this after each sample of a primary.
-  void step();
+  void step(const Record& record);
   /// See CheckReport::following.
   const std::string& report() const { return report_; }
 

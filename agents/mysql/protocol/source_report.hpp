@@ -32,10 +32,11 @@ struct FollowReport {
   std::string name = {};  // of the remote copy, or of this database's source
   bool is_remote = false;
   std::optional<FollowStage> stage = {};  // nullopt: unknown
-  std::int64_t as_of_s = 0;  // it has what the source had committed then, in seconds since 1970; 0: nothing
-  std::int64_t delay_s = 0;  // between receiving and applying
-  std::string fault = {};    // why its last attempt has failed
-  std::string defect = {};   // how it differs from the source, or what else needs an administrator
+  std::int64_t as_of_s = 0;       // it has what the source had committed then, in seconds since 1970; 0: nothing
+  std::int64_t delay_s = 0;       // between receiving and applying
+  std::string fault = {};         // why its last attempt has failed
+  std::string defect = {};        // how it differs from the source, or what else needs an administrator
+  std::string unknown_node = {};  // one that a remote copy would refuse as its source, because it is newer than that
   bool operator==(const FollowReport&) const = default;
 };
 /// The text is fit for a Report.

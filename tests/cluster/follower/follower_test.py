@@ -641,6 +641,20 @@ class LostSite(Remote):
         self.systole(primary, "node", "remove", "other", "--yes")
 
     @given("a copy")
+    def test_a_server_that_the_copy_would_refuse_is_named(self):
+        replica = self.pair.other(primary := self.primary())
+        self.systole(primary, "standby", replica, "--force", "--wait")
+        self.pair.at(replica, "rm", "/var/lib/systole/mysql-db.pem")
+        self.systole(primary, "standby", replica, "--off")
+        self.until_said(primary, f"could not follow {replica}")
+        self.assertIn("systole node add --remote far", self.systole(primary, "status"))
+        said = self.systole(primary, "node", "add", "--remote", "far")
+        self.systole("n4", *re.search(r"systole (init .*)", said)[1].split(), data=said.split()[-1])
+        self.until("the warning to end", lambda: "could not follow" not in self.copy(primary)["summary"])
+        self.fail_over()
+        self.until_current("n4")
+
+    @given("a copy")
     def test_it_follows_through_failovers_and_breaks(self):
         chance, ended = random.Random(SEED), threading.Event()
 

@@ -185,14 +185,14 @@ FIELDS(mysql::AdminRequest, kind, stage, by, epoch, since_s, skips_checks, node,
 FIELDS(mysql::RestoreOrder, from, until, skipped, table, copy, state, rewinds, identity, epoch, dropped, answer,
        given_up)
 FIELDS(mysql::CopyRequest, donor, host, port, half)
-FIELDS(mysql::FollowReport, name, is_remote, stage, as_of_s, delay_s, fault, defect)
+FIELDS(mysql::FollowReport, name, is_remote, stage, as_of_s, delay_s, fault, defect, unknown_node)
 FIELDS(mysql::SourcePosition, origin, place.file, place.position, gtids)
 FIELDS(mysql::Client, user, host, address, use)
 FIELDS(mysql::TimeSpan, from_s, to_s)
 FIELDS(mysql::BackupReport, folder, spans, backup_s, proven_s, restore_s, room_bytes, is_due, gap, archive_fault,
        backup_fault, damage)
 FIELDS(mysql::Backup, series, time_s, state, first_log, bytes, digest, emptied, tested_s, restore_s, failure,
-       is_unreached)
+       replayed_to_s)
 FIELDS(mysql::Timeline, rewinds, span, state, last_log, cause, untimed, host, file, offset)
 FIELDS(mysql::ClientReport, list, has_more, address, unknown, privileged, shut_out)
 FIELDS(mysql::DataReport, unproven, why_unproven, other_definitions, damaged, damaged_on_primary)
@@ -218,6 +218,6 @@ FIELDS(mysql::NodeState::SeenMember, member_s, fenced)
 FIELDS(mysql::BackupState, report, is_fault_certain, archived_s, retry_s, server_pid)
 FIELDS(mysql::State, helper, repairs, last_known, layout.source, layout.options, members, comparison, failure,
        port_is_closed, served_ms, served_epoch, clients.bypassing, clients.address, clients.shut_out, clients.epoch,
-       backups)
+       backups, copies, copies_since_s)
 
 }  // namespace systole::formats

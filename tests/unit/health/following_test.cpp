@@ -34,6 +34,12 @@ TEST_F(RemoteCopyVerdict, a_silent_or_unknown_copy_is_a_problem) {
   EXPECT_EQ(view().health(), health::Health::problems);
 }
 
+TEST_F(RemoteCopyVerdict, a_server_that_it_would_refuse_is_a_problem) {
+  copy.unknown_node = "n2";
+  EXPECT_EQ(view().health(), health::Health::problems);
+  EXPECT_TRUE(view().following.at(0).finding->text.contains("systole node add --remote far"));
+}
+
 TEST_F(RemoteCopyVerdict, its_takeover_is_an_outage_here) {
   copy.stage = mysql::FollowStage::open;
   EXPECT_EQ(view().health(), health::Health::out_of_service);
