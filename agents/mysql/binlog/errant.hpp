@@ -29,7 +29,7 @@ std::optional<TableName> table_of(const LogEvent& event);
 /// Returns whether the statement is ANALYZE TABLE, OPTIMIZE TABLE, REPAIR TABLE, FLUSH, or the server's own TRUNCATE of
 /// a MEMORY table. These change no data, but ordinary accounts can make a read-only server log most of them.
 bool is_maintenance(std::string_view statement);
-/// Ends a TRUNCATE of a table that was empty already, which is such a statement.
+/// Ends a TRUNCATE of a table that was empty already, and the ALTER that restores its counter, to make them such.
 inline constexpr std::string_view was_empty_mark = "/* this MEMORY table is empty on the new primary */";
 
 struct ErrantTransaction {

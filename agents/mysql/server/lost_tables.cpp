@@ -374,7 +374,8 @@ Result<void> log_if_empty(LocalServer& server, const ComparedTable& table, Deadl
   const auto logged = server.run(fmt::format("TRUNCATE {} {}", table.quoted(), was_empty_mark), deadline);
   const std::uint64_t next = parse_int<std::uint64_t>(counter->value()).value_or(1);  // NULL: it has none
   if (!logged || next <= 1) return logged;
-  return server.run(fmt::format("ALTER TABLE {} AUTO_INCREMENT = {}", table.quoted(), next), deadline);
+  return server.run(fmt::format("ALTER TABLE {} AUTO_INCREMENT = {} {}", table.quoted(), next, was_empty_mark),
+                    deadline);
 }
 
 }  // namespace

@@ -146,6 +146,8 @@ TEST(Maintenance, is_recognized_however_it_is_written) {
   for (const char* const text : {"", "ANALYZE", "ANALYZE DELETE FROM t", "/* ANALYZE TABLE */ DROP TABLE t",
                                  "SET STATEMENT x='FOR ANALYZE TABLE' FOR TRUNCATE TABLE t", "SET STATEMENT", "/*"})
     EXPECT_FALSE(is_maintenance(text)) << text;
+  for (const std::string text : {"TRUNCATE `a`.`t` ", "ALTER TABLE `a`.`t` AUTO_INCREMENT = 3 "})
+    EXPECT_TRUE(is_maintenance(text + std::string(was_empty_mark)) && !is_maintenance(text)) << text;
 }
 
 }  // namespace
