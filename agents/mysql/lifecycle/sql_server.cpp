@@ -257,7 +257,11 @@ Result<void> SqlServer::open(const Lock&, Time deadline) {
     if (const auto cleared = guard.clear_the_way_for_writers(server, end); !cleared)
       call_.log().warning("locks of clients may keep others from writing: {}", cleared.error().what);
     const auto opened = server.run(Phrase::set_writable, end);
-    if (opened) note_role(true);
+    if (!opened) return opened;
+    note_role(true);
+    // Readers keep their sessions, and those their id. Their commits now wait for a replica like any other.
+    if (const auto forgotten = ReadOnlyIds(settings_).remove(); !forgotten)
+      call_.log().warning("after a crash, writes may be reported as lost in error: {}", forgotten.error().what);
     return opened;
   });
 }

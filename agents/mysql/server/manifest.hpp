@@ -77,9 +77,9 @@ inline ManifestEntry upgrade_mark(const Settings& settings) {
   return {settings, "upgrade"};
 }
 
-/// The last values of server_id with which the server was read-only. No commit waits for a replica on such a server,
-/// and each promotion takes a new id. So a transaction with one of these ids was acknowledged, unless its session ended
-/// during the commit.
+/// The last values of server_id with which the server was read-only since its last promotion, which takes a new id. No
+/// commit waits for a replica on such a server. So a transaction with one of these ids was acknowledged, unless its
+/// session ended during the commit.
 class ReadOnlyIds : public ManifestEntry {
  public:
   explicit ReadOnlyIds(const Settings& settings) : ManifestEntry(settings, "read_only_ids") {}

@@ -351,6 +351,24 @@ class Defaults(Case):
         self.setUp()
 
 
+class SurvivorsOnMySQL(Case):
+    """MariaDB's crash recovery removes such a commit without an archive."""
+    product = "mysql"
+
+    def test_a_former_readers_waiting_commit_is_not_called_lost(self):
+        session = self.session(self.replica, "root")
+        self.switch_over()
+        node = self.primary
+        self.cluster.rig.cut(node)
+        session.send(0, b"\x03" + WRITE.encode())
+        waiting = "SELECT 1 FROM performance_schema.processlist WHERE STATE LIKE '%semi-sync ACK%' AND INFO LIKE 'UP%'"
+        self.wait(lambda: self.cluster.sql(node, waiting) or self.cluster.role(self.replica) == "primary", "the commit")
+        self.cluster.rig.poweroff(node)
+        self.wait(lambda: self.cluster.primary() == self.replica, "a failover")
+        self.setUp()
+        self.assertNotIn("-lost-", self.cluster.at(node, "systole", "mysql", "archives", check=False).stdout)
+
+
 class Copies(Case):
     def test_analyze_on_the_replica_needs_no_copy(self):
         before = self.copies(self.replica)
