@@ -483,8 +483,22 @@ Result<unsigned> LocalServer::disconnect_clients(Deadline deadline, bool spare_w
   return ended;
 }
 
+/// If clients have taken all connections, this one has taken the reserved one. A limit that is higher by one makes
+/// another reserved connection, and none for the clients.
+Result<LocalServer> LocalServer::connect_again(const Settings& settings, Deadline deadline) {
+  auto opened = connect(settings, deadline, false);
+  if (opened || opened.error().code != sql::no_free_connection) return opened;
+  const auto change_limit = [&](int by) {
+    return run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by), Deadline::in(2s));
+  };
+  const bool is_raised = change_limit(1).has_value();
+  opened = connect(settings, deadline);
+  if (is_raised) static_cast<void>(change_limit(-1));
+  return opened;
+}
+
 Result<void> LocalServer::make_read_only(const Settings& settings, Deadline deadline, bool spare_waiters) {
-  auto helper = connect(settings, deadline);
+  auto helper = connect_again(settings, deadline);
   if (!helper) return helper.error();
   const Deadline grace = deadline.within(50ms);  // usually the statement needs less than a millisecond
   const unsigned long ours = connection_.thread_id();

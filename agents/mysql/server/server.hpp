@@ -42,6 +42,8 @@ class LocalServer {
   /// Tries again after "Too many connections" until the deadline, if `retries`. Errc::permission: the server runs, but
   /// refuses all of them; the text names test_user first.
   static Result<LocalServer> connect(const Settings& settings, Deadline deadline, bool retries = true);
+  /// Opens a second connection, even if clients have taken all others.
+  Result<LocalServer> connect_again(const Settings& settings, Deadline deadline);
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }
   /// Returns the account that was accepted.

@@ -211,28 +211,13 @@ BlockerKiller::BlockerKiller(LocalServer& server, const Settings& settings, Sess
       guard_(guard),
       grace_(grace),
       next_check_(boot_time() + calm_check_interval) {
-  connect();
+  if (auto opened = server_.connect_again(settings_, Deadline::in(check_timeout))) second_.emplace(std::move(*opened));
   server_.meanwhile([this] { check_sessions(); });
 }
 
 BlockerKiller::~BlockerKiller() {
   server_.meanwhile({});
   if (second_) guard_.admit_all(*second_, Deadline::in(check_timeout));
-}
-
-/// If clients have taken all connections, the first one of the agent has taken the reserved one. A limit that is higher
-/// by one makes another reserved connection, and none for the clients.
-void BlockerKiller::connect() {
-  auto opened = LocalServer::connect(settings_, Deadline::in(check_timeout), false);
-  const auto change_limit = [&](int by) {
-    return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
-                       Deadline::in(check_timeout));
-  };
-  if (!opened && opened.error().code == sql::no_free_connection && change_limit(1)) {
-    opened = LocalServer::connect(settings_, Deadline::in(check_timeout));
-    [[maybe_unused]] const auto restored = change_limit(-1);
-  }
-  if (opened) second_.emplace(std::move(*opened));
 }
 
 void BlockerKiller::check_sessions() {

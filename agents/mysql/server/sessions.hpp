@@ -63,7 +63,6 @@ class BlockerKiller {
   BlockerKiller& operator=(const BlockerKiller&) = delete;
 
  private:
-  void connect();
   void check_sessions();
 
   LocalServer& server_;

@@ -169,6 +169,24 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   expect_rejoined_without_a_copy(rig);
 }
 
+TEST(MysqlErrors, a_full_server_can_be_closed_for_writers) {
+  Rig rig({"n1"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  const auto helper =
+      find_background(StateFile(agents::paths_from(rig.environment("n1", "")), "db").beside("helper.pid"));
+  ASSERT_TRUE(helper);
+  ::kill(helper->pid, SIGSTOP);  // it would end one of the sessions, and so make room
+  const Settings settings = settings_on(rig, "n1");
+  const Deadline deadline = Deadline::in(wait_timeout);
+  auto server = LocalServer::connect(settings, deadline);
+  ASSERT_TRUE(server && server->run("SET GLOBAL max_connections = 10", deadline));
+  std::vector<LocalServer> clients;
+  while (auto one = LocalServer::connect(settings, deadline, false)) clients.push_back(std::move(*one));
+  EXPECT_TRUE(server->make_read_only(settings, deadline, false));
+  EXPECT_EQ(server->ask("SELECT @@global.max_connections", deadline).value().value(), "10");
+  ::kill(helper->pid, SIGCONT);
+}
+
 TEST(MysqlErrors, a_damaged_stored_record_is_not_a_missing_one) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
