@@ -43,12 +43,16 @@ std::optional<Finding> finding_about(const FollowView& view, std::int64_t now_s)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover --yes'");
   if (copy.stage >= FollowStage::closing)
     return finding(Kind::copy_behind, "if its command has ended, run 'systole mysql cutover' with --yes or --cancel");
-  if (!copy.unknown_node.empty())
-    return finding(Kind::copy_behind,
-                   fmt::format("run 'systole node add --remote {}', and the command that it prints", copy.name));
+  const std::string invite = fmt::format(
+      "repeat 'systole node add --remote {}' (with --address, if it had that), and the command that it prints",
+      copy.name);
+  if (!copy.unknown_node.empty()) return finding(Kind::copy_behind, invite);
   if (copy.stage >= FollowStage::following && std::abs(now_s - copy.as_of_s) <= copy_lag_max_s && copy.defect.empty())
     return std::nullopt;
-  if (copy.is_remote) return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}", copy.name));
+  const bool has_connected = copy.stage == FollowStage::copying || !copy.defect.empty();
+  if (copy.is_remote)
+    return finding(Kind::copy_behind, fmt::format("see 'systole status' on {}{}", copy.name,
+                                                  has_connected ? "" : ". If a node is new, " + invite));
   if (copy.stage != FollowStage::following) return finding(Kind::copy_behind, "");
   return finding(
       Kind::copy_behind,

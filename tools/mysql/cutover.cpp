@@ -371,7 +371,9 @@ Result<int> invite_remote(OwnPrimary& own, const std::string& resource, const So
   const auto known = ways ? parameter_of(resource, "remote_copies") : ways.error();
   const auto password = known ? mysql::new_password() : known;
   if (!password) return password.error();
-  mysql::Remotes(own.session, own.server.settings).add(name, *password, *own.server.release, ways->servers);
+  mysql::Remotes remotes(own.session, own.server.settings);
+  remotes.add(name, *password, *own.server.release, ways->servers);
+  const std::int64_t delay_s = options.delay.empty() ? remotes.delay_of(name) : *delay;  // a copy cannot change it
   const bool is_new = !has(words(*known), name);
   auto done = own.session.error.result();
   if (done && is_new) done = set_parameter(resource, "remote_copies", join(words(*known + " " + name), " "));
@@ -382,7 +384,7 @@ Result<int> invite_remote(OwnPrimary& own, const std::string& resource, const So
       "It asks for this password, which works once, within {} hours. Keep it as secret as the data.\n\n  {}\n",
       is_new ? fmt::format("a machine with an empty {}", own.server.version) : name + ", whose old password is void",
       token.substr(0, token.find('/')), name, token, token.ends_with('/') ? " --from-ca FILE" : "",
-      *delay > 0 ? " --delay " + options.delay : "", mysql::remote_invitation_lasts.count(), *password));
+      delay_s > 0 ? fmt::format(" --delay {}s", delay_s) : "", mysql::remote_invitation_lasts.count(), *password));
   return exit_code::ok;
 }
 

@@ -91,6 +91,11 @@ void Remotes::add(const std::string& name, const std::string& password, const Ve
   own_.ask("GRANT EXECUTE ON systole.* TO " + sql_literal(user));
 }
 
+std::int64_t Remotes::delay_of(const std::string& name) {
+  const sql::Table row = own_.ask("SELECT delay_s FROM systole.remotes WHERE name = " + sql_literal(name));
+  return parse_int<std::uint32_t>(row.value()).value_or(0);
+}
+
 void Remotes::drop_account(const std::string& name) {
   const std::string user = std::string(follower_prefix) + name;
   // Its sessions can lock the tables of the accounts, and it can open new ones until the end.
@@ -134,7 +139,7 @@ void Remotes::reopen(const std::string& name) {
 }
 
 /// Only one copy at a time gets the closure, so two cannot take over.
-std::vector<FollowReport> Remotes::supervise(const std::vector<std::string>& nodes) {
+std::vector<FollowReport> Remotes::supervise(const std::string& in_sync) {
   const sql::Table all =
       own_.ask(fmt::format("SELECT *, {} AS wants, expires_s < UNIX_TIMESTAMP() AND NOT {} AS expired "
                            "FROM systole.remotes ORDER BY reopening = '', wants DESC, name",
@@ -168,9 +173,8 @@ std::vector<FollowReport> Remotes::supervise(const std::vector<std::string>& nod
     reports.push_back({all.text(i, "name"), true, parse_follow_stage(all.text(i, "stage")), seconds("as_of_s"),
                        seconds("delay_s"), all.text(i, "fault"), all.text(i, "defect")});
     if (reports.back().stage == FollowStage::done) reports.back().stage.reset();  // it would hide from the status
-    for (const std::string& node : nodes)
-      if (!has(words(all.text(i, "servers")), server_known_as(node, settings_.peers)))
-        reports.back().unknown_node = node;
+    if (!in_sync.empty() && !has(words(all.text(i, "servers")), server_known_as(in_sync, settings_.peers)))
+      reports.back().unknown_node = in_sync;
   }
   return reports;
 }

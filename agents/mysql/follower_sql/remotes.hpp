@@ -32,11 +32,13 @@ class Remotes {
   /// its invitation names; see server_known_as().
   void add(const std::string& name, const std::string& password, const Version& version,
            const std::vector<std::string>& servers);
+  /// Returns what the copy has reported; 0 if it is new.
+  std::int64_t delay_of(const std::string& name);
   /// Also opens this database again if it was closed for that copy.
   void remove(const std::string& name);
   /// Closes this database while a copy takes over or has done so, and opens it if that is cancelled. Reports
-  /// whether each copy knows the servers of these nodes.
-  std::vector<FollowReport> supervise(const std::vector<std::string>& nodes);
+  /// whether each copy knows the server of this replica, unless that is "".
+  std::vector<FollowReport> supervise(const std::string& in_sync);
 
  private:
   void drop_account(const std::string& name);

@@ -124,7 +124,7 @@ class Helper {
       case InstanceState::primary:
         maintain_server(seen);
         send_copies();
-        if (sync_.leads()) sources_.step(sync_.record());
+        if (sync_.leads()) sources_.step(sync_.record().in_sync);
         if (sync_.leads() && (!role_.is_primary || observer_.evidence().occupies_primary()))
           run_comparison({.is_primary = true});
         remove_unused_databases();

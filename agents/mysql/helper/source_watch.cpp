@@ -28,14 +28,14 @@ class SourceSurvey {
  public:
   explicit SourceSurvey(Settings settings) : settings_(std::move(settings)) {}
 
-  Result<std::vector<FollowReport>> run(std::vector<FollowReport> all, const std::vector<std::string>& nodes) {
+  Result<std::vector<FollowReport>> run(std::vector<FollowReport> all, const std::string& in_sync) {
     if (!own_ || std::exchange(error_, {}).is_set()) {
       own_.reset();
       auto connection = connect_to_primary(settings_);
       if (!connection) return connection.error();
       remotes_.emplace(own_.emplace(Dialogue{std::move(*connection), error_}), settings_);
     }
-    for (const FollowReport& found : all.back().is_remote ? remotes_->supervise(nodes) : std::vector<FollowReport>())
+    for (const FollowReport& found : all.back().is_remote ? remotes_->supervise(in_sync) : std::vector<FollowReport>())
       for (FollowReport& each : all)
         if (each.is_remote && each.name == found.name) each = found;
     if (FollowReport& own = all.front(); !own.is_remote) {
@@ -101,7 +101,7 @@ void SourceWatch::announce_closures() {
   }
 }
 
-void SourceWatch::step(const Record& record) {
+void SourceWatch::step(const std::string& in_sync) {
   if (source_.empty() && trim(remotes_).empty()) return;
   if (const auto answer = worker_.answer()) {
     report_ = *answer ? **answer : to_string(unknown_reports(source_, remotes_, answer->error().what));
@@ -111,8 +111,8 @@ void SourceWatch::step(const Record& record) {
   const std::vector<FollowReport> known = parse_follow_reports(report_);
   if (known.size() == 1 && !known[0].is_remote && known[0].stage == FollowStage::done) return worker_.end();
   const auto survey = std::make_shared<SourceSurvey>(instance_.settings);
-  worker_.ask(record.in_sync + " " + record.primary, [survey, this](const std::string& nodes) {
-    const auto all = survey->run(unknown_reports(source_, remotes_, "systole.remotes has no row for it"), words(nodes));
+  worker_.ask(in_sync, [survey, this](const std::string& replica) {
+    const auto all = survey->run(unknown_reports(source_, remotes_, "systole.remotes has no row for it"), replica);
     return to_string(all ? *all : unknown_reports(source_, remotes_, all.error().what));
   });
   if (known.empty() || known[0].is_remote || !known[0].stage || known[0].stage == FollowStage::done) return;

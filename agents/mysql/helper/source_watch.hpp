@@ -15,8 +15,8 @@ class SourceWatch {
  public:
   /// `instance` must outlive this object.
   explicit SourceWatch(LocalInstance& instance) : instance_(instance) {}
-  /// Call this after each sample of a primary.
-  void step(const Record& record);
+  /// Call this after each sample of a primary, with the replica of its record.
+  void step(const std::string& in_sync);
   /// See CheckReport::following.
   const std::string& report() const { return report_; }
 

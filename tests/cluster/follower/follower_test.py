@@ -647,7 +647,7 @@ class LostSite(Remote):
         self.pair.at(replica, "rm", "/var/lib/systole/mysql-db.pem")
         self.systole(primary, "standby", replica, "--off")
         self.until_said(primary, f"could not follow {replica}")
-        self.assertIn("systole node add --remote far", self.systole(primary, "status"))
+        self.assertIn("node add --remote far", self.pair.at(primary, "systole", "status", check=False).stdout)
         said = self.systole(primary, "node", "add", "--remote", "far")
         self.systole("n4", *re.search(r"systole (init .*)", said)[1].split(), data=said.split()[-1])
         self.until("the warning to end", lambda: "could not follow" not in self.copy(primary)["summary"])
@@ -764,6 +764,8 @@ class Delayed(Remote):
 
     def test_a_mistake_is_left_out_and_the_data_returns(self):
         self.set_up_copy()
+        said = self.systole("n1", "node", "add", "--remote", "far")  # the command that it prints keeps the delay
+        self.systole("n4", *re.search(r"systole (init .*)", said)[1].split(), data=said.split()[-1])
         self.run_episodes("n1")
         self.until_current("n4")
         moment = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(time.time() + 1))
