@@ -13,8 +13,7 @@ EventPlan plan_events(const std::vector<EventState>& events, const std::vector<E
   EventPlan plan;
   for (const EventState& event : events) {
     const auto found = unused.extract({event.schema, event.name});
-    const bool noted =
-        !found.empty() && found.mapped().altered_s == event.altered_s && found.mapped().originator == event.originator;
+    const bool noted = !found.empty() && found.mapped().altered_s == event.altered_s;
     const bool inherited = event.originator != server_id;
     if (inherited && event.is_due && event.status == "ENABLED") {  // another primary may have run it meanwhile
       plan.restore.emplace_back(event).status = "SLAVESIDE_DISABLED";

@@ -12,10 +12,10 @@ namespace systole::mysql {
 
 struct EventState {
   std::string schema, name;
-  std::string status;  // as in information_schema.EVENTS
-  // These identify the event's version. Replicas have the same values as the primary.
-  std::int64_t altered_s = 0;
-  std::uint32_t originator = 0;  // the server_id of the primary that last altered it
+  std::string status;          // as in information_schema.EVENTS
+  std::int64_t altered_s = 0;  // identifies its version, also on replicas
+  /// The server_id of the primary that last altered it. Replicas have that of the session, which can be an earlier one.
+  std::uint32_t originator = 0;
   /// It runs only once, its time has come, and no scheduler is about to run it here. Not part of a note.
   bool is_due = false;
   bool operator==(const EventState&) const = default;

@@ -26,11 +26,16 @@ TEST(EventStates, restores_what_the_former_primary_noted) {
 }
 
 TEST(EventStates, leaves_an_event_off_that_changed_after_its_note) {
-  for (const Events& notes : {Events{}, Events{event_with("ENABLED", 99)}, Events{event_with("ENABLED", 100, 7)}}) {
+  for (const Events& notes : {Events{}, Events{event_with("ENABLED", 99)}}) {
     const EventPlan plan = plan_for(event_with("SLAVESIDE_DISABLED"), notes);
     EXPECT_TRUE(plan.restore.empty() && plan.note.empty());
     EXPECT_EQ(plan.left_off.size(), 1U);
   }
+}
+
+TEST(EventStates, restores_an_event_from_a_session_with_an_earlier_id) {
+  EXPECT_EQ(plan_for(event_with("SLAVESIDE_DISABLED", 100, 7), {event_with("ENABLED")}).restore,
+            Events{event_with("ENABLED")});
 }
 
 TEST(EventStates, does_not_enable_an_event_after_its_last_run) {
