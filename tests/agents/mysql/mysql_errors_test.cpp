@@ -14,6 +14,7 @@
 #include <filesystem>
 
 #include <cstdlib>
+#include "agents/mysql/follower_sql/dialogue.hpp"
 #include "agents/mysql/lifecycle/sql_server.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/rejoin.hpp"
@@ -185,6 +186,18 @@ TEST(MysqlErrors, a_full_server_can_be_closed_for_writers) {
   EXPECT_TRUE(server->make_read_only(settings, deadline, false));
   EXPECT_EQ(server->ask("SELECT @@global.max_connections", deadline).value().value(), "10");
   ::kill(helper->pid, SIGCONT);
+}
+
+TEST(MysqlErrors, a_follower_takes_no_lock_for_a_refusal) {
+  Rig rig({"n1"});
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  for (const auto& [number, code] : {std::pair(1205, Errc::io), {1213, Errc::io}, {1146, Errc::invalid}}) {
+    auto server = LocalServer::connect(settings_on(rig, "n1"), Deadline::in(wait_timeout));
+    FirstError error;
+    Dialogue follower{std::move(server.value().connection()), error, wait_timeout};
+    follower.ask(fmt::format("SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = {}", number));
+    EXPECT_EQ(error.result().error().code, code) << number;
+  }
 }
 
 TEST(MysqlErrors, a_damaged_stored_record_is_not_a_missing_one) {
