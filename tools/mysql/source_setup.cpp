@@ -74,8 +74,9 @@ Result<void> choose_tls(mysql::SourceAccess& access, mysql::Product product) {
   return {};
 }
 
+/// A database that `follows` already only gets a new login. It sees in the log whether XA is still in use.
 std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVariables its, const OwnServer& server,
-                                          mysql::Dialogue& own) {
+                                          mysql::Dialogue& own, bool follows) {
   const std::string release = fmt::format("{} {}", product_of(source.version), to_string(source.version));
   if (source.version < server.traits().oldest_source)
     return {fmt::format("{} is too old to be followed: load a dump of it, or upgrade it to {}", release,
@@ -99,7 +100,7 @@ std::vector<std::string> faults_of_source(mysql::SourceServer& source, ServerVar
           fmt::format("run SET GLOBAL {} = {} there, add that to its configuration, and let its clients "
                       "reconnect",
                       name, value));
-  if (source.session.ask("SHOW GLOBAL STATUS LIKE 'Com_xa_prepare'").text(0, "Value") != "0")
+  if (!follows && source.session.ask("SHOW GLOBAL STATUS LIKE 'Com_xa_prepare'").text(0, "Value") != "0")
     faults.emplace_back("its clients use XA transactions: load a dump of it, or restart it if they no longer do");
   const sql::Table versioned = source.session.ask(
       "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.COLUMNS "
@@ -294,7 +295,7 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
         source.error().what + ". If its certificate does not name that host, give --from-ca the certificate itself"};
   if (!source) return source.error();
   const ServerVariables variables = variables_of(source->session);
-  const std::vector<std::string> faults = faults_of_source(*source, variables, server, own);
+  const std::vector<std::string> faults = faults_of_source(*source, variables, server, own, state.has_value());
   const auto locked = std::ranges::count(list_tables(source->session), true, &mysql::DumpedTable::needs_lock);
   if (!faults.empty()) error.note({Errc::refused, "the source cannot be followed yet:\n" + numbered(faults)});
   if (error.is_set()) return error.result().error();
