@@ -343,7 +343,9 @@ Result<Ways> ways_to_cluster(const OwnServer& server, const std::string& resourc
     const auto login = replication_login_at(node, SetupNames{resource}, server);
     if (!login) return login.error();
     if (!login->tls.encrypts()) return Error{Errc::refused, fmt::format("the server on {} offers no TLS", node)};
-    servers.push_back(mysql::server_known_as(node, peers));
+    const auto known = mysql::server_known_as({node, login->host}, peers);
+    if (!known) return known.error();
+    servers.push_back(*known);
     if (uses_nodes) hosts.push_back(login->host);
     if (login->tls.ca.empty() || login->tls.ca == server.settings.tls.ca) continue;
     const auto fingerprint = sql::fingerprint_of(login->tls.ca);

@@ -59,10 +59,11 @@ std::optional<std::string> closures_of(Dialogue& source) {
   return sums.value() == "0" ? std::optional(sums.text(0, "n")) : std::nullopt;
 }
 
-std::string server_known_as(const std::string& node, const PeerTls& peers) {
-  const std::string file = peers.towards(node).ca;  // none if the server has the administrator's certificate
+Result<std::string> server_known_as(const NodeAddress& server, const PeerTls& peers) {
+  const std::string file = peers.towards(server.node).ca;  // none if the server has the administrator's certificate
   const auto certificate = file.empty() ? std::string() : read_file(file);
-  return node + "=" + (certificate ? Digest().add(*certificate).finish() : "unknown");
+  if (!certificate) return certificate.error();
+  return server.node + "=" + Digest().add(server.host + "\n").add(*certificate).finish();
 }
 
 void Remotes::add(const std::string& name, const std::string& password, const Version& version,
@@ -139,7 +140,7 @@ void Remotes::reopen(const std::string& name) {
 }
 
 /// Only one copy at a time gets the closure, so two cannot take over.
-std::vector<FollowReport> Remotes::supervise(const std::string& in_sync) {
+std::vector<FollowReport> Remotes::supervise(const NodeAddress& replica) {
   const sql::Table all =
       own_.ask(fmt::format("SELECT *, {} AS wants, expires_s < UNIX_TIMESTAMP() AND NOT {} AS expired "
                            "FROM systole.remotes ORDER BY reopening = '', wants DESC, name",
@@ -159,6 +160,7 @@ std::vector<FollowReport> Remotes::supervise(const std::string& in_sync) {
     update_remote(own_, name, "is_closed = 1");
     has_closed_ = !own_.error.is_set();
   }
+  const auto server = replica.node.empty() ? std::string() : server_known_as(replica, settings_.peers);
   std::vector<FollowReport> reports;
   for (std::size_t i = 0; i < all.rows.size(); ++i) {
     if (all.text(i, "expired") == "1") {
@@ -173,8 +175,11 @@ std::vector<FollowReport> Remotes::supervise(const std::string& in_sync) {
     reports.push_back({all.text(i, "name"), true, parse_follow_stage(all.text(i, "stage")), seconds("as_of_s"),
                        seconds("delay_s"), all.text(i, "fault"), all.text(i, "defect")});
     if (reports.back().stage == FollowStage::done) reports.back().stage.reset();  // it would hide from the status
-    if (!in_sync.empty() && !has(words(all.text(i, "servers")), server_known_as(in_sync, settings_.peers)))
-      reports.back().unknown_node = in_sync;
+    if (!server && reports.back().fault.empty())
+      reports.back().fault =
+          fmt::format("whether it could follow {} is unknown: {}", replica.node, server.error().what);
+    if (server && !server->empty() && !has(words(all.text(i, "servers")), *server))
+      reports.back().unknown_node = replica.node;
   }
   return reports;
 }

@@ -19,8 +19,13 @@ bool report_to_cluster(Dialogue& source, const std::string& user, const FollowSt
 /// Returns a text that changes whenever the cluster closes itself; nullopt: accounts may be locked for a cutover now.
 std::optional<std::string> closures_of(Dialogue& source);
 
-/// Returns a word that changes whenever a copy needs a new invitation to follow the server on this node.
-std::string server_known_as(const std::string& node, const PeerTls& peers);
+struct NodeAddress {
+  std::string node;
+  std::string host;  // at which the other nodes reach its server
+};
+
+/// Returns a word that changes whenever a copy needs a new invitation to follow this server.
+Result<std::string> server_known_as(const NodeAddress& server, const PeerTls& peers);
 
 /// For the cluster's primary.
 class Remotes {
@@ -37,8 +42,8 @@ class Remotes {
   /// Also opens this database again if it was closed for that copy.
   void remove(const std::string& name);
   /// Closes this database while a copy takes over or has done so, and opens it if that is cancelled. Reports
-  /// whether each copy knows the server of this replica, unless that is "".
-  std::vector<FollowReport> supervise(const std::string& in_sync);
+  /// whether each copy knows the server of this replica, unless its node is "".
+  std::vector<FollowReport> supervise(const NodeAddress& replica);
 
  private:
   void drop_account(const std::string& name);

@@ -3,7 +3,6 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/follower_sql/follower_port.hpp"
-#include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/follower_sql/tables.hpp"
 #include "agents/mysql/server/sessions.hpp"
 #include "agents/mysql/sql/process_list.hpp"
@@ -28,14 +27,14 @@ class SourceSurvey {
  public:
   explicit SourceSurvey(Settings settings) : settings_(std::move(settings)) {}
 
-  Result<std::vector<FollowReport>> run(std::vector<FollowReport> all, const std::string& in_sync) {
+  Result<std::vector<FollowReport>> run(std::vector<FollowReport> all, const NodeAddress& replica) {
     if (!own_ || std::exchange(error_, {}).is_set()) {
       own_.reset();
       auto connection = connect_to_primary(settings_);
       if (!connection) return connection.error();
       remotes_.emplace(own_.emplace(Dialogue{std::move(*connection), error_}), settings_);
     }
-    for (const FollowReport& found : all.back().is_remote ? remotes_->supervise(in_sync) : std::vector<FollowReport>())
+    for (const FollowReport& found : all.back().is_remote ? remotes_->supervise(replica) : std::vector<FollowReport>())
       for (FollowReport& each : all)
         if (each.is_remote && each.name == found.name) each = found;
     if (FollowReport& own = all.front(); !own.is_remote) {
@@ -101,6 +100,13 @@ void SourceWatch::announce_closures() {
   }
 }
 
+/// A server that gets another address leaves the record for that, so the cluster is asked only once.
+void SourceWatch::note_replica(const std::string& node) {
+  if (node == replica_.node) return;
+  const auto host = node.empty() ? node : instance_.cluster.address_of(node);
+  replica_ = host ? NodeAddress{node, *host} : NodeAddress{};  // the next step asks again
+}
+
 void SourceWatch::step(const std::string& in_sync) {
   if (source_.empty() && trim(remotes_).empty()) return;
   if (const auto answer = worker_.answer()) {
@@ -110,9 +116,12 @@ void SourceWatch::step(const std::string& in_sync) {
   if (worker_.is_busy() || !check_.is_due()) return;
   const std::vector<FollowReport> known = parse_follow_reports(report_);
   if (known.size() == 1 && !known[0].is_remote && known[0].stage == FollowStage::done) return worker_.end();
+  note_replica(trim(remotes_).empty() ? "" : in_sync);
   const auto survey = std::make_shared<SourceSurvey>(instance_.settings);
-  worker_.ask(in_sync, [survey, this](const std::string& replica) {
-    const auto all = survey->run(unknown_reports(source_, remotes_, "systole.remotes has no row for it"), replica);
+  worker_.ask(replica_.node + "\n" + replica_.host, [survey, this](const std::string& question) {
+    const std::size_t end = question.find('\n');
+    const auto all = survey->run(unknown_reports(source_, remotes_, "systole.remotes has no row for it"),
+                                 {question.substr(0, end), question.substr(end + 1)});
     return to_string(all ? *all : unknown_reports(source_, remotes_, all.error().what));
   });
   if (known.empty() || known[0].is_remote || !known[0].stage || known[0].stage == FollowStage::done) return;

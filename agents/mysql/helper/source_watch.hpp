@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/helper/watches.hpp"
 #include "common/os/worker.hpp"
 
@@ -22,6 +23,7 @@ class SourceWatch {
 
  private:
   void announce_closures();
+  void note_replica(const std::string& node);
 
   LocalInstance& instance_;
   const std::string source_ = instance_.call.params().text("source");
@@ -29,6 +31,7 @@ class SourceWatch {
   Worker worker_{1min};
   Interval check_{300ms}, start_{2s};
   std::string report_;
+  NodeAddress replica_;
   std::set<std::string> closed_for_;  // names of remote copies
 };
 

@@ -5,9 +5,13 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include <filesystem>
+
+#include "agents/mysql/follower_sql/remotes.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/handles.hpp"
+#include "common/os/files.hpp"
 #include "common/tls/certificate.hpp"
 
 namespace systole::mysql {
@@ -49,6 +53,23 @@ TEST(TlsOffer, comes_out_of_its_attribute_as_it_went_in) {
        std::vector<std::string>{"", "n1", "../../etc/passwd none", "a/b own", ".. own", "n1 x", sound + "!",
                                 sound + " more", "n1 " + std::string(5000, 'A')})
     EXPECT_FALSE(parse_tls_offer(text)) << text;
+}
+
+TEST(RemoteCopy, knows_a_server_by_its_address_and_certificate) {
+  std::string root = ::testing::TempDir() + "systole-peers-XXXXXX";
+  ASSERT_NE(::mkdtemp(root.data()), nullptr);
+  const PeerTls peers({root, root, root}, "db");
+  EXPECT_FALSE(server_known_as({"n2", "10.77.0.2"}, peers));
+  const std::string file = peers.towards("n2").ca;
+  std::filesystem::create_directory(folder_of(file));
+  const auto word = [&](const std::string& host, const std::string& offer) {
+    EXPECT_TRUE(write_file(file, offer));
+    return server_known_as({"n2", host}, peers).value();
+  };
+  EXPECT_EQ(word("10.77.0.2", "own"), word("10.77.0.2", "own"));
+  EXPECT_NE(word("10.77.0.2", "own"), word("10.77.0.9", "own"));
+  EXPECT_NE(word("10.77.0.2", "a certificate"), word("10.77.0.2", "another one"));
+  std::filesystem::remove_all(root);
 }
 
 TEST(Tls, is_configured_by_certificates_or_by_switching_it_off) {
