@@ -245,7 +245,7 @@ Result<void> SqlServer::repair_history(const Lock&, const RepairHistory& repair,
 
 Result<void> SqlServer::drop_lost_tables(const Lock&, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    if (const auto logged = log_empty_memory_tables(server, end); !logged)
+    if (const auto logged = log_empty_memory_tables(server, settings_, end); !logged)
       call_.log().warning("other servers may keep rows of MEMORY tables that are empty here: {}", logged.error().what);
     return mysql::drop_lost_tables(server, settings_, end);
   });

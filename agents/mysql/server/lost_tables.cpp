@@ -4,8 +4,10 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <functional>
@@ -21,6 +23,7 @@
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/replication.hpp"
+#include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/folders.hpp"
@@ -342,15 +345,52 @@ Result<std::string> mark_unrecovered_tables(const Settings& settings) {
 
 namespace {
 
-Result<std::vector<ComparedTable>> memory_tables(LocalServer& server, Duration search_max, Deadline deadline) {
-  const auto rows = server.ask(
-      fmt::format("SET STATEMENT max_statement_time = {} FOR SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM "
-                  "information_schema.TABLES WHERE ENGINE = 'MEMORY' AND TABLE_SCHEMA NOT IN {}",
-                  search_max / 1.0s, system_schemas),
-      deadline);
-  if (!rows) return Error(rows.error());
+/// Reads the engine from the head of a .frm file. A view has a text there.
+Result<bool> defines_memory_table(const std::string& path) {
+  constexpr std::size_t engine_at = 3, partitions_engine_at = 61;
+  constexpr char memory = 6, partitioned = 20;
+  std::array<char, 64> head{};
+  const Fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file && (errno == ENOENT || errno == EACCES)) return false;  // the server cannot open it either
+  if (!file || ::read(file.get(), head.data(), head.size()) < 0) return errno_error(fmt::format("reading '{}'", path));
+  return head[0] == '\xfe' && head[head[engine_at] == partitioned ? partitions_engine_at : engine_at] == memory;
+}
+
+/// Returns their .frm files. A table with a file of rows has another engine.
+Result<std::vector<std::filesystem::path>> files_of_memory_tables(const Settings& settings, Deadline deadline) {
+  const auto files = files_of_databases(settings);
+  const auto rights = files ? Owner(settings).rights() : files.error();
+  if (!rights) return rights.error();
+  std::set<std::string_view> with_rows;
+  const auto stem_of = [](std::string_view name) { return name.substr(0, name.find_first_of(".#", name.find('/'))); };
+  for (const std::filesystem::path& file : *files)
+    if (has({".ibd", ".MYD", ".MAD"}, file.extension().native())) with_rows.insert(stem_of(file.native()));
+  std::vector<std::filesystem::path> all;
+  for (const std::filesystem::path& file : *files) {
+    if (!file.native().ends_with(".frm") || with_rows.contains(stem_of(file.native()))) continue;
+    if (deadline.over()) return Error{Errc::timeout, "there are too many tables"};
+    const auto is_memory = defines_memory_table(settings.datadir / file);
+    if (!is_memory) return is_memory.error();
+    if (*is_memory) all.push_back(file);
+  }
+  return all;
+}
+
+/// information_schema would open the definitions of all tables, and a failover waits for this.
+Result<std::vector<ComparedTable>> memory_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
+  const auto files = files_of_memory_tables(settings, deadline.within(1s));
+  if (!files) return files.error();
+  const auto decoded = [](std::string name) {
+    if (name.ends_with("@@@")) name.resize(name.size() - 3);  // it is the name of a device on Windows
+    return fmt::format("CONVERT(CONVERT(BINARY {} USING filename) USING utf8mb4)", name_literal(name));
+  };
   std::vector<ComparedTable> all;
-  for (std::size_t i = 0; i < rows->rows.size(); ++i) all.push_back({rows->text(i, "db"), rows->text(i, "name")});
+  for (const std::filesystem::path& file : *files) {
+    const auto names = server.ask(
+        fmt::format("SELECT {} AS db, {} AS name", decoded(file.parent_path()), decoded(file.stem())), deadline);
+    if (!names) return Error(names.error());
+    all.push_back({names->text(0, "db"), names->text(0, "name")});
+  }
   return all;
 }
 
@@ -366,23 +406,24 @@ Result<bool> open_unlogged(LocalServer& server, const ComparedTable& table, Dead
 Result<void> log_if_empty(LocalServer& server, const ComparedTable& table, Deadline deadline) {
   const auto is_empty = open_unlogged(server, table, deadline);
   if (!is_empty || !*is_empty) return is_empty ? Result<void>() : is_empty.error();
-  const auto counter = server.ask(
-      fmt::format("SELECT AUTO_INCREMENT FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {}",
-                  name_literal(table.schema), name_literal(table.table)),
-      deadline);
+  const auto counter = server.ask(fmt::format("SELECT IFNULL(AUTO_INCREMENT, 1) FROM information_schema.TABLES WHERE "
+                                              "TABLE_SCHEMA = {} AND TABLE_NAME = {}",
+                                              name_literal(table.schema), name_literal(table.table)),
+                                  deadline);
   if (!counter) return Error(counter.error());
+  const auto next = parse_int<std::uint64_t>(counter->value());
+  if (!next) return Error{Errc::invalid, "the server does not report the counter of " + table.quoted()};
   const auto logged = server.run(fmt::format("TRUNCATE {} {}", table.quoted(), was_empty_mark), deadline);
-  const std::uint64_t next = parse_int<std::uint64_t>(counter->value()).value_or(1);  // NULL: it has none
-  if (!logged || next <= 1) return logged;
-  return server.run(fmt::format("ALTER TABLE {} AUTO_INCREMENT = {} {}", table.quoted(), next, was_empty_mark),
+  if (!logged || *next <= 1) return logged;
+  return server.run(fmt::format("ALTER TABLE {} AUTO_INCREMENT = {} {}", table.quoted(), *next, was_empty_mark),
                     deadline);
 }
 
 }  // namespace
 
-Result<void> open_memory_tables(LocalServer& server, Deadline deadline) {
+Result<void> open_memory_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   if (server.dialect().is_mysql()) return {};
-  const auto tables = memory_tables(server, 2s, deadline);
+  const auto tables = memory_tables(server, settings, deadline);
   if (!tables) return tables.error();
   Result<void> all;
   for (const ComparedTable& table : *tables)
@@ -390,20 +431,19 @@ Result<void> open_memory_tables(LocalServer& server, Deadline deadline) {
   return all;
 }
 
-Result<void> log_empty_memory_tables(LocalServer& server, Deadline deadline) {
+Result<void> log_empty_memory_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   if (server.dialect().is_mysql()) return {};
-  const Deadline last_begin = deadline.within(1s);
   // If this is on, the server has not followed another one, and a statement could wait for a replica.
   const auto waits = server.ask("SELECT @@global.rpl_semi_sync_master_enabled", deadline);
   if (!waits) return Error(waits.error());
   if (waits->value() == "1") return {};
   if (waits->value() != "0") return Error{Errc::invalid, "the server does not say whether commits wait"};
-  const auto tables = memory_tables(server, 250ms, deadline);
+  const auto tables = memory_tables(server, settings, deadline);
   if (!tables) return tables.error();
+  const Deadline last_begin = deadline.within(1s);
   Result<void> all;
   for (const ComparedTable& table : *tables) {
-    // A statement that was given up could run later, so only the begin is limited. The server itself logs a table
-    // that a client opens first.
+    // A statement that was given up could run later, so only the begin is limited.
     if (last_begin.over()) return Error{Errc::timeout, "there are too many"};
     if (const auto logged = log_if_empty(server, table, deadline); all) all = logged;
   }

@@ -33,10 +33,10 @@ Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Dea
 // applier, the statement can take the primary's next GTID, and replication fails.
 
 /// Opens them without logging. Call this before the applier starts.
-Result<void> open_memory_tables(LocalServer& server, Deadline deadline);
+Result<void> open_memory_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 /// Logs a TRUNCATE for each empty one, or replicas, copies and restores would keep its rows. Call this on a new primary
-/// before clients can write. With very many tables, it fails rather than delay them for over a second.
-Result<void> log_empty_memory_tables(LocalServer& server, Deadline deadline);
+/// before clients can write. It fails rather than delay them for more than about two seconds.
+Result<void> log_empty_memory_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns the tables whose files no crash recovery makes agree with the binary log, such as MyISAM and Aria tables, by
 /// the names of these files. The server's own tables are left out; see policy/crash_doubts.hpp.

@@ -52,7 +52,7 @@ class SqlDrainSteps final : public DrainSteps {
   Result<void> stop_receiver() override { return server_.stop_receiver(deadline_); }
   Result<void> stop_replication() override { return server_.run(Phrase::stop_both, deadline_); }
   Result<void> start_applier() override {
-    std::ignore = open_memory_tables(server_, deadline_);  // the applier reports it if that matters
+    std::ignore = open_memory_tables(server_, settings_, deadline_);  // the applier reports it if that matters
     return server_.run(Phrase::start_applier, deadline_);
   }
 
@@ -394,7 +394,7 @@ class MariadbFlavor final : public Flavor {
       const auto set = server.run("SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(own.applied())), deadline);
       if (!set) return set;
     }
-    if (const auto opened = open_memory_tables(server, deadline); !opened)
+    if (const auto opened = open_memory_tables(server, settings, deadline); !opened)
       log.warning("not all MEMORY tables were opened, so one may stop replication: {}", opened.error().what);
     const std::string statement = change + ", MASTER_DELAY=0";
     auto changed = server.ask(statement, deadline);
