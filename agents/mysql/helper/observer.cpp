@@ -53,6 +53,11 @@ void Observer::read_files(const ServerView& seen) {
   refresh_accounts(settings_, call_.params());
   if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
     archives_ = *unread;
+  const auto can_keep = seen.answers && !seen.writable
+                            ? OwnCopy(call_.paths(), call_.meta().resource()).check_writable()
+                            : Result<void>();
+  record_fault_ =
+      can_keep ? std::nullopt : std::optional(Fault{Fault::Kind::disk, words_for_fault(can_keep.error().what)});
   if (seen.writable || !results_.is_due()) return;
   announced_.reset();  // in case that the state file cannot be written
   log_.state.replaced.clear();
@@ -102,6 +107,7 @@ void Observer::run_checks(const ServerView& seen, const RepairProgress& repair, 
       if (has(members_, node) && report.kind != Report::Kind::down) peers.push_back(node);
     port_filter_.step(peers, !seen.writable && fault && fault->kind == Fault::Kind::network);
   }
+  if (record_fault_) fault = record_fault_;
   if (sampler_.refusal()) fault = sampler_.refusal();
   if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
   faults_.step(

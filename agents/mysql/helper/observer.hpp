@@ -35,8 +35,8 @@ class Observer {
   /// Continues the checks of the clients' view, the replication and the disk. The next sample has their findings.
   void run_checks(const ServerView& seen, const RepairProgress& repair, const std::string& manifest_error);
 
-  /// See FaultReporter::gives_way().
-  std::optional<bool> gives_way() const { return faults_.gives_way(); }
+  /// See FaultReporter::gives_way(). A server that could not keep the record of its promotion gives way, too.
+  std::optional<bool> gives_way() const { return record_fault_ ? true : faults_.gives_way(); }
   const std::vector<std::string>& members() const { return members_; }
   const DataEvidence& evidence() const { return evidence_; }
 
@@ -73,7 +73,8 @@ class Observer {
 
   Interval files_{1s}, results_{5s};
   std::vector<std::string> members_;
-  std::vector<std::string> nodes_;  // also former members, whose connections can outlast them
+  std::vector<std::string> nodes_;     // also former members, whose connections can outlast them
+  std::optional<Fault> record_fault_;  // of a read-only server
   Archives archives_ = Archives::none;
   std::int64_t compared_ = 0;
   std::vector<std::string> omitted_;

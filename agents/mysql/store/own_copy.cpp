@@ -2,6 +2,7 @@
 #include "agents/mysql/store/own_copy.hpp"
 
 #include <fmt/format.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -48,6 +49,16 @@ Result<void> OwnCopy::keep(const Record& record) const {
   const Record deposed = found ? deposed_alone(found->deposed, found->present, record) : Record{};
   if (const auto made = make_folder(folder_of(path_)); !made) return made;
   return write_file(path_, to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n", true);
+}
+
+Result<void> OwnCopy::check_writable() const {
+  struct statvfs disk {};
+  if (::statvfs(folder_of(path_).c_str(), &disk) != 0) return {};  // keep() makes the folder
+  if ((disk.f_flag & ST_RDONLY) == 0 && disk.f_bavail > 0 && (disk.f_files == 0 || disk.f_favail > 0)) return {};
+  const std::string trial = path_ + ".trial";  // root may have reserved blocks
+  if (const auto written = write_file(trial, "\n"); !written)
+    return Error{written.error().code, folder_of(path_) + " is full or read-only"};
+  return remove_file(trial);
 }
 
 Result<void> OwnCopy::remove() const {
