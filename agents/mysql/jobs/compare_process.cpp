@@ -339,7 +339,8 @@ class Comparer {
     const Deadline deadline = Deadline::in(answer_timeout);
     const auto running = there_->query(redefining_question(), deadline);
     if (!running) return running.error();
-    const auto caught_up = running->value() == "0" ? catch_up(deadline) : false;
+    const auto redefines = [](const auto& row) { return row.empty() || !row[0] || may_redefine(*row[0]); };
+    const auto caught_up = std::ranges::none_of(running->rows, redefines) ? catch_up(deadline) : false;
     if (!caught_up || !*caught_up) return caught_up;
     const std::uint64_t before = redefinitions_;
     if (const auto read = read_log(applied_); !read) return read.error();

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agents/mysql/policy/comparison.hpp"
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 
@@ -152,10 +153,18 @@ std::string guarded_definitions_question(Product product) {
 
 std::string redefining_question() {
   return fmt::format(
-      "SELECT COUNT(*) AS redefining FROM {} WHERE LOWER(INFO) NOT RLIKE "
+      "SELECT LEFT(INFO, 4000) AS redefining FROM {} WHERE LOWER(INFO) NOT RLIKE "
       "'^[[:space:]]*(select|insert|update|delete|replace)' AND LOWER(LEFT(INFO, 4000)) RLIKE "
       "'(create|alter|drop|rename|grant|revoke|truncate|optimize|repair|password|role)[^a-z_]'",
       process_list);
+}
+
+bool may_redefine(std::string_view statement) {
+  const std::string verb = opening_of(statement, "").verb;
+  if (verb != "set")
+    return has({"create", "alter", "drop", "rename", "grant", "revoke", "truncate", "optimize", "repair"}, verb);
+  take_sql_token(statement);
+  return has({"password", "default"}, lower(take_sql_token(statement)));
 }
 
 std::string indirect_question() {

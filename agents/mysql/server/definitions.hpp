@@ -64,8 +64,10 @@ std::string definitions_question(Product product, const std::vector<std::string>
 std::string guarded_definitions_question(Product product);
 inline constexpr std::string_view definitions_procedure = "systole.definitions";
 
-/// Returns the number of other sessions that may be changing a definition. That can be visible before it is logged.
+/// Selects the running statements that mention a change of a definition. That can be visible before it is logged.
 std::string redefining_question();
+/// Returns whether one of them is such a change. Any account can have the words in a comment or a text.
+bool may_redefine(std::string_view statement);
 /// Returns columns s and t for the views, the functions and the tables with triggers.
 std::string indirect_question();
 

@@ -17,6 +17,15 @@ std::string unproven_by(const std::string& statement, const TableSet& before = {
   return report_of_tables(effects.tables);
 }
 
+TEST(Definitions, are_changed_by_statements_and_not_by_comments) {
+  for (const char* const text : {"DROP TABLE t", "/* x */ alter table t", "/*!50001 CREATE VIEW v*/", "GRANT r TO a",
+                                 "SET STATEMENT a = 1 FOR RENAME TABLE t TO u", "SET PASSWORD = 'x'"})
+    EXPECT_TRUE(may_redefine(text)) << text;
+  for (const char* const text : {"DO SLEEP(9) /* drop table */", "/* drop table */ SELECT 1", "/* drop table t",
+                                 "SET @a = SLEEP(9) + 'set password '", "SET STATEMENT a = 1 FOR DO 'for drop x'"})
+    EXPECT_FALSE(may_redefine(text)) << text;
+}
+
 TEST(Unproven, after_statements_that_compute_rows) {
   for (const char* const statement :
        {"ALTER TABLE t ADD u CHAR(36) DEFAULT (UUID())",
