@@ -661,6 +661,9 @@ Result<health::Situation> gather_situation(DaemonLink& daemon, std::int64_t now)
     if (!found && found.error().code != Errc::permission) return found.error();
     if (found) *values = std::move(*found);
   }
+  // The process that would withdraw this ends with the last alert.
+  if (!situation.undelivered.empty())
+    if (const auto alerts = configured_alerts(daemon); alerts && alerts->empty()) situation.undelivered.clear();
   return situation;
 }
 

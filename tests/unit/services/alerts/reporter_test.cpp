@@ -213,6 +213,7 @@ TEST_F(ReporterTest, the_status_shows_an_undelivered_alert) {
   shop_.daemon.cluster.leader = shop_.daemon.cluster.self;
   fail();
   EXPECT_EQ(remove_recipient(shop_.context, "ann@example.org"), 0);
+  EXPECT_FALSE(is_shown()) << "crmd ends the reporter now";
   changed();
   run(1);
   EXPECT_FALSE(is_shown());
