@@ -71,11 +71,12 @@ class Session:
 
 
 class Persistent(threading.Thread):
-    """A client that opens its session again as soon as it was ended."""
+    """A client that opens its session again as soon as it was ended. If it `waits`, its first login may fail, too."""
 
-    def __init__(self, *arguments):
+    def __init__(self, *arguments, waits=False):
         super().__init__()
-        self.arguments, self.closed, self.session = arguments, threading.Event(), Session(*arguments)
+        self.arguments, self.closed = arguments, threading.Event()
+        self.session, self.pause = (None, 0.2) if waits else (Session(*arguments), 0.01)
         self.start()
 
     def run(self):
@@ -88,7 +89,7 @@ class Persistent(threading.Thread):
                 self.session = Session(*self.arguments)
             except OSError:
                 self.session = None
-                self.closed.wait(0.01)
+                self.closed.wait(self.pause)
 
     def close(self):
         self.closed.set()

@@ -10,26 +10,39 @@
 
 namespace systole::tools {
 
-sql::Reply MysqlClient::reply(std::string_view statements, Duration timeout) const {
-  sql::Endpoint endpoint = login_.endpoint();
-  // The server's user decides where the path leads. The relay connects only to that user's processes.
-  std::optional<mysql::LoginRelay> relay;
+namespace {
+
+/// The server's user decides where the path leads. The relay connects only to that user's processes.
+Result<sql::Connection> log_in(const Login& login, std::optional<mysql::LoginRelay>& relay, Deadline deadline) {
+  sql::Endpoint endpoint = login.endpoint();
   if (!endpoint.socket.empty() && ::geteuid() == 0) {
-    const auto user = user_by_name(login_.server_user);
+    const auto user = user_by_name(login.server_user);
     auto opened = user ? mysql::LoginRelay::for_one_session(endpoint.socket, *user) : user.error();
     if (!opened)
       return Error{opened.error().code,
                    fmt::format("asking the server at {}: {}", endpoint.socket, opened.error().what)};
     endpoint.socket = relay.emplace(std::move(*opened)).socket();
   }
-  const Deadline deadline = Deadline::in(timeout);
-  auto connection = sql::Connection::open(endpoint, {.user = login_.user, .password = login_.password}, deadline);
+  auto connection = sql::Connection::open(endpoint, {.user = login.user, .password = login.password}, deadline);
   if (!connection) {
     Error error = connection.error();
     if (const std::size_t at = error.what.find(endpoint.socket); relay && at != std::string::npos)
-      error.what.replace(at, endpoint.socket.size(), login_.socket);
+      error.what.replace(at, endpoint.socket.size(), login.socket);
     return error;
   }
+  return connection;
+}
+
+}  // namespace
+
+sql::Reply MysqlClient::reply(std::string_view statements, Duration timeout) const {
+  const Deadline deadline = Deadline::in(timeout), last_login = deadline.within(std::min<Duration>(2s, timeout / 2));
+  std::optional<mysql::LoginRelay> relay;
+  auto connection = log_in(login_, relay, deadline);
+  // Each client that a full server refuses takes the reserved connection for a moment.
+  while (!connection && connection.error().code == sql::no_free_connection && pause_for(50ms, last_login.at()))
+    connection = log_in(login_, relay, deadline);
+  if (!connection) return connection.error();
   const auto named = connection->query("SET NAMES utf8mb4", deadline);
   return named ? connection->script(std::string(statements), deadline) : named;
 }

@@ -173,9 +173,9 @@ void SourceServer::expect_no_long_statement() {
   const sql::Table running =
       session.ask(fmt::format("SELECT ID FROM {} WHERE INFO IS NOT NULL AND TIME > 1", process_list));
   const auto holders = session.attempt(
-      "SELECT PROCESSLIST_ID, LOCK_TYPE IN ('SHARED_READ_ONLY', 'SHARED_NO_READ_WRITE') FROM "
-      "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID WHERE "
-      "OBJECT_TYPE <> 'USER LEVEL LOCK'");
+      fmt::format("SELECT PROCESSLIST_ID, LOCK_TYPE IN ('SHARED_READ_ONLY', 'SHARED_NO_READ_WRITE') FROM {} WHERE "
+                  "OBJECT_TYPE <> 'USER LEVEL LOCK'",
+                  locks_and_owners));
   const auto refuse = [&](const std::optional<std::string>& id) {
     session.error.note(
         {Errc::refused,

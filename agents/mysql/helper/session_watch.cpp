@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/manifest.hpp"
+#include "agents/mysql/sql/process_list.hpp"
 #include "agents/mysql/workers/disk_check.hpp"
 #include "common/base/text.hpp"
 #include "common/net/sockets.hpp"
@@ -23,8 +25,7 @@ namespace {
 constexpr Duration sessions_every = 1s, sessions_timeout = 1s;
 /// How long a session may hold up a replica, or take the cluster's connections, while no replica is in sync.
 constexpr Duration one_copy_grace = 2s;
-constexpr std::string_view locks_and_owners =
-    "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID";
+constexpr Duration limit_kept = 1min;  // after the clients have last reached it
 
 /// The server does not say which port a client has used.
 Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadline) {
@@ -46,14 +47,14 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 void SessionWatch::step(const ServerView& seen, bool urgent) {
   if (seen.writable && seen.longest_wait < 100ms) free_clients(seen);  // commits that hang come first
   const Time now = boot_time();
-  const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
+  const bool sessions_due = now >= next_check_ && (urgent || !seen.writable || limited_until_);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
   if (!sessions_due && !events_due) return;
   const Deadline deadline = Deadline::in(sessions_timeout);
   const auto server = sessions_due ? sampler_.connect(deadline) : sampler_.spare(deadline);
   const auto done = !server        ? server.error()
-                    : sessions_due ? watch_sessions(**server, seen.writable, urgent, deadline)
+                    : sessions_due ? watch_sessions(**server, seen, urgent, deadline)
                                    : watch_event_states(**server, deadline);
   // Thousands of sessions or events must not take all of the helper's time.
   const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
@@ -103,22 +104,26 @@ void SessionWatch::end_holders(std::string_view state, const std::string& condit
   };
   const auto server = sampler_.connect(deadline);
   const auto found = server ? find(**server) : sql::Failure(server.error());
-  if (!found && std::exchange(complaint_, found.error().what) != found.error().what)
-    log_.warning("cannot check why clients wait for a table: {}", complaint_);
+  next_freeing_ = boot_time() + std::max(sessions_every, 4 * (boot_time() - begin));
+  if (!found) {
+    if (std::exchange(complaint_, found.error().what) != found.error().what)
+      log_.warning("cannot check why clients wait for a table: {}", complaint_);
+    return;
+  }
   std::vector<Session> holders;
-  for (std::size_t i = 0; found && i < found->rows.size(); ++i)
+  for (std::size_t i = 0; i < found->rows.size(); ++i)
     holders.push_back(
         {parse_int<SessionId>(found->text(i, "ID")).value_or(0), found->text(i, "USER"), found->text(i, "HOST")});
   std::vector<std::string> ended;
-  for (const Session& session : found ? clients_.end(**server, holders, deadline) : holders)
+  for (const Session& session : clients_.end(**server, holders, deadline))
     ended.push_back(without_controls(to_string(session)));
   if (!ended.empty())  // its owner, such as a nightly dump, may not tell anyone
     agents::report_event(call_, fmt::format("ended {}, which held up other clients: {}", named(ended), why), true);
-  next_freeing_ = boot_time() + std::max(sessions_every, 4 * (boot_time() - begin));
 }
 
 void SessionWatch::add_findings(ServerView& seen) const {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
+  seen.at_max_connections = seen.at_max_connections || (seen.answers && is_at_limit_);
   constexpr unsigned failures_tolerated = 10;
   if (seen.writable && events_failures_ > failures_tolerated && seen.checks.unchecked.empty())
     seen.checks.unchecked = words_for_report("scheduled events may be off, as they cannot be read: " + events_error_);
@@ -137,7 +142,50 @@ void SessionWatch::handle_full_disk(const ServerProcess& process, const ServerVi
     log_.warning("the connection: {}", ended.error().what);
 }
 
-Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline) {
+void SessionWatch::await_replica(const std::map<std::string, Report>& reports, const Record& record, bool is_primary) {
+  const auto may_be_kept_out = [&](const auto& each) {
+    using enum Fault::Kind;
+    const auto& [node, report] = each;
+    return node != record.primary && (report.kind != Report::Kind::down || report.wants_copy) &&
+           !(report.fault && std::ranges::contains(std::array{login, awaits_join, network, disk}, report.fault->kind));
+  };
+  awaits_replica_ = is_primary && settings_.extra_port == 0 && record.in_sync.empty() &&
+                    std::ranges::any_of(reports, may_be_kept_out);
+}
+
+/// A pool takes each connection that becomes free, so it would keep a replica out for ever. Once the server has been
+/// full, its clients get fewer connections until the replica is in sync.
+Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view, unsigned open, unsigned most,
+                                     Deadline deadline) {
+  const Time now = boot_time();
+  const unsigned share = clients_share(most);
+  const bool was_limited = limited_until_.has_value();
+  is_at_limit_ = awaits_replica_ && most > 0 && (view.at_max_connections || open >= (was_limited ? share : most));
+  if (is_at_limit_) limited_until_ = now + limit_kept;
+  if (!awaits_replica_ || limited_until_ < now) {
+    limited_until_.reset();
+    return was_limited ? logins_.limit_clients(server, std::nullopt, deadline) : Result<void>();
+  }
+  if (!was_limited)
+    agents::report_event(
+        call_, fmt::format("max_connections are open: until its replica is in sync, clients get only {}", share), true);
+  if (const auto limited = logins_.limit_clients(server, share, deadline); !limited) return limited;
+  if (open <= share || std::ranges::any_of(view.readers, &Reader::from_node)) return {};
+  auto seen = logins_.read(server, deadline);
+  if (!seen || !seen->shows_locks) return seen ? Result<void>() : seen.error();
+  const auto owners = server.ask(
+      fmt::format("SELECT DISTINCT PROCESSLIST_ID FROM {} WHERE OBJECT_TYPE = 'USER LEVEL LOCK'", locks_and_owners),
+      deadline);
+  if (!owners) return owners.error();
+  for (Session& session : seen->all)  // read() leaves those locks out
+    if (std::ranges::any_of(owners->rows, [&](const auto& row) { return row.at(0) == std::to_string(session.id); }))
+      session.locks.push_back({"USER LEVEL LOCK", "EXCLUSIVE"});
+  logins_.end(server, beyond_clients_share(*seen), deadline);
+  return {};
+}
+
+Result<void> SessionWatch::watch_sessions(LocalServer& server, const ServerView& view, bool urgent, Deadline deadline) {
+  const bool writable = view.writable;
   const Dialect& dialect = server.dialect();
   const auto signs = server.ask(
       fmt::format(
@@ -153,6 +201,8 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bo
   const auto row_waits = writable ? 0U : server.row_lock_waits(deadline);
   if (!row_waits) return row_waits.error();
   const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };
+  if (const auto made = make_room(server, view, number("threads"), number("most"), deadline); !made)
+    log_.warning("cannot make room for the replica: {}", made.error().what);
   const bool may_be_full = number("threads") > number("most") ||
                            (urgent && settings_.extra_port != 0 && number("threads") >= number("extra"));
   const bool may_be_held_up = !writable && (number("waits") > 0 || *row_waits > 0);

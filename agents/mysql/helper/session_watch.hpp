@@ -3,6 +3,7 @@
 // (sessions.hpp), and notes the states that clients give to scheduled events (events.hpp).
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -21,13 +22,16 @@ class SessionWatch {
   /// Call this after each sample that the server has answered.
   /// `urgent`: a second copy, or a promotion, waits for this server.
   void step(const ServerView& seen, bool urgent);
+  /// Call this before step(). It notes whether a replica may need a connection at the clients' port.
+  void await_replica(const std::map<std::string, Report>& reports, const Record& record, bool is_primary);
   /// Adds what the other nodes should know.
   void add_findings(ServerView& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.
   void handle_full_disk(const ServerProcess& process, const ServerView& seen);
 
  private:
-  Result<void> watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline);
+  Result<void> watch_sessions(LocalServer& server, const ServerView& view, bool urgent, Deadline deadline);
+  Result<void> make_room(LocalServer& server, const ServerView& view, unsigned open, unsigned most, Deadline deadline);
   void free_clients(const ServerView& seen);
   void end_holders(std::string_view state, const std::string& condition, std::string_view why);
   Result<void> watch_event_states(LocalServer& server, Deadline deadline);
@@ -40,7 +44,8 @@ class SessionWatch {
   SessionGuard clients_{settings_, log_, "other clients"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
   Time next_check_{}, next_events_{}, next_freeing_{};
-  bool was_urgent_ = false;
+  bool was_urgent_ = false, awaits_replica_ = false, is_at_limit_ = false;
+  std::optional<Time> limited_until_;  // see make_room()
   std::optional<Time> crowded_since_;
   std::optional<std::string> kept_digest_;  // of the events whose states are noted
   std::string events_off_, complaint_;

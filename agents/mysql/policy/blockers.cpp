@@ -129,6 +129,28 @@ std::vector<Session> in_the_way_of_logins(const SeenSessions& seen) {
   return extra;
 }
 
+unsigned clients_share(unsigned connections_max) {
+  constexpr unsigned needed = 10;  // by both helpers, a receiver, the archiver and a copy
+  return connections_max - std::min(needed, connections_max / 4);
+}
+
+std::vector<Session> beyond_clients_share(const SeenSessions& seen) {
+  std::map<std::string, std::vector<Session>> by_user;
+  std::size_t count = 0;
+  for (const Session& session : seen.all) {
+    if (session.like_ours || !can_be_ended(session, seen)) continue;
+    ++count;
+    if (session.state == SessionState::idle && session.locks.empty() && !session.locks_rows && !session.reads_snapshot)
+      by_user[session.user].push_back(session);
+  }
+  std::vector<Session> idle;
+  for (auto& [user, sessions] : by_user)
+    if (sessions.size() > idle.size()) idle = std::move(sessions);
+  std::ranges::sort(idle, std::greater{}, &Session::id);
+  idle.resize(std::min(idle.size(), count - std::min<std::size_t>(count, clients_share(seen.connections_max))));
+  return idle;
+}
+
 std::vector<Session> Blockers::step(Time now, const SeenSessions& seen, Duration grace) {
   std::erase_if(offences_, [&](const auto& each) { return now - each.second.at >= offence_remembered; });
   const bool was_prepared = prepared_;

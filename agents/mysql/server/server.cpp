@@ -488,13 +488,14 @@ Result<unsigned> LocalServer::disconnect_clients(Deadline deadline, bool spare_w
 Result<LocalServer> LocalServer::connect_again(const Settings& settings, Deadline deadline) {
   auto opened = connect(settings, deadline, false);
   if (opened || opened.error().code != sql::no_free_connection) return opened;
-  const auto change_limit = [&](int by) {
-    return run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by), Deadline::in(2s));
+  const auto change_limit = [&](int by, Deadline until) {
+    return run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by), until);
   };
-  const bool is_raised = change_limit(1).has_value();
+  const bool is_raised = change_limit(1, deadline).has_value();
   opened = connect(settings, deadline);
-  if (is_raised) static_cast<void>(change_limit(-1));
-  return opened;
+  constexpr Duration restoring_max = 2s;  // the login may have used up the deadline
+  const auto restored = is_raised ? change_limit(-1, Deadline::in(restoring_max)) : Result<void>();
+  return restored ? std::move(opened) : restored.error();
 }
 
 Result<void> LocalServer::make_read_only(const Settings& settings, Deadline deadline, bool spare_waiters) {

@@ -7,6 +7,7 @@
 #include <ctime>
 #include <map>
 
+#include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/sql/process_list.hpp"
 #include "common/base/text.hpp"
 
@@ -57,9 +58,8 @@ Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadli
   const auto locks = server.ask(
       fmt::format(
           "SELECT PROCESSLIST_ID AS id, CONCAT_WS(' ', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object, LOCK_TYPE, "
-          "LOCK_STATUS FROM performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = "
-          "OWNER_THREAD_ID WHERE OBJECT_TYPE <> 'USER LEVEL LOCK' OR '{}' IN (OBJECT_SCHEMA, OBJECT_NAME)",
-          rejoin_lock),
+          "LOCK_STATUS FROM {} WHERE OBJECT_TYPE <> 'USER LEVEL LOCK' OR '{}' IN (OBJECT_SCHEMA, OBJECT_NAME)",
+          locks_and_owners, rejoin_lock),
       deadline);
   if (!locks && locks.error().code != Errc::invalid && locks.error().code != Errc::permission) return locks.error();
   seen.shows_locks = locks && !locks->rows.empty();
@@ -187,6 +187,14 @@ Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadli
   if (!seen) return seen.error();
   end(server, in_the_way_of_writers(*seen), deadline);
   return refuse_logins(server, {}, {}, deadline);  // that of another process may not have expired yet
+}
+
+Result<void> SessionGuard::limit_clients(LocalServer& server, std::optional<unsigned> most, Deadline deadline) {
+  if (!most) return refuse_logins(server, {}, {}, deadline);
+  const std::string condition = fmt::format("NOT ({} OR LOCATE('{}', USER()) = 1) AND {} > {}",
+                                            is_any_user({settings_.replication.user, settings_.control.user}),
+                                            follower_prefix, server.dialect()[Phrase::open_connections], *most);
+  return refuse_logins(server, condition, refusal_lasts, deadline);
 }
 
 void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {

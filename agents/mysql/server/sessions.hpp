@@ -33,6 +33,8 @@ class SessionGuard {
   std::vector<Session> end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline);
   /// Ends the sessions whose locks would keep clients from writing.
   Result<void> clear_the_way_for_writers(LocalServer& server, Deadline deadline);
+  /// Refuses clients for the next few seconds whenever more than `most` connections are open; nullopt: no longer.
+  Result<void> limit_clients(LocalServer& server, std::optional<unsigned> most, Deadline deadline);
   /// Lets the users in again that enforce() has refused.
   void admit_all(LocalServer& server, Deadline deadline) { refuse(server, {}, deadline); }
   /// Begins a new piece of work, with its whole grace.

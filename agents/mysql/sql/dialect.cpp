@@ -197,6 +197,10 @@ constexpr std::array dialects{
     Line{Phrase::mark_epoch, y, any, "SET gtid_next='{}:{}'"},
     Line{Phrase::extra_connections, a, any, "@@global.extra_max_connections"},
     Line{Phrase::extra_connections, y, any, "0"},
+    Line{Phrase::open_connections, a, any,
+         "(SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'THREADS_CONNECTED')"},
+    Line{Phrase::open_connections, y, any,
+         "(SELECT VARIABLE_VALUE FROM performance_schema.global_status WHERE VARIABLE_NAME = 'Threads_connected')"},
     Line{Phrase::has_tls, a, any, "@@global.have_ssl = 'YES'"},
     Line{Phrase::has_tls, y, any,
          "(SELECT VALUE = 'Yes' FROM performance_schema.tls_channel_status WHERE CHANNEL = 'mysql_main' AND PROPERTY = "
@@ -249,11 +253,11 @@ constexpr std::array dialects{
          "SELECT FILE_NAME FROM information_schema.FILES WHERE FILE_NAME LIKE '/%' AND FILE_TYPE = 'TABLESPACE' "
          "AND TABLESPACE_NAME <> 'innodb_system' LIMIT 1"},
     Line{Phrase::uncloned_tables, a, any,
-         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE ENGINE = 'MEMORY' AND "
-         "TABLE_SCHEMA <> 'information_schema' ORDER BY 1 LIMIT 100"},
+         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME), ENGINE FROM information_schema.TABLES WHERE ENGINE = 'MEMORY' "
+         "AND TABLE_SCHEMA <> 'information_schema' ORDER BY 1 LIMIT 100"},
     Line{Phrase::uncloned_tables, y, any,
-         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE ENGINE IN ('MyISAM', "
-         "'ARCHIVE', 'CSV', 'MEMORY') AND TABLE_SCHEMA <> 'mysql' ORDER BY 1 LIMIT 100"},
+         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME), ENGINE FROM information_schema.TABLES WHERE ENGINE IN "
+         "('MyISAM', 'ARCHIVE', 'CSV', 'MEMORY') AND TABLE_SCHEMA <> 'mysql' ORDER BY ENGINE = 'MEMORY', 1 LIMIT 100"},
     Line{Phrase::log_position, a, any,
          "SELECT @@global.gtid_binlog_state AS state, '' AS purged, "
          "(SELECT record FROM systole.record WHERE id = 1) AS record"},

@@ -110,6 +110,7 @@ enum class Phrase {
   own_origin,         // the UUID in this server's GTIDs; NULL: the server refuses to replicate after a write of its own
   is_sealed,          // no account can write, as far as the server can enforce that
   extra_connections,  // how many the extra port admits
+  open_connections,   // how many there are; any account may ask
   has_tls,
   log_expiry,         // of binary logs, in seconds; 0: never
   needs_no_password,  // condition on `accounts`: the account logs in by the socket without one
@@ -133,7 +134,7 @@ enum class Phrase {
   refuse_if,          // with a condition and refuse_end, a part of init_connect that refuses a login
   refuse_end,
   outside_tables,      // selects those with a DATA DIRECTORY: MySQL their file, MariaDB their names `s` and `t`
-  uncloned_tables,     // selects those that it has without their rows
+  uncloned_tables,     // selects those that it has without their rows, and their ENGINE; MEMORY comes last
   log_position,        // selects `state` and `purged` of the binary log, and the primary `record`
   committed_end,       // selects the log's file and offset after the last complete commit; no rows: `state` ends there
   apply_relay_log,     // has a server at the position {1} apply the file {0}

@@ -27,6 +27,10 @@ inline constexpr std::string_view process_list =
     "NOT @@performance_schema UNION ALL SELECT ID, USER, HOST, COMMAND, TIME, STATE, INFO FROM "
     "performance_schema.processlist) AS processes */";
 
+/// The metadata locks, each with the PROCESSLIST_ID of its session.
+inline constexpr std::string_view locks_and_owners =
+    "performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = OWNER_THREAD_ID";
+
 bool reads_process_list(std::string_view statement);
 /// Returns the query with the answer of SHOW PROCESSLIST in place of the table. As on MySQL, TIME_MS is then
 /// rounded up to the end of its second. INFO is cut off after 100 characters.

@@ -369,6 +369,46 @@ class SurvivorsOnMySQL(Case):
         self.assertNotIn("-lost-", self.cluster.at(node, "systole", "mysql", "archives", check=False).stdout)
 
 
+class FullOnMySQL(Case):
+    """MySQL's replicas have no port of their own."""
+    product = "mysql"
+
+    def test_a_pool_does_not_keep_the_replica_out(self):
+        self.sql(self.primary, "CREATE USER pool; SET GLOBAL max_connections = 40")
+        self.addCleanup(self.sql, self.primary, "SET GLOBAL max_connections = DEFAULT")
+        pool = [self.session(self.primary, "pool", "DO 0", kind=Persistent, waits=True) for _ in range(50)]
+        self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
+        self.cluster.rig.poweroff(self.replica)
+        self.wait(lambda: self.cluster.sql(self.primary, WRITE) is not None, "a write without the replica")
+        self.wait(lambda: sum(1 for each in pool if each.session) >= 35, "the pool to take the replica's connections")
+        youngest = max((each for each in pool if each.session), key=lambda each: each.session.id)
+        pool.remove(youngest)
+        youngest.closed.set()  # its thread would take our answer for the end of the session
+        youngest.join()
+        (leader := youngest.session).run("DO GET_LOCK('leader', 0)")
+        self.cluster.rig.poweron(self.replica)
+        self.wait(lambda: self.cluster.record(self.primary)["s"] == self.replica, "the replica to be in sync")
+        self.assertEqual(self.wait(lambda: self.cluster.sql(self.primary, "SELECT IS_USED_LOCK('leader')"), "a login"),
+                         [[str(leader.id)]])
+        self.wait(lambda: self.cluster.sql(self.primary, "SELECT LENGTH(@@init_connect)") == [["0"]], "the limit's end")
+        self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=200", "--yes")
+        self.wait(lambda: all(each.session for each in pool), "the whole pool to get in")
+
+
+class FullSystemDisk(Case):
+    def test_a_replica_that_cannot_keep_the_record_is_not_promoted(self):
+        primary, folder = self.primary, "/var/lib/systole/records"
+        self.cluster.at(self.replica, "mount", "-o", "bind,ro", folder, folder)
+        self.wait(lambda: f"{folder} is full or read-only" in self.status(), "the status to name the folder")
+        server = self.cluster.server(primary)
+        harm.kill_server(self, primary)
+        self.wait(lambda: self.cluster.server(primary) not in (server, None) and self.cluster.primary() == primary and
+                  self.cluster.sql(primary, WRITE) is not None, "the primary to serve again")
+        self.cluster.at(self.replica, "umount", folder)
+        self.wait_for_redundancy()
+        self.fail_over()
+
+
 class Copies(Case):
     def test_analyze_on_the_replica_needs_no_copy(self):
         before = self.copies(self.replica)
@@ -449,6 +489,23 @@ class MemoryTables(Case):
         self.switch_over()
         self.assertEqual(self.sql(self.primary, "INSERT demo.queue VALUES (); SELECT id FROM demo.queue"), [["3"]])
         self.as_owner(self.primary, "DROP TABLE demo.queue")
+
+    def test_tables_are_found_by_their_files(self):
+        tables = {"`a-b.c`": "", "aux": "", "parts": "PARTITION BY KEY (id) PARTITIONS 2"}
+        for name, more in tables.items():
+            self.as_owner(self.primary, f"CREATE TABLE demo.{name} (id INT PRIMARY KEY) ENGINE=MEMORY {more}; "
+                                        f"INSERT demo.{name} VALUES (1); {WRITE}")
+        self.as_owner(self.primary, f"CREATE TABLE demo.void (id INT) ENGINE=Aria; {WRITE}")
+        self.wait_for_redundancy()
+        self.sql(self.replica, "SET sql_log_bin = 0; " + "".join(f"DELETE FROM demo.{name};" for name in tables))
+        self.switch_over()
+        self.sql(self.primary, WRITE)
+        self.wait_for_redundancy()
+        for name in tables:
+            self.assertEqual(self.sql(self.replica, f"SELECT COUNT(*) FROM demo.{name}"), [["0"]], name)
+        self.assertNotIn("`void` /*", str(self.sql(self.primary, "SHOW BINLOG EVENTS IN '%s'" % self.sql(
+            self.primary, "SHOW MASTER STATUS")[0][0])))
+        self.as_owner(self.primary, "DROP TABLE demo.void" + "".join(f", demo.{name}" for name in tables))
 
     def test_the_named_cure_is_enough(self):
         self.as_owner(self.primary, "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY; INSERT demo.cache VALUES (1)")

@@ -130,6 +130,19 @@ TEST(Blockers, frees_the_reserved_connection_and_the_extra_port) {
   EXPECT_EQ(ids_of(in_the_way_of_logins(seen)), (Ids{7, 5}));
 }
 
+TEST(Blockers, only_idle_clients_beyond_their_share_make_room) {
+  SeenSessions seen{.read_only = false, .connections_max = 8};
+  for (SessionId id = 1; id <= 6; ++id) seen.all.push_back({.id = id});
+  seen.all.push_back({.id = 20, .like_ours = true});
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{});
+  seen.all.push_back({.id = 7, .locks_rows = true});
+  seen.all.push_back({.id = 8, .state = Session::State::running});
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5}));
+  seen.all.push_back({.id = 9, .user = "admin"});
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5, 4}));
+  EXPECT_EQ(clients_share(151), 141U);
+}
+
 TEST(Blockers, the_status_names_the_session_instead_of_guessing) {
   const Report report{.kind = Report::Kind::replica, .behind_s = 20, .held_up_by = "session 7 (a@b)"};
   ASSERT_EQ(parse_report(to_string(report)), report);
