@@ -124,7 +124,12 @@ int inspect_backups(const BackupOptions& options, const std::string& resource) {
   }
   auto possible = options.beside ? Result<void>() : check_table_copy(server.settings, options.table, options.copy);
   const auto plan = possible ? show_plan(*backups, options, resource, false) : possible.error();
-  if (!plan) return refuse("restore", {plan.error().what});
+  const bool may_be_elsewhere = possible && !plan && plan.error().code == Errc::not_found && options.folder.empty();
+  if (!plan)
+    return refuse("restore",
+                  {plan.error().what + (may_be_elsewhere ? ". These are only this node's backups: if --list "
+                                                           "on another node has that moment, use --beside there"
+                                                         : "")});
   const InterruptMark mark;
   if (!options.beside) {
     const auto copied = backups->fetch_table(*plan, options.table, options.copy);

@@ -300,6 +300,7 @@ Result<void> Backups::take(const std::function<Result<Timeline>()>& catch_up, co
   if (!state || !emptied) return state ? Error(emptied.error()) : state.error();
   backup->state = *state;
   for (const auto& row : emptied->rows) backup->emptied.push_back(without_controls(row.at(0).value_or("")));
+  backup->only_memory = emptied->text(0, "ENGINE") == "MEMORY";
   auto done = side->stop();
   if (done) done = remove_marks(copy);
   if (done) done = run_tar(copy.datadir, *backup, true);

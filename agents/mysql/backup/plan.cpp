@@ -125,7 +125,7 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
 
 /// Returns the newest backup from before the target, and prefers those that are sound and complete.
 const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, const std::string& first) {
-  const auto rank = [](const Backup& of) { return std::pair(!of.is_unusable(), of.emptied.empty()); };
+  const auto rank = [](const Backup& of) { return std::pair(!of.is_unusable(), of.emptied.empty() || of.only_memory); };
   const Backup* best = nullptr;
   for (const Backup& each : timeline.backups) {
     if (const std::string& end = target.older_than;

@@ -32,6 +32,7 @@ struct Backup {
   std::uint64_t bytes = 0;                   // of data.tar
   std::string digest = {};                   // of data.tar
   std::vector<std::string> emptied = {};     // the tables that were copied without their rows
+  bool only_memory = false;                  // those are all MEMORY tables, whose rows no restore keeps
   std::int64_t tested_s = 0, restore_s = 0;  // the duration is 0 unless the backup itself is sound
   std::string failure = {};                  // of that test
   // If that test could not replay the archive from the previous backup: the last moment that it has reached.

@@ -312,6 +312,9 @@ TEST_F(MysqlArchive, a_complete_backup_is_preferred_unless_a_later_one_differs) 
     ASSERT_TRUE(write_manifest(other));
     EXPECT_EQ(plan().value().backup.path, last.path);
   }
+  last.only_memory = true;
+  ASSERT_TRUE(write_manifest(last));
+  EXPECT_EQ(plan().value().backup.path, last.path);
   last.failure = "it differs";
   ASSERT_TRUE(write_manifest(last));
   EXPECT_TRUE(plan_in_words(plan({.gtid = at("0-1-3")}).value()).contains("it differs"));
