@@ -411,7 +411,7 @@ void describe_keygen(CLI::App& app, Command& command) {
 
 void describe(CLI::App& app, Command& command) {
   app.require_subcommand(1);
-  app.set_version_flag("--version", std::string("systole ") + SYSTOLE_VERSION);
+  app.set_version_flag("--version", std::string("systole ") + SYSTOLE_VERSION, "print the version");
   describe_founding(app, command);
   app.add_subcommand("import", "convert a Heartbeat configuration to Systole");
   app.add_subcommand("grow", "move the running cluster to Pacemaker, or back");
@@ -564,12 +564,12 @@ int run_systole(int argc, char** argv) {
   context.daemon = &daemon;
   const int code =
       migrates ? become_program(context, "systole", "systole-migrate", arguments) : perform(app, command, context);
-  const std::string& last_verb = has({"agent", "link", "mysql"}, verb) ? arguments.at(1) : verb;
+  const std::string& last_verb = has({"agent", "config", "link", "mysql"}, verb) ? arguments.at(1) : verb;
   const bool is_shown = ::isatty(STDOUT_FILENO) == 1 || last_verb == "status";  // which is often read through ssh
   own_console().out(is_shown ? without_controls(context.out, "\n\t") : context.out);
   own_console().err(without_controls(context.err, "\n\t"));
   const bool has_own_codes = last_verb == "run" || !command.reboot.task.empty();  // an agent's, or answers for crmd
-  return has_own_codes ? code : documented_exit_code(code, has({"status", "check", "wait"}, last_verb));
+  return has_own_codes ? code : documented_exit_code(code, has({"status", "check", "wait", "diff"}, last_verb));
 }
 
 }  // namespace

@@ -808,7 +808,7 @@ Opens the settings in *VISUAL* or *EDITOR*, shows what would change, and asks.
 ## systole config diff [FILE]
 
 Shows what must change to get the settings in _FILE_, which has the format of *show*. Without a file, shows the last change. Exits with
-status 1 if there is a difference.
+status 1 if there is a difference, and 3 if it cannot compare.
 
 ## systole config undo
 

@@ -227,7 +227,8 @@ class CommandLine(unittest.TestCase):
                              ("mysql chekc", "systole mysql check"), ("set a=b", "systole config set"),
                              ("logs", "systole events"), ("status --jsno", "--json"), ("import --yess", "--yes"),
                              ("node list", "systole status"), ("node replace db2", "systole node add"),
-                             ("backup --list", "systole restore --list")):
+                             ("backup --list", "systole restore --list"), ("web off", "systole web disable"),
+                             ("remote", "systole node add --remote")):
             self.assertIn(f"did you mean '{meant}'?", self.systole(guess, 64))
         self.assertNotIn("did you mean", self.systole("xyzzy", 64))
         self.assertIn("undo", self.systole("config", 64))

@@ -44,7 +44,9 @@ constexpr Synonym guesses[] = {
     {"health info list ls show", "systole status"},
     {"mon monitor watch", "systole top"},
     {"dump", "systole backup"},
-    {"recover", "systole restore"},
+    {"recover rollback", "systole restore"},
+    {"remote", "systole node add --remote"},
+    {"rm delete", "systole remove"},
     {"setup install create bootstrap", "systole init"},
     {"online unstandby", "systole standby --off"},
     {"pause", "systole maintenance"},
@@ -57,15 +59,13 @@ constexpr Synonym guesses[] = {
 };
 /// Beginnings of command lines that other commands would allow, and the one that does what is meant.
 constexpr Synonym misplaced[] = {
-    {"node list", "systole status"},
-    {"node status", "systole status"},
-    {"node replace", "systole node add"},
-    {"node standby", "systole standby"},
-    {"node reboot", "systole reboot"},
-    {"web status", "systole status"},
-    {"fence list", "systole config show"},
-    {"config list", "systole config show"},
-    {"mysql backup --list", "systole restore --list"},
+    {"node list", "systole status"},        {"node status", "systole status"},
+    {"node replace", "systole node add"},   {"node standby", "systole standby"},
+    {"node reboot", "systole reboot"},      {"node rm", "systole node remove"},
+    {"node delete", "systole node remove"}, {"alert delete", "systole alert remove"},
+    {"web on", "systole web enable"},       {"web off", "systole web disable"},
+    {"web status", "systole status"},       {"fence list", "systole config show"},
+    {"config list", "systole config show"}, {"mysql backup --list", "systole restore --list"},
 };
 
 /// The help of a command shows those that begin with it.

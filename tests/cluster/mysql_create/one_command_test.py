@@ -193,6 +193,7 @@ class Story(Case):
         for node in ("n1", "n2", "n3"):
             self.assertIn("deadtime: 7000", self.pair.file(node, CONF))
         self.assertIn("+deadtime=7000", self.systole("n2", "config", "diff", code=1))
+        self.systole("n2", "config", "diff", "/no/such/file", code=3)
         self.systole("n2", "config", "undo", "--yes")
         self.assertIn("deadtime: 5000", self.pair.file("n3", CONF))
         self.assert_nothing_moved()
