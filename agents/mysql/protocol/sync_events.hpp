@@ -121,8 +121,9 @@ struct SetSource {
 struct HoldWrites {
   bool on;
 };
-/// Sets gtid_slave_pos of the primary. If `rewound`, it also continues under a new server_id, so that no GTID of the
-/// lost history is used again, and closes the connections of all readers, which would wait in a deleted file.
+/// Sets gtid_slave_pos of the primary. If `rewound`, it also continues under a new server_id, so that its history
+/// differs from the lost one, and closes the connections of all readers, which would wait in a deleted file. On
+/// MariaDB, open sessions keep the former id, and so repeat GTIDs as on any server.
 struct RepairHistory {
   GtidList replicated;
   bool rewound = false;

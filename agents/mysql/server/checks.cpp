@@ -155,7 +155,10 @@ Result<void> check_engines(const CheckedServer& server, Findings& all) {
     else if (finding.subjects.size() == server.subjects_max)
       continue;
     else if (has({"federated", "connect", "spider", "sphinx", "oqgraph", "s3", "mrg_myisam"}, lower(row[2])))
-      add_subject(finding, fmt::format("{} ({}, its rows are elsewhere)", name, row[2]), {});
+      add_subject(
+          finding,
+          fmt::format("{} ({}, its rows are elsewhere: a replica or a restore can write them again)", name, row[2]),
+          {});
     else if (row[3] == "SYSTEM VERSIONED")
       add_subject(finding, fmt::format("{} ({}, system-versioned: dump and reload it)", name, row[2]), {});
     else if (row[2] == "MEMORY")
