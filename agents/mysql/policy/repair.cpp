@@ -281,6 +281,8 @@ class RepairJob : CopyingJob {
       return operations::find_remedy(instance_, primary_, request_.wants_copy, instance_.within(instance_.sql_timeout));
     };
     auto remedy = find();
+    bool is_just_requested = cause_ == RepairCause::requested;
+    for (; !remedy && may_ask_again(); is_just_requested = false) remedy = find();
     if (remedy && *remedy == Remedy::none && has_rolled_back(facts)) {
       const auto followed = follow();
       return followed ? conclude(Step::none, "") : instance_.warn("not rejoined yet: " + followed.error().what);
@@ -295,8 +297,20 @@ class RepairJob : CopyingJob {
     if (*remedy == Remedy::none) return conclude(Step::none, "");
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
     if (!progress_.is_under_way()) publish(Step::rejoining, cause.substr(0, cause.find(". ")));
-    if (cause_ != RepairCause::requested) await_monitor();
+    if (!is_just_requested) await_monitor();
     rejoin();
+  }
+
+  /// Replication can run although this database has diverged, and then nothing would start another job.
+  bool may_ask_again() {
+    constexpr Duration ask_every = 2s;
+    if (cause_ == RepairCause::stuck || progress_.is_under_way()) return false;
+    const auto is_undisturbed = [&] {
+      const auto repairs = instance_.state.repairs();
+      const auto threads = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
+      return repairs && !repairs->request.is_due && threads && threads->io == IoThread::running && threads->sql_running;
+    };
+    return is_undisturbed() && instance_.host.pause(ask_every, never) && is_undisturbed();
   }
 
   /// Each monitor asks for a repair while one is under way. Without any, the database is in maintenance, which only
