@@ -630,6 +630,27 @@ void await_canaries(const Situation& now, Findings& findings) {
                       true});
 }
 
+/// Only a leader notes that a node's resources have stopped.
+void doubt_silent_nodes(StatusView& view) {
+  constexpr std::int64_t election_ms = 10'000;
+  for (const ipc::NodeInfo& node : view.cluster.nodes) {
+    const auto is_long_silent = [&](const ipc::LinkInfo& link) {
+      const std::int64_t deadtime_ms = link.silent_ms - link.lasts_ms;
+      return link.lasts_ms > election_ms + 2 * deadtime_ms;
+    };
+    const auto is_there = [&](const ResourceView& resource) {
+      return std::ranges::contains(resource.instances, node.name, &InstanceView::node);
+    };
+    if (!node.up && std::ranges::all_of(node.links, is_long_silent) && std::ranges::any_of(view.resources, is_there))
+      view.findings.add(
+          {Kind::unreported,
+           node.name,
+           "",
+           fmt::format("what is shown on {} has probably stopped, and nothing takes over without a leader", node.name),
+           {"a node that cannot write to its disk has no vote: see 'df -h /var/lib/systole' on each"}});
+  }
+}
+
 /// For a node that knows what the others do.
 void judge_cluster(const Situation& situation, StatusView& view) {
   Findings& findings = view.findings;
@@ -637,6 +658,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
     findings.add({Kind::election, "", "", "the nodes are electing a leader", {}, true});
   else if (!view.cluster.quorate)
     findings.add({Kind::no_quorum, "", "", "no quorum"});
+  if (view.cluster.leader.empty()) doubt_silent_nodes(view);
   if (view.maintenance)
     findings.add({Kind::maintenance,
                   "",

@@ -100,6 +100,16 @@ TEST_F(StatusTest, a_lost_node_is_redundancy_that_is_gone) {
   EXPECT_NE(text.find("\033[1;31mREDUNDANCY IS GONE: node n2 is offline"), std::string::npos) << text;
 }
 
+TEST_F(StatusTest, a_long_election_does_not_vouch_for_a_silent_node) {
+  daemon.cluster.leader.clear();
+  daemon.cluster.lease_ms = 1000;
+  for (const auto& [silent_ms, code] : {std::pair(2000, 1), {50'000, 3}}) {
+    daemon.cluster.nodes.at(1).up = false;
+    daemon.cluster.nodes.at(1).links = {{.state = "dead", .silent_ms = silent_ms, .lasts_ms = silent_ms - 1000}};
+    EXPECT_EQ(view().exit_code(), code) << status_text(view(), false);
+  }
+}
+
 TEST_F(StatusTest, a_resource_that_runs_nowhere_is_an_outage) {
   done("n1", "vip", "stop");
   const StatusView seen = view();
