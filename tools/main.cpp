@@ -568,6 +568,11 @@ int run_systole(int argc, char** argv) {
   const bool is_shown = ::isatty(STDOUT_FILENO) == 1 || last_verb == "status";  // which is often read through ssh
   own_console().out(is_shown ? without_controls(context.out, "\n\t") : context.out);
   own_console().err(without_controls(context.err, "\n\t"));
+  // A file would be incomplete, whereas the reader of a pipe may have closed it on purpose.
+  if (code == exit_code::ok && std::ferror(stdout) != 0 && ::lseek(STDOUT_FILENO, 0, SEEK_CUR) >= 0) {
+    own_console().err("systole: the output could not be written\n");
+    return exit_code::error;
+  }
   const bool has_own_codes = last_verb == "run" || !command.reboot.task.empty();  // an agent's, or answers for crmd
   return has_own_codes ? code : documented_exit_code(code, has({"status", "check", "wait", "diff"}, last_verb));
 }

@@ -194,6 +194,7 @@ class Story(Case):
             self.assertIn("deadtime: 7000", self.pair.file(node, CONF))
         self.assertIn("+deadtime=7000", self.systole("n2", "config", "diff", code=1))
         self.systole("n2", "config", "diff", "/no/such/file", code=3)
+        self.assertEqual(self.pair.at("n2", "sh", "-c", "systole config show >/dev/full", check=False).returncode, 1)
         self.systole("n2", "config", "undo", "--yes")
         self.assertIn("deadtime: 5000", self.pair.file("n3", CONF))
         self.assert_nothing_moved()
