@@ -41,7 +41,8 @@ ServerView Observer::sample(bool is_alive, Duration timeout) {
   for (const auto& [what, why] : std::initializer_list<std::pair<const char*, std::string>>{
            {"a power loss can damage new definitions, because they are not flushed: ", definitions_.lasting_failure()},
            {"a file of the server's configuration cannot be checked: ", configuration_.complaint()},
-           {"", port_filter_.lasting_failure()}})
+           {"", port_filter_.lasting_failure()},
+           {"after a crash, this server could not be promoted again: ", seen.writable ? why_record_unkept_ : ""}})
     if (!why.empty() && seen.checks.unchecked.empty()) seen.checks.unchecked = words_for_report(what + why);
   // A primary that was taken over from another agent serves until the administrator moves it.
   seen.tasks.awaits_restart =
@@ -53,11 +54,10 @@ void Observer::read_files(const ServerView& seen) {
   refresh_accounts(settings_, call_.params());
   if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
     archives_ = *unread;
-  const auto can_keep = seen.answers && !seen.writable
-                            ? OwnCopy(call_.paths(), call_.meta().resource()).check_writable()
-                            : Result<void>();
-  record_fault_ =
-      can_keep ? std::nullopt : std::optional(Fault{Fault::Kind::disk, words_for_fault(can_keep.error().what)});
+  const auto can_keep = OwnCopy(call_.paths(), call_.meta().resource()).check_writable();
+  why_record_unkept_ = can_keep ? "" : words_for_fault(can_keep.error().what);
+  const bool bars_promotion = !can_keep && seen.answers && !seen.writable;
+  record_fault_ = bars_promotion ? std::optional(Fault{Fault::Kind::disk, why_record_unkept_}) : std::nullopt;
   if (seen.writable || !results_.is_due()) return;
   announced_.reset();  // in case that the state file cannot be written
   log_.state.replaced.clear();

@@ -73,7 +73,8 @@ class Observer {
 
   Interval files_{1s}, results_{5s};
   std::vector<std::string> members_;
-  std::vector<std::string> nodes_;     // also former members, whose connections can outlast them
+  std::vector<std::string> nodes_;  // also former members, whose connections can outlast them
+  std::string why_record_unkept_;
   std::optional<Fault> record_fault_;  // of a read-only server
   Archives archives_ = Archives::none;
   std::int64_t compared_ = 0;

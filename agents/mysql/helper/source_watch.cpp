@@ -100,7 +100,7 @@ void SourceWatch::announce_closures() {
   }
 }
 
-/// A server that gets another address leaves the record for that, so the cluster is asked only once.
+/// A replica leaves sync when its address changes, so the cluster is asked only once.
 void SourceWatch::note_replica(const std::string& node) {
   if (node == replica_.node) return;
   const auto host = node.empty() ? node : instance_.cluster.address_of(node);
