@@ -175,6 +175,7 @@ Result<std::string> check_variables(const VariableChange& change) {
     text += fmt::format("Set by a restart of {}: {}\n",
                         change.nodes.size() > 1 ? "one server after the other, with one switchover" : "the server",
                         join(later, ", "));
+  if (has(now, "max_connections")) text += "A server with more open connections than max_connections is restarted.\n";
   return text;
 }
 

@@ -1,15 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/lifecycle/apply_variables.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/server.hpp"
 #include "agents/mysql/server/variables.hpp"
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
+
+namespace {
+
+/// Beyond its limit, the server has no reserved connection, so not even the next helper could log in.
+Result<void> check_open_connections(LocalServer& server, const std::optional<std::string>& limit, Deadline deadline) {
+  const auto answer = server.ask(fmt::format("SELECT {}", server.dialect()[Phrase::open_connections]), deadline);
+  if (!answer) return answer.error();
+  constexpr unsigned servers_default = 151;
+  const auto open = parse_int<unsigned>(answer->value());
+  const auto most = limit ? parse_int<unsigned>(*limit) : servers_default;
+  if (!open) return Error{Errc::invalid, "the server does not report its connections"};
+  if (!most || *open <= *most + 1) return {};  // the server judges the value; one of them is ours
+  return Error{Errc::invalid, fmt::format("{} connections are open, more than max_connections={}", *open, *most)};
+}
+
+}  // namespace
 
 Result<void> apply_variables(agents::Call& call, const Settings& settings, Cluster& cluster) {
   if (cluster.last_known().variables == settings.variables) return {};
@@ -32,6 +51,9 @@ Result<void> apply_variables(agents::Call& call, const Settings& settings, Clust
       call.log().warning("ignored: {}", fits.error().what);
       return {};  // a restart would not help
     }
+    if (const auto fits = name == "max_connections" ? check_open_connections(*server, value, deadline) : Result<void>();
+        !fits)
+      return fits;
     const auto done = server->run(assignment(name, value), deadline);
     if (done) call.log().notice("{} (it was '{}')", assignment(name, value), running);
     return done;
