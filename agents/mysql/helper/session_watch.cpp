@@ -170,17 +170,20 @@ Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view
     agents::report_event(
         call_, fmt::format("max_connections are open: until its replica is in sync, clients get only {}", share), true);
   if (const auto limited = logins_.limit_clients(server, share, deadline); !limited) return limited;
-  if (open <= share || std::ranges::any_of(view.readers, &Reader::from_node)) return {};
+  if (room_attempts_.is_due()) ended_for_room_ = 0;
+  const bool is_in_vain = ended_for_room_ >= 2 * (most - share);  // no limit applies to a privileged account
+  if (open <= share || is_in_vain || std::ranges::any_of(view.readers, &Reader::from_node)) return {};
   auto seen = logins_.read(server, deadline);
   if (!seen || !seen->shows_locks) return seen ? Result<void>() : seen.error();
   const auto owners = server.ask(
       fmt::format("SELECT DISTINCT PROCESSLIST_ID FROM {} WHERE OBJECT_TYPE = 'USER LEVEL LOCK'", locks_and_owners),
       deadline);
   if (!owners) return owners.error();
+  std::set<std::optional<std::string>> ids;
+  for (const auto& row : owners->rows) ids.insert(row.at(0));
   for (Session& session : seen->all)  // read() leaves those locks out
-    if (std::ranges::any_of(owners->rows, [&](const auto& row) { return row.at(0) == std::to_string(session.id); }))
-      session.locks.push_back({"USER LEVEL LOCK", "EXCLUSIVE"});
-  logins_.end(server, beyond_clients_share(*seen), deadline);
+    if (ids.contains(std::to_string(session.id))) session.locks.push_back({"USER LEVEL LOCK", "EXCLUSIVE"});
+  ended_for_room_ += logins_.end(server, beyond_clients_share(*seen), deadline).size();
   return {};
 }
 

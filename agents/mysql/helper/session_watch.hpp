@@ -8,6 +8,7 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/helper/watches.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/server/sessions.hpp"
 
@@ -46,6 +47,8 @@ class SessionWatch {
   Time next_check_{}, next_events_{}, next_freeing_{};
   bool was_urgent_ = false, awaits_replica_ = false, is_at_limit_ = false;
   std::optional<Time> limited_until_;  // see make_room()
+  Interval room_attempts_{1min};
+  std::size_t ended_for_room_ = 0;  // in this attempt
   std::optional<Time> crowded_since_;
   std::optional<std::string> kept_digest_;  // of the events whose states are noted
   std::string events_off_, complaint_;

@@ -114,17 +114,20 @@ std::vector<Session> in_the_way_of_writers(const SeenSessions& seen) {
 std::vector<Session> in_the_way_of_logins(const SeenSessions& seen) {
   std::vector<Session> ordinary, extra;
   unsigned ordinary_count = 0, extra_count = 0;
+  std::map<std::string, unsigned> of_user;
   for (const Session& session : seen.all) {
     if (session.kind != Session::Kind::client) continue;
     ++(session.on_extra_port ? extra_count : ordinary_count);
+    ++of_user[session.user];
     if (can_be_ended(session, seen) && !(session.on_extra_port && session.like_ours))
       (session.on_extra_port ? extra : ordinary).push_back(session);
   }
   if (extra_count + extra_connections_needed <= seen.extra_connections_max) extra.clear();
   if (ordinary_count <= seen.connections_max || ordinary.empty()) return extra;
   // One is enough: the server gives the connection beyond max_connections only to privileged accounts.
-  extra.push_back(*std::ranges::max_element(ordinary, {}, [](const Session& session) {
-    return std::tuple(!session.like_ours, session.state == SessionState::idle, session.locks.empty(), session.id);
+  extra.push_back(*std::ranges::max_element(ordinary, {}, [&](const Session& session) {
+    return std::tuple(!session.like_ours, session.state == SessionState::idle, session.locks.empty(),
+                      of_user[session.user], session.id);
   }));
   return extra;
 }
@@ -135,17 +138,21 @@ unsigned clients_share(unsigned connections_max) {
 }
 
 std::vector<Session> beyond_clients_share(const SeenSessions& seen) {
-  std::map<std::string, std::vector<Session>> by_user;
+  std::map<std::string, std::size_t> of_user;
+  std::vector<Session> idle;
   std::size_t count = 0;
   for (const Session& session : seen.all) {
     if (session.like_ours || !can_be_ended(session, seen)) continue;
     ++count;
+    ++of_user[session.user];
     if (session.state == SessionState::idle && session.locks.empty() && !session.locks_rows && !session.reads_snapshot)
-      by_user[session.user].push_back(session);
+      idle.push_back(session);
   }
-  std::vector<Session> idle;
-  for (auto& [user, sessions] : by_user)
-    if (sessions.size() > idle.size()) idle = std::move(sessions);
+  std::string busiest;
+  std::size_t most = 1;  // an account's only session is not part of a pool
+  for (const Session& session : idle)
+    if (of_user[session.user] > most) std::tie(busiest, most) = std::pair(session.user, of_user[session.user]);
+  std::erase_if(idle, [&](const Session& session) { return most == 1 || session.user != busiest; });
   std::ranges::sort(idle, std::greater{}, &Session::id);
   idle.resize(std::min(idle.size(), count - std::min<std::size_t>(count, clients_share(seen.connections_max))));
   return idle;

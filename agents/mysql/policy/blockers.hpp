@@ -65,7 +65,7 @@ std::vector<Session> in_the_way_of_writers(const SeenSessions& seen);
 std::vector<Session> in_the_way_of_logins(const SeenSessions& seen);
 /// Returns how many of a full primary's connections the clients keep while a replica must get in at the same port.
 unsigned clients_share(unsigned connections_max);
-/// Returns sessions beyond that share that are idle and lock nothing: the youngest of the user with most of them.
+/// Returns sessions beyond that share that are idle and lock nothing: the youngest of the largest pool.
 std::vector<Session> beyond_clients_share(const SeenSessions& seen);
 
 class Blockers {

@@ -375,7 +375,6 @@ class FullOnMySQL(Case):
 
     def test_a_pool_does_not_keep_the_replica_out(self):
         self.sql(self.primary, "CREATE USER pool; SET GLOBAL max_connections = 40")
-        self.addCleanup(self.sql, self.primary, "SET GLOBAL max_connections = DEFAULT")
         pool = [self.session(self.primary, "pool", "DO 0", kind=Persistent, waits=True) for _ in range(50)]
         self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
         self.cluster.rig.poweroff(self.replica)
@@ -393,6 +392,25 @@ class FullOnMySQL(Case):
         self.wait(lambda: self.cluster.sql(self.primary, "SELECT LENGTH(@@init_connect)") == [["0"]], "the limit's end")
         self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=200", "--yes")
         self.wait(lambda: all(each.session for each in pool), "the whole pool to get in")
+        server = self.cluster.server(primary := self.primary)
+        self.cluster.at(primary, "systole", "config", "set", "db.server.max_connections=40", "--yes", check=False)
+        self.wait(lambda: self.cluster.server(primary) not in (server, None), "a restart, as more connections are open")
+        for each in pool:
+            each.close()
+        self.wait_for_redundancy()
+        self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=", "--yes")
+
+    def test_a_write_to_the_replica_is_not_forgotten(self):
+        self.sql(self.primary, "CREATE USER crowd; SET GLOBAL max_connections = 30")
+        pool = [self.session(self.primary, "crowd", "DO 0", kind=Persistent, waits=True) for _ in range(50)]
+        self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
+        self.sql(self.replica, "SET GLOBAL read_only = 0; INSERT demo.t VALUES (77, 0)")
+        self.wait(lambda: self.cluster.log_of(self.replica).count("this replica was writable"), "it to be noticed")
+        time.sleep(5)  # nothing shows that the first comparison has met the full primary; less only weakens the test
+        for each in pool:
+            each.close()
+        self.wait(lambda: self.cluster.sql(self.replica, "SELECT v FROM demo.t WHERE id = 77") == [], "its removal")
+        self.sql(self.primary, "SET GLOBAL max_connections = DEFAULT")
 
 
 class FullSystemDisk(Case):
@@ -406,6 +424,8 @@ class FullSystemDisk(Case):
                   self.cluster.sql(primary, WRITE) is not None, "the primary to serve again")
         self.cluster.at(self.replica, "umount", folder)
         self.wait_for_redundancy()
+        self.cluster.at(primary, "mount", "-o", "bind,ro", folder, folder)
+        self.wait(lambda: "could not be promoted again" in self.status(), "a warning about the primary")
         self.fail_over()
 
 

@@ -140,6 +140,9 @@ TEST(Blockers, only_idle_clients_beyond_their_share_make_room) {
   EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5}));
   seen.all.push_back({.id = 9, .user = "admin"});
   EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5, 4}));
+  seen.connections_max = 1;
+  for (Session& each : seen.all) each.locks_rows = each.user != "admin";
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{});
   EXPECT_EQ(clients_share(151), 141U);
 }
 
