@@ -142,19 +142,21 @@ void SessionWatch::handle_full_disk(const ServerProcess& process, const ServerVi
     log_.warning("the connection: {}", ended.error().what);
 }
 
-void SessionWatch::await_replica(const std::map<std::string, Report>& reports, const Record& record, bool is_primary) {
+void SessionWatch::await_replica(const std::map<std::string, Report>& reports, const Record& record,
+                                 const ServerView& seen) {
   const auto may_be_kept_out = [&](const auto& each) {
     using enum Fault::Kind;
     const auto& [node, report] = each;
     return node != record.primary && (report.kind != Report::Kind::down || report.wants_copy) &&
            !(report.fault && std::ranges::contains(std::array{login, awaits_join, network, disk}, report.fault->kind));
   };
-  awaits_replica_ = is_primary && settings_.extra_port == 0 && record.in_sync.empty() &&
-                    std::ranges::any_of(reports, may_be_kept_out);
+  // The primary logs in to a replica, too, before it relies on it.
+  awaits_replica_ = settings_.extra_port == 0 && record.in_sync.empty() &&
+                    (seen.writable ? std::ranges::any_of(reports, may_be_kept_out) : seen.streams);
 }
 
-/// A pool takes each connection that becomes free, so it would keep a replica out for ever. Once the server has been
-/// full, its clients get fewer connections until the replica is in sync.
+/// A pool takes each connection that becomes free, so it would keep the other node out for ever. Once the server has
+/// been full, its clients get fewer connections until the replica is in sync.
 Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view, unsigned open, unsigned most,
                                      Deadline deadline) {
   const Time now = boot_time();
@@ -168,7 +170,7 @@ Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view
   }
   if (!was_limited)
     agents::report_event(
-        call_, fmt::format("max_connections are open: until its replica is in sync, clients get only {}", share), true);
+        call_, fmt::format("max_connections are open: until the replica is in sync, clients get only {}", share), true);
   if (const auto limited = logins_.limit_clients(server, share, deadline); !limited) return limited;
   if (room_attempts_.is_due()) ended_for_room_ = 0;
   const bool is_in_vain = ended_for_room_ >= 2 * (most - share);  // no limit applies to a privileged account

@@ -23,8 +23,8 @@ class SessionWatch {
   /// Call this after each sample that the server has answered.
   /// `urgent`: a second copy, or a promotion, waits for this server.
   void step(const ServerView& seen, bool urgent);
-  /// Call this before step(). It notes whether a replica may need a connection at the clients' port.
-  void await_replica(const std::map<std::string, Report>& reports, const Record& record, bool is_primary);
+  /// Call this before step(). It notes whether another node may need a connection at the clients' port.
+  void await_replica(const std::map<std::string, Report>& reports, const Record& record, const ServerView& seen);
   /// Adds what the other nodes should know.
   void add_findings(ServerView& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.

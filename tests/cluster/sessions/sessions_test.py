@@ -393,12 +393,15 @@ class FullOnMySQL(Case):
         self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=200", "--yes")
         self.wait(lambda: all(each.session for each in pool), "the whole pool to get in")
         server = self.cluster.server(primary := self.primary)
-        self.cluster.at(primary, "systole", "config", "set", "db.server.max_connections=40", "--yes", check=False)
+        lowering = ("systole", "config", "set", "db.server.max_connections=40", "--yes")
+        self.cluster.background("lower", primary, *lowering)
         self.wait(lambda: self.cluster.server(primary) not in (server, None), "a restart, as more connections are open")
+        self.wait(lambda: self.cluster.record(self.replica)["s"] == primary, "the full replica to be in sync")
         for each in pool:
             each.close()
         self.wait_for_redundancy()
-        self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=", "--yes")
+        self.wait(lambda: self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=",
+                                          "--yes", check=False).returncode == 0, "the restart to end")
 
     def test_a_write_to_the_replica_is_not_forgotten(self):
         self.sql(self.primary, "CREATE USER crowd; SET GLOBAL max_connections = 30")
