@@ -234,8 +234,8 @@ class Helper {
 
   void maintain_server(const ServerView& seen) {
     guard_.restore_server(seen);
-    sessions_.await_replica(sync_.reports(), sync_.record(), seen);
-    sessions_.step(seen, sync_.record().in_sync.empty() || (sync_.is_draining() && !seen.streams));
+    sessions_.step(seen, {.is_urgent = sync_.record().in_sync.empty() || (sync_.is_draining() && !seen.streams),
+                          .awaits_login = awaits_other_node(sync_.reports(), sync_.record(), seen)});
     sessions_.handle_full_disk(process_, seen);
     instance_.ports().warn_unless(instance_.server.sampler().slow_writers_down(seen.apply_time),
                                   "writers cannot be slowed down");

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <array>
 #include <set>
 #include <utility>
 
@@ -25,7 +24,6 @@ namespace {
 constexpr Duration sessions_every = 1s, sessions_timeout = 1s;
 /// How long a session may hold up a replica, or take the cluster's connections, while no replica is in sync.
 constexpr Duration one_copy_grace = 2s;
-constexpr Duration limit_kept = 1min;  // after the clients have last reached it
 
 /// The server does not say which port a client has used.
 Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadline) {
@@ -44,17 +42,17 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 
 }  // namespace
 
-void SessionWatch::step(const ServerView& seen, bool urgent) {
+void SessionWatch::step(const ServerView& seen, Need need) {
   if (seen.writable && seen.longest_wait < 100ms) free_clients(seen);  // commits that hang come first
   const Time now = boot_time();
-  const bool sessions_due = now >= next_check_ && (urgent || !seen.writable || limited_until_);
+  const bool sessions_due = now >= next_check_ && (need.is_urgent || !seen.writable || may_be_limited_);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
   if (!sessions_due && !events_due) return;
   const Deadline deadline = Deadline::in(sessions_timeout);
   const auto server = sessions_due ? sampler_.connect(deadline) : sampler_.spare(deadline);
   const auto done = !server        ? server.error()
-                    : sessions_due ? watch_sessions(**server, seen, urgent, deadline)
+                    : sessions_due ? watch_sessions(**server, seen, need, deadline)
                                    : watch_event_states(**server, deadline);
   // Thousands of sessions or events must not take all of the helper's time.
   const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
@@ -123,7 +121,7 @@ void SessionWatch::end_holders(std::string_view state, const std::string& condit
 
 void SessionWatch::add_findings(ServerView& seen) const {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
-  seen.at_max_connections = seen.at_max_connections || (seen.answers && is_at_limit_);
+  seen.at_max_connections = seen.at_max_connections || (seen.answers && limit_.is_reached());
   constexpr unsigned failures_tolerated = 10;
   if (seen.writable && events_failures_ > failures_tolerated && seen.checks.unchecked.empty())
     seen.checks.unchecked = words_for_report("scheduled events may be off, as they cannot be read: " + events_error_);
@@ -142,39 +140,17 @@ void SessionWatch::handle_full_disk(const ServerProcess& process, const ServerVi
     log_.warning("the connection: {}", ended.error().what);
 }
 
-void SessionWatch::await_replica(const std::map<std::string, Report>& reports, const Record& record,
-                                 const ServerView& seen) {
-  const auto may_be_kept_out = [&](const auto& each) {
-    using enum Fault::Kind;
-    const auto& [node, report] = each;
-    return node != record.primary && (report.kind != Report::Kind::down || report.wants_copy) &&
-           !(report.fault && std::ranges::contains(std::array{login, awaits_join, network, disk}, report.fault->kind));
-  };
-  // The primary logs in to a replica, too, before it relies on it.
-  awaits_replica_ = settings_.extra_port == 0 && record.in_sync.empty() &&
-                    (seen.writable ? std::ranges::any_of(reports, may_be_kept_out) : seen.streams);
-}
-
-/// A pool takes each connection that becomes free, so it would keep the other node out for ever. Once the server has
-/// been full, its clients get fewer connections until the replica is in sync.
-Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view, unsigned open, unsigned most,
-                                     Deadline deadline) {
-  const Time now = boot_time();
-  const unsigned share = clients_share(most);
-  const bool was_limited = limited_until_.has_value();
-  is_at_limit_ = awaits_replica_ && most > 0 && (view.at_max_connections || open >= (was_limited ? share : most));
-  if (is_at_limit_) limited_until_ = now + limit_kept;
-  if (!awaits_replica_ || limited_until_ < now) {
-    limited_until_.reset();
-    return was_limited ? logins_.limit_clients(server, std::nullopt, deadline) : Result<void>();
-  }
-  if (!was_limited)
+/// Does what `limit_` has decided.
+Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view, Deadline deadline) {
+  const auto share = limit_.share();
+  if (!share && !may_be_limited_) return {};
+  if (!std::exchange(may_be_limited_, true))
     agents::report_event(
-        call_, fmt::format("max_connections are open: until the replica is in sync, clients get only {}", share), true);
+        call_, fmt::format("max_connections are open: until the replica is in sync, clients get only {}", *share),
+        true);
   if (const auto limited = logins_.limit_clients(server, share, deadline); !limited) return limited;
-  if (room_attempts_.is_due()) ended_for_room_ = 0;
-  const bool is_in_vain = ended_for_room_ >= 2 * (most - share);  // no limit applies to a privileged account
-  if (open <= share || is_in_vain || std::ranges::any_of(view.readers, &Reader::from_node)) return {};
+  may_be_limited_ = share.has_value();
+  if (!limit_.needs_room() || std::ranges::any_of(view.readers, &Reader::from_node)) return {};
   auto seen = logins_.read(server, deadline);
   if (!seen || !seen->shows_locks) return seen ? Result<void>() : seen.error();
   const auto owners = server.ask(
@@ -185,12 +161,12 @@ Result<void> SessionWatch::make_room(LocalServer& server, const ServerView& view
   for (const auto& row : owners->rows) ids.insert(row.at(0));
   for (Session& session : seen->all)  // read() leaves those locks out
     if (ids.contains(std::to_string(session.id))) session.locks.push_back({"USER LEVEL LOCK", "EXCLUSIVE"});
-  ended_for_room_ += logins_.end(server, beyond_clients_share(*seen), deadline).size();
+  limit_.note_ended(logins_.end(server, beyond_clients_share(*seen), deadline).size());
   return {};
 }
 
-Result<void> SessionWatch::watch_sessions(LocalServer& server, const ServerView& view, bool urgent, Deadline deadline) {
-  const bool writable = view.writable;
+Result<void> SessionWatch::watch_sessions(LocalServer& server, const ServerView& view, Need need, Deadline deadline) {
+  const bool writable = view.writable, urgent = need.is_urgent;
   const Dialect& dialect = server.dialect();
   const auto signs = server.ask(
       fmt::format(
@@ -206,7 +182,11 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, const ServerView&
   const auto row_waits = writable ? 0U : server.row_lock_waits(deadline);
   if (!row_waits) return row_waits.error();
   const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };
-  if (const auto made = make_room(server, view, number("threads"), number("most"), deadline); !made)
+  limit_.step(boot_time(), {.is_awaited = need.awaits_login && settings_.extra_port == 0,
+                            .has_refused = view.at_max_connections,
+                            .open = number("threads"),
+                            .connections_max = number("most")});
+  if (const auto made = make_room(server, view, deadline); !made)
     log_.warning("cannot make room for the replica: {}", made.error().what);
   const bool may_be_full = number("threads") > number("most") ||
                            (urgent && settings_.extra_port != 0 && number("threads") >= number("extra"));

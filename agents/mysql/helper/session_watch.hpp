@@ -3,12 +3,12 @@
 // (sessions.hpp), and notes the states that clients give to scheduled events (events.hpp).
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/helper/watches.hpp"
+#include "agents/mysql/policy/client_limit.hpp"
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/server/sessions.hpp"
 
@@ -20,19 +20,20 @@ class SessionWatch {
   SessionWatch(const Settings& settings, Sampler& sampler, agents::Call& call)
       : settings_(settings), sampler_(sampler), call_(call) {}
 
+  struct Need {
+    bool is_urgent = false;     // a second copy, or a promotion, waits for this server
+    bool awaits_login = false;  // see awaits_other_node()
+  };
   /// Call this after each sample that the server has answered.
-  /// `urgent`: a second copy, or a promotion, waits for this server.
-  void step(const ServerView& seen, bool urgent);
-  /// Call this before step(). It notes whether another node may need a connection at the clients' port.
-  void await_replica(const std::map<std::string, Report>& reports, const Record& record, const ServerView& seen);
+  void step(const ServerView& seen, Need need);
   /// Adds what the other nodes should know.
   void add_findings(ServerView& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.
   void handle_full_disk(const ServerProcess& process, const ServerView& seen);
 
  private:
-  Result<void> watch_sessions(LocalServer& server, const ServerView& view, bool urgent, Deadline deadline);
-  Result<void> make_room(LocalServer& server, const ServerView& view, unsigned open, unsigned most, Deadline deadline);
+  Result<void> watch_sessions(LocalServer& server, const ServerView& view, Need need, Deadline deadline);
+  Result<void> make_room(LocalServer& server, const ServerView& view, Deadline deadline);
   void free_clients(const ServerView& seen);
   void end_holders(std::string_view state, const std::string& condition, std::string_view why);
   Result<void> watch_event_states(LocalServer& server, Deadline deadline);
@@ -45,10 +46,9 @@ class SessionWatch {
   SessionGuard clients_{settings_, log_, "other clients"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
   Time next_check_{}, next_events_{}, next_freeing_{};
-  bool was_urgent_ = false, awaits_replica_ = false, is_at_limit_ = false;
-  std::optional<Time> limited_until_;  // see make_room()
-  Interval room_attempts_{1min};
-  std::size_t ended_for_room_ = 0;  // in this attempt
+  bool was_urgent_ = false;
+  ClientLimit limit_;
+  bool may_be_limited_ = false;  // until the server has confirmed the limit's removal
   std::optional<Time> crowded_since_;
   std::optional<std::string> kept_digest_;  // of the events whose states are noted
   std::string events_off_, complaint_;

@@ -1,6 +1,6 @@
 systole_test(mysql_rules_test
   SOURCES dialect_test.cpp gtid_test.cpp gtid_set_test.cpp relay_log_test.cpp mysql_log_test.cpp errant_test.cpp created_tables_test.cpp archive_summary_test.cpp judge_test.cpp election_test.cpp options_test.cpp
-          apply_estimate_test.cpp blockers_test.cpp canary_test.cpp clients_test.cpp copy_limits_test.cpp event_states_test.cpp
+          apply_estimate_test.cpp blockers_test.cpp canary_test.cpp client_limit_test.cpp clients_test.cpp copy_limits_test.cpp event_states_test.cpp
           event_reporter_test.cpp requests_test.cpp restore_test.cpp record_test.cpp promotion_rules_test.cpp identity_test.cpp sync_coordinator_test.cpp sync_proof_test.cpp sync_release_test.cpp fencing_test.cpp comparison_test.cpp server_log_test.cpp failover_readiness_test.cpp variables_test.cpp working_set_test.cpp
           unproven_test.cpp high_water_test.cpp replica_ranking_test.cpp crash_doubts_test.cpp
   USES mysql_server cib_xml)
