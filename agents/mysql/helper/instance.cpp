@@ -81,7 +81,7 @@ LocalInstance::LocalInstance(agents::Call& own_call, const Settings& own_setting
       manager(call.environment(), call.log(), call.meta().resource()),
       server(call, settings, cluster, std::move(program)),
       jobs(call),
-      state_(call.paths(), call.meta().resource()),
+      state(call.paths(), call.meta().resource()),
       manifest_(settings) {}
 
 const Instance& LocalInstance::ports() {
@@ -96,7 +96,7 @@ const Instance& LocalInstance::ports() {
                   .flushes = settings.sync_relay_log};
   if (!settings.rejoin || settings.reseed != CopyPolicy::automatic) rules.lazy_from.reset();  // a crash needs a copy
   return ports_.emplace(
-      Instance{server, manager, state_, manifest_, *this, rules, settings.sql_timeout, settings.rejoin});
+      Instance{server, manager, state, manifest_, *this, rules, settings.sql_timeout, settings.rejoin});
 }
 
 Request LocalInstance::request() {

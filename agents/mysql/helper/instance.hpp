@@ -54,6 +54,7 @@ class LocalInstance : private Host {
   ClusterManager manager;
   SqlServer server;
   const JobRunner jobs;
+  const OwnCopy state;
 
  private:
   Time time() const override;
@@ -65,7 +66,6 @@ class LocalInstance : private Host {
   Result<JobStatus> job_status(Job job) override { return jobs.status(job); }
   Result<void> kill_jobs(const std::vector<Job>& all) override;
 
-  const OwnCopy state_;
   const DatadirManifest manifest_;
   std::optional<Instance> ports_;
 };

@@ -54,10 +54,9 @@ void Observer::read_files(const ServerView& seen) {
   refresh_accounts(settings_, call_.params());
   if (const auto unread = unread_archives(instance_.cluster.archives().folder, call_.meta().resource()))
     archives_ = *unread;
-  const auto can_keep = OwnCopy(call_.paths(), call_.meta().resource()).check_writable();
+  const auto can_keep = instance_.state.reserve_room();
   why_record_unkept_ = can_keep ? "" : words_for_fault(can_keep.error().what);
-  const bool bars_promotion = !can_keep && seen.answers && !seen.writable;
-  record_fault_ = bars_promotion ? std::optional(Fault{Fault::Kind::disk, why_record_unkept_}) : std::nullopt;
+  bars_promotion_ = !can_keep && seen.answers && !seen.writable;
   if (seen.writable || !results_.is_due()) return;
   announced_.reset();  // in case that the state file cannot be written
   log_.state.replaced.clear();
@@ -107,7 +106,7 @@ void Observer::run_checks(const ServerView& seen, const RepairProgress& repair, 
       if (has(members_, node) && report.kind != Report::Kind::down) peers.push_back(node);
     port_filter_.step(peers, !seen.writable && fault && fault->kind == Fault::Kind::network);
   }
-  if (record_fault_) fault = record_fault_;
+  if (bars_promotion_) fault = Fault{Fault::Kind::disk, why_record_unkept_};
   if (sampler_.refusal()) fault = sampler_.refusal();
   if (!manifest_error.empty()) fault = Fault{Fault::Kind::manifest, manifest_error};
   faults_.step(

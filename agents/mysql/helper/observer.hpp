@@ -36,7 +36,7 @@ class Observer {
   void run_checks(const ServerView& seen, const RepairProgress& repair, const std::string& manifest_error);
 
   /// See FaultReporter::gives_way(). A server that could not keep the record of its promotion gives way, too.
-  std::optional<bool> gives_way() const { return record_fault_ ? true : faults_.gives_way(); }
+  std::optional<bool> gives_way() const { return bars_promotion_ ? true : faults_.gives_way(); }
   const std::vector<std::string>& members() const { return members_; }
   const DataEvidence& evidence() const { return evidence_; }
 
@@ -75,7 +75,7 @@ class Observer {
   std::vector<std::string> members_;
   std::vector<std::string> nodes_;  // also former members, whose connections can outlast them
   std::string why_record_unkept_;
-  std::optional<Fault> record_fault_;  // of a read-only server
+  bool bars_promotion_ = false;  // that is the case on a read-only server
   Archives archives_ = Archives::none;
   std::int64_t compared_ = 0;
   std::vector<std::string> omitted_;

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/store/own_copy.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/magic.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <cstdio>
 #include <ctime>
 
 #include "common/base/text.hpp"
@@ -14,9 +19,28 @@
 
 namespace systole::mysql {
 
+namespace {
+
+/// Replaces the file durably without a new block or inode: the spare gets the text, and the two change places. Only one
+/// writer can take the spare, and it returns only when no power failure can make it the file again.
+Result<void> write_through_spare(const std::string& path, const std::string& spare, std::string_view text) {
+  const std::string taken = temporary_of(path, ::getpid());
+  if (::rename(spare.c_str(), taken.c_str()) != 0) return errno_error(fmt::format("take '{}'", spare));
+  const Fd fd(::open(taken.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
+  const bool is_written = fd && ::write(fd.get(), text.data(), text.size()) == std::ssize(text) &&
+                          ::ftruncate(fd.get(), std::ssize(text)) == 0 && ::fsync(fd.get()) == 0 &&
+                          ::renameat2(AT_FDCWD, taken.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) == 0;
+  const Result<void> done = is_written ? flush_folder(folder_of(path)) : errno_error(fmt::format("write '{}'", taken));
+  if (!done || ::rename(taken.c_str(), spare.c_str()) != 0) ::unlink(taken.c_str());
+  return done;
+}
+
+}  // namespace
+
 OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
     : path_(fmt::format("{}/records/{}", paths.state_dir, resource)),
       override_path_(path_ + ".forced"),
+      spare_path_(path_ + ".spare"),
       state_(paths, resource) {}
 
 Result<OwnCopy::Contents> OwnCopy::contents() const {
@@ -48,21 +72,28 @@ Result<void> OwnCopy::keep(const Record& record) const {
   if (found && (is_newer(found->present, record) || found->present == record)) return {};
   const Record deposed = found ? deposed_alone(found->deposed, found->present, record) : Record{};
   if (const auto made = make_folder(folder_of(path_)); !made) return made;
-  return write_file(path_, to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n", true);
+  const std::string text = to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n";
+  const auto written = write_file(path_, text, true);
+  return written || write_through_spare(path_, spare_path_, text) ? Result<void>() : written;
 }
 
-Result<void> OwnCopy::check_writable() const {
-  struct statvfs disk {};
-  if (::statvfs(folder_of(path_).c_str(), &disk) != 0) return {};  // keep() makes the folder
-  if ((disk.f_flag & ST_RDONLY) == 0 && disk.f_bavail > 0 && (disk.f_files == 0 || disk.f_favail > 0)) return {};
-  const std::string trial = path_ + ".trial";  // root may have reserved blocks
-  if (const auto written = write_file(trial, "\n"); !written)
-    return Error{written.error().code, folder_of(path_) + " is full or read-only"};
-  return remove_file(trial);
+Result<void> OwnCopy::reserve_room() const {
+  const std::string folder = folder_of(path_);
+  struct statfs disk {};
+  if (::statfs(folder.c_str(), &disk) != 0)
+    return errno == ENOENT ? Result<void>() : errno_error(fmt::format("examine '{}'", folder));  // keep() makes it
+  const bool has_room = disk.f_bavail > 0 && (disk.f_files == 0 || disk.f_ffree > 0);
+  // The others, such as Btrfs and ZFS, may need new blocks to overwrite a file.
+  const bool overwrites =
+      std::ranges::contains(std::array<long, 3>{EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, TMPFS_MAGIC}, disk.f_type);
+  if ((has_room || overwrites) && (disk.f_flags & ST_RDONLY) == 0 && ::access(spare_path_.c_str(), F_OK) == 0)
+    return {};
+  const auto written = write_file(spare_path_, "\n", true);  // root may have reserved blocks
+  return written ? written : Error{written.error().code, folder + " is full or read-only"};
 }
 
 Result<void> OwnCopy::remove() const {
-  for (const std::string& path : {path_, override_path_})
+  for (const std::string& path : {path_, override_path_, spare_path_})
     if (const auto removed = remove_file(path); !removed) return removed;
   return state_.remove();
 }

@@ -29,8 +29,8 @@ class OwnCopy : public NodeState {
   /// Returns whether the node was the primary without a replica in sync when it last served. All of its transactions
   /// were acknowledged then, so those that a successor lacks are lost writes. True if the copy cannot be read.
   bool was_primary_alone(const std::string& node) const;
-  /// Fails if keep() would, because the disk is full or read-only. It writes only if the disk looks like that.
-  Result<void> check_writable() const;
+  /// Creates a spare file if there is none, with which keep() also works on a full disk. Fails if keep() would fail.
+  Result<void> reserve_room() const;
   Result<void> set_override(const Record& record, const std::string& identity) const;
   /// Removes these files and the state file, when this node no longer has the database. Succeeds if there are none.
   Result<void> remove() const;
@@ -42,7 +42,7 @@ class OwnCopy : public NodeState {
   };
   Result<Contents> contents() const;
 
-  std::string path_, override_path_;
+  std::string path_, override_path_, spare_path_;
   StateFile state_;
 };
 
