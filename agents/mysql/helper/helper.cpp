@@ -165,6 +165,8 @@ class Helper {
     ServerView seen = await_sample();
     if (close_if_opened(seen)) seen = observer_.sample(seen.alive, settings_.ack_timeout);
     sessions_.add_findings(seen);
+    if (jobs_.is_in_doubt() && seen.checks.unchecked.empty())
+      seen.checks.unchecked = "clients may have written to this replica, and the primary cannot be asked about that";
     seen.checks.backups = with_parameters(backups_.report(), call_.params());
     seen.checks.following = sources_.report();
     seen.wants_copy = jobs_.progress().kind == RepairProgress::Kind::awaits_donor;

@@ -13,6 +13,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration watch_every = 1s, stuck_before_check = 500ms, stuck_check_again = 10s, resume_after = 1s;
+constexpr Duration doubt_checked_every = 2s, doubt_shown_after = 5s;
 
 }  // namespace
 
@@ -32,7 +33,9 @@ void JobPolicy::supervise(InstanceState state) {
   }
   if (state == InstanceState::replica || state == InstanceState::detached) return;
   stuck_since_.reset();
-  if (state != InstanceState::unresponsive) progress_ = {};
+  if (state == InstanceState::unresponsive) return;
+  progress_ = {};
+  doubted_since_.reset();
 }
 
 void JobPolicy::watch(InstanceState state) {
@@ -72,14 +75,21 @@ void JobPolicy::repair_if_due(const Record& record) {
   const bool is_stuck = state_ == InstanceState::detached && record.primary != instance_.self();
   const Time now = instance_.host.time();
   stuck_since_ = is_stuck ? std::optional(stuck_since_.value_or(now)) : std::nullopt;
+  if (was_written_to_ && note_doubt(instance_)) {
+    was_written_to_ = false;
+    next_check_ = now;
+  }
   const auto repairs = instance_.state.repairs();
   if (!repairs) return;
   progress_ = repairs->progress;
+  // A repair that has a result, or is under way, compares the histories anyway.
+  const bool is_doubted = instance_.rejoins && repairs->doubts > 0 && progress_.kind == RepairProgress::Kind::none;
+  doubted_since_ = is_doubted ? std::optional(doubted_since_.value_or(now)) : std::nullopt;
 
   const bool may_check = instance_.rejoins && now >= next_check_;
   const bool is_interrupted = may_check && progress_.is_under_way();
   const bool is_suspect = may_check && stuck_since_ && now - *stuck_since_ >= stuck_before_check;
-  const bool is_written_to = instance_.rejoins && was_written_to_;
+  const bool is_written_to = may_check && is_doubted;
   if (!(repairs->request.is_due || is_interrupted || is_suspect || is_written_to) || may_be_repairing()) return;
 
   const RepairCause cause = repairs->request.is_due ? RepairCause::requested
@@ -88,18 +98,25 @@ void JobPolicy::repair_if_due(const Record& record) {
   if (cause == RepairCause::requested)
     instance_.warn_unless(instance_.state.change_repairs([](Repairs& all) { all.request.is_due = false; }),
                           "the state of the repair");
-  if (cause == RepairCause::written_to) was_written_to_ = false;
+  if (cause == RepairCause::written_to) next_check_ = now + doubt_checked_every;
   if (cause == RepairCause::stuck) next_check_ = now + (is_interrupted ? resume_after : stuck_check_again);
   instance_.warn_unless(port_.start_job(cause), "replication cannot be repaired");
 }
 
-/// A request that was made of a replica must not take effect when the primary is a replica again.
+bool JobPolicy::is_in_doubt() const {
+  return doubted_since_ && instance_.host.time() - *doubted_since_ >= doubt_shown_after;
+}
+
+/// A request that was made of a replica must not take effect when the primary is a replica again. Neither must a doubt.
 void JobPolicy::withdraw_requests() {
   const auto repairs = instance_.state.repairs();
-  if (!repairs || (!repairs->request.wants_copy && !repairs->request.wants_reconnect)) return;
-  instance_.warn_unless(
-      instance_.state.change_repairs([](Repairs& all) { all.request = {.refusal = "this node is the primary now"}; }),
-      "the state of the repair");
+  const bool has_request = repairs && (repairs->request.wants_copy || repairs->request.wants_reconnect);
+  if (!has_request && (!repairs || repairs->doubts == 0)) return;
+  const auto withdraw = [&](Repairs& all) {
+    if (has_request) all.request = {.refusal = "this node is the primary now"};
+    all.doubts = 0;
+  };
+  instance_.warn_unless(instance_.state.change_repairs(withdraw), "the state of the repair");
 }
 
 bool JobPolicy::may_be_repairing() const {

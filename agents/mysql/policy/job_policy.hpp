@@ -23,6 +23,8 @@ class JobPolicy {
   void repair_if_due(const Record& record);
   /// Call this when clients may have written to this replica.
   void note_writes() { was_written_to_ = true; }
+  /// Returns whether no job has been able to check such writes for some seconds.
+  bool is_in_doubt() const;
   /// As of the last step on a read-only server.
   const RepairProgress& progress() const { return progress_; }
 
@@ -41,8 +43,8 @@ class JobPolicy {
     Time since{};  // when this helper first saw the process
   };
   std::map<Job, Run> runs_;
-  std::optional<Time> stuck_since_;
-  bool was_written_to_ = false;
+  std::optional<Time> stuck_since_, doubted_since_;
+  bool was_written_to_ = false;  // and that is not stored yet
   RepairProgress progress_;
 };
 

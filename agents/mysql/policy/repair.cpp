@@ -177,6 +177,7 @@ class RepairJob : CopyingJob {
     progress_ = before->progress;
     primary_ = operations::primary_to_follow(instance_, instance_.within(tool_timeout));
     request_ = before->request;
+    doubts_ = before->doubts;
     check_copy_request();
 
     Facts facts = port_.facts(primary_, instance_.within(instance_.sql_timeout));
@@ -281,8 +282,6 @@ class RepairJob : CopyingJob {
       return operations::find_remedy(instance_, primary_, request_.wants_copy, instance_.within(instance_.sql_timeout));
     };
     auto remedy = find();
-    bool is_just_requested = cause_ == RepairCause::requested;
-    for (; !remedy && may_ask_again(); is_just_requested = false) remedy = find();
     if (remedy && *remedy == Remedy::none && has_rolled_back(facts)) {
       const auto followed = follow();
       return followed ? conclude(Step::none, "") : instance_.warn("not rejoined yet: " + followed.error().what);
@@ -293,24 +292,13 @@ class RepairJob : CopyingJob {
       remedy = marked ? find() : marked.error();
     }
     if (!remedy) return instance_.inform("cannot compare this database with the primary's yet: " + remedy.error().what);
+    if (doubts_ > 0) change([&](Repairs& all) { all.doubts -= std::min(all.doubts, doubts_); });
     if (*remedy == Remedy::person) return conclude(Step::failed, cause);
     if (*remedy == Remedy::none) return conclude(Step::none, "");
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
     if (!progress_.is_under_way()) publish(Step::rejoining, cause.substr(0, cause.find(". ")));
-    if (!is_just_requested) await_monitor();
+    if (cause_ != RepairCause::requested) await_monitor();
     rejoin();
-  }
-
-  /// Replication can run although this database has diverged, and then nothing would start another job.
-  bool may_ask_again() {
-    constexpr Duration ask_every = 2s;
-    if (cause_ == RepairCause::stuck || progress_.is_under_way()) return false;
-    const auto is_undisturbed = [&] {
-      const auto repairs = instance_.state.repairs();
-      const auto threads = port_.facts(primary_, instance_.within(instance_.sql_timeout)).replication;
-      return repairs && !repairs->request.is_due && threads && threads->io == IoThread::running && threads->sql_running;
-    };
-    return is_undisturbed() && instance_.host.pause(ask_every, never) && is_undisturbed();
   }
 
   /// Each monitor asks for a repair while one is under way. Without any, the database is in maintenance, which only
@@ -461,7 +449,8 @@ class RepairJob : CopyingJob {
   }
 
   const RepairCause cause_;
-  RepairRequest request_;  // when this job began, and only as far as it was accepted
+  RepairRequest request_;     // when this job began, and only as far as it was accepted
+  std::uint64_t doubts_ = 0;  // when this job began; its comparison may have missed later writes
 };
 
 /// Returns the request of the primary that names this node's database.

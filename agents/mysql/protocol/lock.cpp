@@ -64,4 +64,8 @@ void request_repair(const Instance& instance) {
                        "the helper cannot be asked to repair replication");
 }
 
+Result<void> note_doubt(const Instance& instance) {
+  return instance.rejoins ? instance.state.change_repairs([](Repairs& all) { ++all.doubts; }) : Result<void>();
+}
+
 }  // namespace systole::mysql

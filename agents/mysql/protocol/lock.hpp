@@ -27,5 +27,7 @@ Result<Lock> await_lock(const Instance& instance, Time deadline);
 void request_repair(const Instance& instance);
 /// The same, but replication is set up again even if it seems to work.
 void request_reconnect(const Instance& instance);
+/// Has the helper start that job until it has found out whether clients have written to this replica.
+Result<void> note_doubt(const Instance& instance);
 
 }  // namespace systole::mysql

@@ -51,7 +51,7 @@ NLOHMANN_JSON_SERIALIZE_ENUM(RepairProgress::Kind, {{RepairProgress::Kind::none,
                                                     {RepairProgress::Kind::failed, "failed"}})
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairProgress, kind, text, since, obstacle)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal, by)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Repairs, request, progress, rewinds_before_copy)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Repairs, request, progress, rewinds_before_copy, doubts)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(CopySeries, count, last_s, epoch)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(LastKnown, readable, published, sent_s, primary, primary_host, writable,
                                                 events, parameters, variables, options, copies, login)

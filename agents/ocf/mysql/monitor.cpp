@@ -142,7 +142,8 @@ void handle_opened(LocalInstance& local, const ServerProcess& process, std::opti
   if (!closed) local.call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
   local.call.log().warning("{}", opened_replica_closed);
-  request_repair(local.ports());  // which finds what clients have written
+  local.ports().warn_unless(note_doubt(local.ports()), "what clients have written may stay unnoticed");
+  request_repair(local.ports());
   facts = {gather(local.settings, deadline, &server)};
 }
 

@@ -396,7 +396,7 @@ class FullOnMySQL(Case):
         lowering = ("systole", "config", "set", "db.server.max_connections=40", "--yes")
         self.cluster.background("lower", primary, *lowering)
         self.wait(lambda: self.cluster.server(primary) not in (server, None), "a restart, as more connections are open")
-        self.wait(lambda: self.cluster.record(self.replica)["s"] == primary, "the full replica to be in sync")
+        self.wait(lambda: self.cluster.redundant() == self.replica, "the full replica to be in sync")
         for each in pool:
             each.close()
         self.wait_for_redundancy()
@@ -409,14 +409,42 @@ class FullOnMySQL(Case):
         self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
         self.sql(self.replica, "SET GLOBAL read_only = 0; INSERT demo.t VALUES (77, 0)")
         self.wait(lambda: self.cluster.log_of(self.replica).count("this replica was writable"), "it to be noticed")
-        time.sleep(5)  # nothing shows that the first comparison has met the full primary; less only weakens the test
+        self.wait(lambda: "may have written to this replica" in self.status(), "the status to show the doubt")
+        self.cluster.at(self.replica, "sh", "-c", f"kill -9 $(cut -d' ' -f1 {harm.HELPER_FILE})")
+        self.wait(lambda: "helper was not running" in self.cluster.log_of(self.replica), "a new helper")
         for each in pool:
             each.close()
         self.wait(lambda: self.cluster.sql(self.replica, "SELECT v FROM demo.t WHERE id = 77") == [], "its removal")
+        self.wait(lambda: "may have written" not in self.status(), "the doubt to end")
         self.sql(self.primary, "SET GLOBAL max_connections = DEFAULT")
 
 
 class FullSystemDisk(Case):
+    def fill(self, node):
+        """Moves the records to a small file system, which has no room once the helper has reserved its own."""
+        folder = "/var/lib/systole/records"
+        self.cluster.at(node, "sh", "-ec", f"mkdir /tmp/small; mount -t tmpfs -o size=64k,mode=755 small /tmp/small; "
+                                           f"cp -a {folder}/db /tmp/small; mount --bind /tmp/small {folder}")
+        self.addCleanup(self.cluster.rig.poweroff, node)
+        self.addCleanup(self.cluster.at, node, "sh", "-ec", f"umount -l {folder}; cp -a /tmp/small/db {folder}")
+        self.wait(lambda: self.cluster.at(node, "test", "-e", f"{folder}/db.spare", check=False).returncode == 0,
+                  "the spare file")
+        self.cluster.background(f"fill-{node}", node, "sh", "-c",
+                                "while :; do cat /dev/zero >>/tmp/small/log 2>/dev/null; sleep 0.1; done")
+        self.wait(lambda: self.cluster.at(node, "stat", "-fc%a", folder).stdout.split() == ["0"], "a full disk")
+
+    def test_full_disks_delay_no_change_of_roles(self):
+        for node in self.cluster.names:
+            self.fill(node)
+        self.switch_over()
+        primary, server = self.primary, self.cluster.server(self.primary)
+        with self.out_of_sync():
+            harm.kill_server(self, primary)
+            self.wait(lambda: self.cluster.server(primary) not in (server, None) and
+                      self.cluster.primary() == primary, "the primary to resume")
+        self.wait_for_redundancy()
+        self.sql(self.primary, WRITE)
+
     def test_a_replica_that_cannot_keep_the_record_is_not_promoted(self):
         primary, folder = self.primary, "/var/lib/systole/records"
         self.cluster.at(self.replica, "mount", "-o", "bind,ro", folder, folder)

@@ -211,7 +211,8 @@ FIELDS(mysql::Report, kind, streams, behind_s, failover_s, is_too_slow, receivin
        merits.answer_ms, prefers)
 FIELDS(mysql::HelperState, state, record, durability, since, complaint, undone, replaced, disk_hangs, version)
 FIELDS(mysql::RepairRequest, is_due, wants_reconnect, wants_copy, reason, refusal, by)
-FIELDS(mysql::Repairs, request, progress.kind, progress.text, progress.since, progress.obstacle, rewinds_before_copy)
+FIELDS(mysql::Repairs, request, progress.kind, progress.text, progress.since, progress.obstacle, rewinds_before_copy,
+       doubts)
 FIELDS(mysql::LastKnown, readable, published, sent_s, primary, primary_host, writable, events, parameters, variables,
        options, copies.count, copies.last_s, copies.epoch, login)
 FIELDS(mysql::NodeState::SeenMember, member_s, fenced)
