@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/magic.h>
+#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -15,24 +16,33 @@
 #include <ctime>
 
 #include "common/base/text.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
 
 namespace {
 
-/// Replaces the file durably without a new block or inode: the spare gets the text, and the two change places. Only one
-/// writer can take the spare, and it returns only when no power failure can make it the file again.
+/// Returns the folder, locked against other writers of the spare.
+Result<Fd> lock_spare(const std::string& spare) {
+  Fd folder(::open(folder_of(spare).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  for (const Time end = boot_time() + 1s; !folder || ::flock(folder.get(), LOCK_EX | LOCK_NB) != 0;)
+    if (errno != EWOULDBLOCK || !pause_for(10ms, end)) return errno_error(fmt::format("lock '{}'", spare));
+  return folder;
+}
+
+/// Replaces the file durably without a new block or inode: the spare gets the text, and the two change places. The
+/// first flush completes the exchange of a writer that has died, or a power failure could make the spare the file
+/// again.
 Result<void> write_through_spare(const std::string& path, const std::string& spare, std::string_view text) {
-  const std::string taken = temporary_of(path, ::getpid());
-  if (::rename(spare.c_str(), taken.c_str()) != 0) return errno_error(fmt::format("take '{}'", spare));
-  const Fd fd(::open(taken.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
-  const bool is_written = fd && ::write(fd.get(), text.data(), text.size()) == std::ssize(text) &&
-                          ::ftruncate(fd.get(), std::ssize(text)) == 0 && ::fsync(fd.get()) == 0 &&
-                          ::renameat2(AT_FDCWD, taken.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) == 0;
-  const Result<void> done = is_written ? flush_folder(folder_of(path)) : errno_error(fmt::format("write '{}'", taken));
-  if (!done || ::rename(taken.c_str(), spare.c_str()) != 0) ::unlink(taken.c_str());
-  return done;
+  const auto folder = lock_spare(spare);
+  if (!folder) return folder.error();
+  const Fd fd(::open(spare.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
+  const bool is_written =
+      fd && ::fsync(folder->get()) == 0 && ::write(fd.get(), text.data(), text.size()) == std::ssize(text) &&
+      ::ftruncate(fd.get(), std::ssize(text)) == 0 && ::fsync(fd.get()) == 0 &&
+      ::renameat2(AT_FDCWD, spare.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) == 0 && ::fsync(folder->get()) == 0;
+  return is_written ? Result<void>() : errno_error(fmt::format("write '{}'", spare));
 }
 
 }  // namespace
@@ -88,6 +98,8 @@ Result<void> OwnCopy::reserve_room() const {
       std::ranges::contains(std::array<long, 3>{EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, TMPFS_MAGIC}, disk.f_type);
   if ((has_room || overwrites) && (disk.f_flags & ST_RDONLY) == 0 && ::access(spare_path_.c_str(), F_OK) == 0)
     return {};
+  const auto lock = lock_spare(spare_path_);
+  if (!lock) return lock.error();
   const auto written = write_file(spare_path_, "\n", true);  // root may have reserved blocks
   return written ? written : Error{written.error().code, folder + " is full or read-only"};
 }
