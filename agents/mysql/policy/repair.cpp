@@ -292,9 +292,11 @@ class RepairJob : CopyingJob {
       remedy = marked ? find() : marked.error();
     }
     if (!remedy) return instance_.inform("cannot compare this database with the primary's yet: " + remedy.error().what);
-    if (doubts_ > 0) change([&](Repairs& all) { all.doubts -= std::min(all.doubts, doubts_); });
     if (*remedy == Remedy::person) return conclude(Step::failed, cause);
-    if (*remedy == Remedy::none) return conclude(Step::none, "");
+    if (*remedy == Remedy::none) {
+      if (doubts_ > 0) change([&](Repairs& all) { all.doubts -= std::min(all.doubts, doubts_); });
+      return conclude(Step::none, "");
+    }
     // The rest of the cause is advice for the case that the agent is not allowed to do this itself.
     if (!progress_.is_under_way()) publish(Step::rejoining, cause.substr(0, cause.find(". ")));
     if (cause_ != RepairCause::requested) await_monitor();

@@ -155,7 +155,7 @@ struct Repairs {
   RepairRequest request = {};
   RepairProgress progress = {};
   std::uint64_t rewinds_before_copy = 0;  // of the record, when the last complete copy was begun
-  /// How often clients may have written to this replica since its history was last compared with the primary's.
+  /// How often clients may have written to this replica since the primary was last found to have its history.
   /// Replication can run although they have, so nothing else would start the job again.
   std::uint64_t doubts = 0;
   bool operator==(const Repairs&) const = default;

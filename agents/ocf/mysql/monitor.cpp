@@ -87,6 +87,7 @@ void handle_helper(LocalInstance& local) {
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);
   if (state) return;
   call.log().warning("the resident helper was not running: restarted it");
+  local.ports().warn_unless(note_doubt(local.ports()), "what clients have written meanwhile may stay unnoticed");
   const auto launched = launch_helper(local);
   if (!launched) call.log().error("the resident helper: {}", launched.error().what);
   agents::report_event(call,
