@@ -37,7 +37,7 @@ constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the n
 constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s;
 constexpr Duration lost_after = 1min;  // a lack of descriptors or of a key can give the errors of damage
 constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
-constexpr unsigned table_denied = 1142;
+constexpr unsigned table_denied = 1142, no_such_table = 1146, not_in_engine = 1932;
 constexpr const char* unsteady = "a difference may come from a statement that still runs on the primary";
 
 class Comparer {
@@ -152,7 +152,12 @@ class Comparer {
     if (question.empty()) question = fmt::format("SELECT 1 FROM {} {} LIMIT 1", table.quoted(), never_a_view);
     const auto row = server.query(question, Deadline::in(answer_timeout));
     if (!row && !concerns_query(row.error(), server)) return row.error();
-    const unsigned error = row ? 0 : row.error().number;
+    unsigned error = row ? 0 : row.error().number;
+    if (error == not_in_engine) {  // the server also says so from its cache, after the files have been removed
+      const auto file = server.query(file_question(table), Deadline::in(answer_timeout));
+      if (!file && !concerns_query(file.error(), server)) return file.error();
+      if (file && file->rows.empty()) error = no_such_table;
+    }
     if (row || match_of_error(error) == RangeEnded::Match::changed) {
       damaged.erase(table);
       if (&damaged == &evidence_.damaged) damaged_since_.erase(table);
@@ -161,6 +166,28 @@ class Comparer {
       damaged.emplace(table, Damage{error, std::move(question)});
     }
     return error;
+  }
+
+  /// Call this for a table that only the primary lists. Files that were copied into its datadir by hand have no rows
+  /// that a replica could lack, and usually keep it from being copied. They are reported as a damaged table instead.
+  Result<bool> is_stray(const ComparedTable& table) {
+    const auto error = open_table(*there_, table);
+    return error ? Result<bool>(says_damaged_files(*error)) : error.error();
+  }
+
+  Result<void> forget_strays(DefinitionCheck::Differences& found) {
+    using enum DefinedObject::Kind;
+    for (const DefinitionDifference& each : DefinitionCheck::Differences(found)) {
+      if (each.object.kind != table || !each.here.sum.empty()) continue;
+      const auto strays = is_stray({each.object.owner, each.object.name});
+      if (!strays) return strays.error();
+      if (!*strays) continue;
+      std::erase_if(found, [&](const DefinitionDifference& part) {
+        const auto& [kind, owner, name] = part.object;
+        return kind >= table && kind <= checks && owner == each.object.owner && name == each.object.name;
+      });
+    }
+    return {};
   }
 
   Result<void> reopen(sql::Connection& server) {
@@ -380,6 +407,7 @@ class Comparer {
     const auto guarded = add_differences(guarded_definitions_question(product), true, found, tables);
     const auto plain = guarded ? add_differences(question, false, found, tables) : guarded;
     if (!plain) return plain.error();
+    if (const auto examined = forget_strays(found); !examined) return examined;
     evidence_.unread_definitions = !plain->empty() ? fmt::format("definitions ({})", *plain)
                                    : !guarded->empty()
                                        ? fmt::format("views, triggers, events and constraints ({})", *guarded)
@@ -551,7 +579,13 @@ class Comparer {
     const auto here = here_->ask(list_question(), Deadline::in(answer_timeout));
     if (!here) return here.error();
     std::vector<ListedTable> own = tables_in(*here);
-    const std::vector<ListedTable> other = tables_in(*there);
+    std::vector<ListedTable> other;
+    for (ListedTable& each : tables_in(*there)) {
+      const bool is_here = std::ranges::binary_search(own, each.name, {}, &ListedTable::name);
+      const auto strays = is_here ? false : is_stray(each.name);
+      if (!strays) return strays.error();
+      if (!*strays) other.push_back(std::move(each));
+    }
     const auto steady =
         std::ranges::equal(own, other, {}, &ListedTable::name, &ListedTable::name) ? true : were_definitions_steady();
     if (!steady) return steady.error();

@@ -393,6 +393,11 @@ std::string list_question() {
       system_schemas);
 }
 
+std::string file_question(const ComparedTable& table) {
+  return fmt::format("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = {} AND CONCAT(TABLE_NAME) = {}",
+                     name_literal(table.schema), name_literal(table.table));
+}
+
 std::string columns_question(const ComparedTable& table) {
   return fmt::format(
       "SELECT COLUMN_NAME AS n, DATA_TYPE AS d, CHARACTER_SET_NAME AS c, EXTRA LIKE '% GENERATED%' AS x FROM "

@@ -88,6 +88,8 @@ std::string time_limit_statement(unsigned seconds = 2);
 
 /// Returns columns s, t and e (schema, table, engine) of all user tables, including sequences.
 std::string list_question();
+/// Returns a row if MariaDB finds the table in its database's folder. A search by name would use the cache instead.
+std::string file_question(const ComparedTable& table);
 /// Returns columns n, d, c and x (name, type, character set, generated), in the table's order.
 std::string columns_question(const ComparedTable& table);
 /// Returns columns n, part and i (name, prefix length or "" for the whole column, index), in the order of the primary

@@ -201,7 +201,7 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
     if (const std::string tables = damaged_tables(facts, node); !tables.empty())
       all.push_back(
           fmt::format("the server on {} cannot open {}. If another server can, run {}{}. Otherwise repair, "
-                      "restore or drop these tables",
+                      "restore or drop these tables, or remove files that were copied into the datadir by hand",
                       node, tables,
                       node == facts.record.primary ? fmt::format("'systole mysql switch {}', and then ", resource) : "",
                       reseed_command(resource, node)));
