@@ -140,10 +140,10 @@ unsigned clients_share(unsigned connections_max) {
 std::vector<Session> beyond_clients_share(const SeenSessions& seen) {
   std::map<std::string, std::size_t> of_user;
   std::vector<Session> idle;
-  std::size_t count = 0;
+  std::size_t count = 0;  // also the cluster's own: those of a node that has lost its power stay for hours
   for (const Session& session : seen.all) {
+    if (session.kind == Session::Kind::client && session.state != SessionState::killed) ++count;
     if (session.like_ours || !can_be_ended(session, seen)) continue;
-    ++count;
     ++of_user[session.user];
     if (session.state == SessionState::idle && session.locks.empty() && !session.locks_rows && !session.reads_snapshot)
       idle.push_back(session);

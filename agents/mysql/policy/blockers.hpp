@@ -63,7 +63,7 @@ std::vector<Session> in_the_way_of_writers(const SeenSessions& seen);
 /// Returns the sessions that take the connections which the agent and the other servers need: the reserved one, and
 /// those of the extra port.
 std::vector<Session> in_the_way_of_logins(const SeenSessions& seen);
-/// Returns how many of a full server's connections the clients keep while another node must get in at the same port.
+/// Returns how many of a full server's connections may be in use while another node must get in at the same port.
 unsigned clients_share(unsigned connections_max);
 /// Returns sessions beyond that share that are idle and lock nothing: the youngest of the largest pool.
 std::vector<Session> beyond_clients_share(const SeenSessions& seen);

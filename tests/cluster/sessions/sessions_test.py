@@ -6,6 +6,7 @@ test depends on a time limit.
 
 usage: sessions_test.py BUILD_FOLDER [unittest's arguments]"""
 import contextlib
+import json
 import os
 import time
 import types
@@ -375,11 +376,13 @@ class FullOnMySQL(Case):
 
     def test_a_pool_does_not_keep_the_replica_out(self):
         self.sql(self.primary, "CREATE USER pool; SET GLOBAL max_connections = 40")
+        for _ in range(10):  # as power failures leave them behind
+            self.session(self.primary, "root")
         pool = [self.session(self.primary, "pool", "DO 0", kind=Persistent, waits=True) for _ in range(50)]
         self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
         self.cluster.rig.poweroff(self.replica)
         self.wait(lambda: self.cluster.sql(self.primary, WRITE) is not None, "a write without the replica")
-        self.wait(lambda: sum(1 for each in pool if each.session) >= 35, "the pool to take the replica's connections")
+        self.wait(lambda: sum(1 for each in pool if each.session) >= 25, "the pool to take the replica's connections")
         youngest = max((each for each in pool if each.session), key=lambda each: each.session.id)
         pool.remove(youngest)
         youngest.closed.set()  # its thread would take our answer for the end of the session
@@ -415,7 +418,9 @@ class FullOnMySQL(Case):
         for each in pool:
             each.close()
         self.wait(lambda: self.cluster.sql(self.replica, "SELECT v FROM demo.t WHERE id = 77") == [], "its removal")
-        self.wait(lambda: "may have written" not in self.status(), "the doubt to end")
+        state = ("cat", "/run/resource-agents/systole-mysql-db.state")
+        self.wait(lambda: json.loads(self.cluster.at(self.replica, *state).stdout)["repairs"]["doubts"] == 0,
+                  "the doubt to end")
         self.sql(self.primary, "SET GLOBAL max_connections = DEFAULT")
 
 
@@ -461,6 +466,12 @@ class FullSystemDisk(Case):
 
 
 class Copies(Case):
+    def test_a_write_while_no_helper_runs_is_removed(self):
+        """In a domain of its own, it is in the way of no later transaction."""
+        self.cluster.at(self.replica, "sh", "-ec", f"""kill -9 $(cut -d' ' -f1 {harm.HELPER_FILE}); "$@" """, "-",
+                        *MARIADB, "-e", "SET gtid_domain_id = 7; INSERT demo.t VALUES (78, 0)")
+        self.wait(lambda: self.cluster.sql(self.replica, "SELECT v FROM demo.t WHERE id = 78") == [], "its removal")
+
     def test_analyze_on_the_replica_needs_no_copy(self):
         before = self.copies(self.replica)
         for statements in ("ANALYZE TABLE demo.t PERSISTENT FOR ALL",

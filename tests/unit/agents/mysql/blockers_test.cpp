@@ -133,13 +133,14 @@ TEST(Blockers, frees_the_reserved_connection_and_the_extra_port) {
 TEST(Blockers, only_idle_clients_beyond_their_share_make_room) {
   SeenSessions seen{.read_only = false, .connections_max = 8};
   for (SessionId id = 1; id <= 6; ++id) seen.all.push_back({.id = id});
-  seen.all.push_back({.id = 20, .like_ours = true});
   EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{});
+  seen.all.push_back({.id = 20, .like_ours = true});
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{6}) << "it may be left over from a power failure";
   seen.all.push_back({.id = 7, .locks_rows = true});
   seen.all.push_back({.id = 8, .state = Session::State::running});
-  EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5}));
-  seen.all.push_back({.id = 9, .user = "admin"});
   EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5, 4}));
+  seen.all.push_back({.id = 9, .user = "admin"});
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{6, 5, 4, 3}));
   seen.connections_max = 1;
   for (Session& each : seen.all) each.locks_rows = each.user != "admin";
   EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{});

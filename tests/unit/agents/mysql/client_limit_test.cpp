@@ -25,6 +25,11 @@ TEST_F(Limit, begins_only_when_a_full_server_is_awaited) {
   EXPECT_EQ(limit_.share(), 90U);
 }
 
+TEST_F(Limit, begins_if_clients_were_refused_between_two_samples) {
+  limit_.step(now_, {.is_awaited = true, .has_refused = true, .open = 95, .connections_max = 100});
+  EXPECT_EQ(limit_.share(), 90U);
+}
+
 TEST_F(Limit, lasts_until_the_replica_is_in_sync) {
   run(1s, 100);
   run(1h, 90);
