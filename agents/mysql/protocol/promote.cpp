@@ -19,6 +19,7 @@ namespace systole::mysql::operations {
 namespace {
 
 constexpr Duration retry_pause = 100ms, store_timeout = 10s;
+constexpr Duration report_timeout = 10s;  // for that of a node that has joined, if its server runs already
 
 class Promotion {
  public:
@@ -97,11 +98,12 @@ class Promotion {
   /// Reads the facts until `judge` grants the promotion, or refuses it for a reason that does not pass by itself.
   Result<Grant> await_permission(const std::function<Permission(const PromotionFacts&)>& judge) {
     std::string awaited;
-    for (const Time end = end_of_waiting();;) {
+    for (Time end = end_of_waiting();;) {
       const auto facts = promotion_facts_now(instance_, request_.promoted, within(store_timeout));
       const Permission permission =
           facts ? judge(*facts) : Permission{.why = facts.error().what, .passing = facts.error().code != Errc::corrupt};
       if (permission.granted()) return Grant{*facts, permission};
+      if (permission.may_need_probe) end = std::min(end, within(report_timeout));
       if (!permission.passing || !instance_.host.pause(retry_pause, end)) {
         cover("promotion refused");
         // The next attempt may need their records or histories, and there is no primary that would lift their bans.

@@ -208,7 +208,8 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
     return {.by = by,
             .why = waits_for(promotion_facts, other, primary),
             .next = {},
-            .passing = may_follow_soon(promotion_facts)};
+            .passing = may_follow_soon(promotion_facts),
+            .may_need_probe = promotion_facts.other.member};
   // A replica that is not a member is released at once: it may lack what this server committed during crash
   // recovery, which clients will soon read. The higher sequence also makes this record newer than that of a promotion
   // which the replica may have begun on the other side of a partition. A node that has lost its copy of the record may

@@ -94,6 +94,7 @@ struct Permission {
   std::string why = {};          // why it was refused, and what helps
   Record next = {};              // must be stored before the database becomes writable
   bool passing = false;          // the refusal may end by itself at any moment, so the promotion should wait
+  bool may_need_probe = false;   // of a node that has just joined, which the manager runs only after the promotion
   bool granted() const { return by != Evidence::none; }
 };
 /// Returns whether this node may be promoted. Must be checked again with may_go_on() between storing the record and

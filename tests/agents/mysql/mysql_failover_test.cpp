@@ -61,6 +61,24 @@ TEST(MysqlFailover, publishes_the_new_epoch_while_still_a_replica) {
   EXPECT_LT(calls.find("replica 1."), calls.find("primary 1.")) << calls;
 }
 
+/// A manager probes a node that has just joined only after the promotion that is running.
+TEST(MysqlFailover, gives_way_to_the_probe_of_a_new_member) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  rig.end_background("n1");
+  rig.kill_server("n1");
+  rig.set_attribute("n1", "db-report", "");
+  Extra without_hurry = Rig::promotion("n2", "n2");
+  without_hurry["CRM_meta_timeout"] = std::to_string(to_ms(3 * wait_timeout));
+  const Answer refused = rig.call("n2", "promote", without_hurry);
+  EXPECT_NE(refused.err.find("n1 is connected, but has not confirmed"), std::string::npos) << refused.err;
+  EXPECT_LT(refused.took, wait_timeout);
+  ASSERT_EQ(rig.call("n1", "monitor", {{"CRM_meta_interval", "0"}}).code, 7);
+  ASSERT_EQ(rig.call("n2", "demote").code, 0);
+  const Answer promoted = rig.call("n2", "promote", without_hurry);
+  EXPECT_EQ(promoted.code, 0) << promoted.err;
+}
+
 TEST(MysqlFailover, applies_what_an_opened_replica_received) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
