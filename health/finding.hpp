@@ -23,7 +23,7 @@ enum class Kind {
   starting,    // there was no leader yet, so it is unknown what runs
   joining,     // this node hears the others again, but knows no leader yet
   cut_off,     // this node runs nothing; the others may serve the clients
-  leaderless,  // this node hears all others, but has no leader and runs nothing
+  leaderless,  // this node hears all others, but has no leader and starts nothing
   unreported,  // a node, a helper or the canary has yet to report on a resource
   // Clients are not served.
   no_quorum,

@@ -521,6 +521,11 @@ bool is_starting(const Situation& situation) {
 }
 
 Finding waiting_for_leader(const ipc::ClusterInfo& cluster) {
+  const auto is_long_heard = [](const ipc::NodeInfo& node) {  // this node has no links
+    return node.links.empty() || std::ranges::any_of(node.links, [](const ipc::LinkInfo& link) {
+             return link.state == "up" && link.lasts_ms >= join_takes_ms;
+           });
+  };
   std::vector<std::string> others;
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (!node.up && node.name != cluster.self) others.push_back(node.name);
@@ -532,6 +537,13 @@ Finding waiting_for_leader(const ipc::ClusterInfo& cluster) {
             {fmt::format("start {0} or repair the network. {0} may be serving clients, so make sure that its power is "
                          "off before you run 'systole confirm-lost {0}'",
                          others.front())}};
+  if (others.empty() && cluster.nodes.size() > 1 && std::ranges::all_of(cluster.nodes, is_long_heard))
+    return {Kind::leaderless,
+            cluster.self,
+            "",
+            fmt::format("{} hears all nodes, but knows no leader, so nothing is started", cluster.self),
+            {"a node that cannot write to its disk has no vote: see 'systole status' and 'df -h /var/lib/systole' on "
+             "each"}};
   return {Kind::starting, cluster.self, "",
           fmt::format("{} {}. What runs already keeps running", cluster.self,
                       others.empty() ? "waits for a leader"
@@ -630,9 +642,13 @@ void await_canaries(const Situation& now, Findings& findings) {
                       true});
 }
 
-/// Only a leader notes that a node's resources have stopped.
-void doubt_silent_nodes(StatusView& view) {
+/// Only a leader notes that a node's resources have stopped, also if the node has returned since.
+void doubt_other_nodes(StatusView& view) {
   constexpr std::int64_t election_ms = 10'000;
+  const auto votes = std::ranges::count(view.cluster.nodes, true, &ipc::NodeInfo::stores);
+  if (2 * votes <= std::ssize(view.cluster.nodes))
+    view.findings.add(
+        {Kind::unreported, "", "", "too few nodes can vote for a leader, so what is shown may have stopped"});
   for (const ipc::NodeInfo& node : view.cluster.nodes) {
     const auto is_long_silent = [&](const ipc::LinkInfo& link) {
       const std::int64_t deadtime_ms = link.silent_ms - link.lasts_ms;
@@ -658,7 +674,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
     findings.add({Kind::election, "", "", "the nodes are electing a leader", {}, true});
   else if (!view.cluster.quorate)
     findings.add({Kind::no_quorum, "", "", "no quorum"});
-  if (view.cluster.leader.empty()) doubt_silent_nodes(view);
+  if (view.cluster.leader.empty()) doubt_other_nodes(view);
   if (view.maintenance)
     findings.add({Kind::maintenance,
                   "",

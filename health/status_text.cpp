@@ -244,7 +244,7 @@ std::vector<Statement> statements_of(const StatusView& view) {
                    : lacks_only_links(findings) ? "A LINK IS DOWN"
                                                 : "REDUNDANCY IS GONE",
                    findings.texts(Health::no_redundancy)});
-    if (!heals && all.size() == 1 && !has_stranded_clients(view) &&
+    if (!heals && all.size() == 1 && !view.cluster.leader.empty() && !has_stranded_clients(view) &&
         std::ranges::all_of(view.databases, &DatabaseView::serves_all))
       all.push_back({Health::well, "Clients are not affected now."});
   }

@@ -110,6 +110,23 @@ TEST_F(StatusTest, a_long_election_does_not_vouch_for_a_silent_node) {
   }
 }
 
+TEST_F(StatusTest, an_election_without_enough_voters_vouches_for_no_node) {
+  daemon.cluster.leader.clear();
+  daemon.cluster.lease_ms = 1000;
+  daemon.cluster.nodes.at(1).stores = false;
+  EXPECT_EQ(view().exit_code(), 3) << status_text(view(), false);
+}
+
+TEST_F(StatusTest, the_wait_for_the_first_leader_has_an_end) {
+  daemon.cluster.leader.clear();
+  daemon.cluster.lease_ms = 1000;
+  daemon.status.nodes.clear();
+  daemon.cluster.nodes.at(1).links = {{.state = "up", .lasts_ms = 8000}};
+  EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"STARTING", "still working"}));
+  daemon.cluster.nodes.at(1).links.at(0).lasts_ms = 20'000;
+  EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"UNKNOWN", "df -h"}));
+}
+
 TEST_F(StatusTest, a_resource_that_runs_nowhere_is_an_outage) {
   done("n1", "vip", "stop");
   const StatusView seen = view();
