@@ -159,6 +159,8 @@ void log_in(Joining& joining) {
                     "allow connections from this node's network. Copy {} from {} to this node (chmod 600), or run "
                     "'systole mysql create' there with --replication-network",
                     last.what, joining.names.credentials_file(), node));
+  else if (last.code == sql::no_free_connection)
+    joining.faults.push_back(fmt::format("{}. On {}, end some connections, or raise max_connections", last.what, node));
   else if (mysql::fault_of_connection(last).kind != mysql::Fault::Kind::network)
     joining.faults.push_back(fmt::format("{}. The server on {} must admit the replication account", last.what, node));
   else

@@ -101,7 +101,7 @@ class CanaryClient {
                            deadline);
     if (!read_only) return concerns_only_canary(read_only.error()) ? Result<void>() : read_only.error();
     if (read_only->text(0, "by_default") == "1")
-      return Error{Errc::refused, "the global transaction_read_only or tx_read_only is on"};
+      return Error{Errc::refused, "the global transaction_read_only or tx_read_only is on; turn it off"};
     return read_only->value() == "0" ? Result<void>() : Error{Errc::refused, "the server is read-only"};
   }
 
