@@ -37,7 +37,7 @@ constexpr std::uint64_t keep_every_bytes = 16 << 20;  // of the log, which the n
 constexpr Duration between_reads = 100ms, quiet_log = 5s, reopen_after = 10s;
 constexpr Duration lost_after = 1min;  // a lack of descriptors or of a key can give the errors of damage
 constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
-constexpr unsigned table_denied = 1142, no_such_table = 1146, not_in_engine = 1932;
+constexpr unsigned no_file = 1017, table_denied = 1142, no_such_table = 1146, not_in_engine = 1932;
 constexpr const char* unsteady = "a difference may come from a statement that still runs on the primary";
 
 class Comparer {
@@ -172,7 +172,7 @@ class Comparer {
   /// that a replica could lack, and usually keep it from being copied. They are reported as a damaged table instead.
   Result<bool> is_stray(const ComparedTable& table) {
     const auto error = open_table(*there_, table);
-    return error ? Result<bool>(says_damaged_files(*error)) : error.error();
+    return error ? Result<bool>(*error == not_in_engine || *error == no_file) : error.error();
   }
 
   Result<void> forget_strays(DefinitionCheck::Differences& found) {
@@ -449,7 +449,8 @@ class Comparer {
         call_.log().notice("this definition differs from the primary's: {}", name);
     // A difference that has always been there may be intended, or may return with each copy.
     evidence_.other_definitions = named(names);
-    redefined_ = were_equal && needs_copy(certain) ? evidence_.other_definitions : "";
+    // One that is found while the primary is in doubt may end with that doubt.
+    redefined_ = were_equal && needs_copy(certain) && !is_primary_in_doubt() ? evidence_.other_definitions : "";
   }
 
   /// Returns why a server does not answer this question; "" if both do. The replica never calls the procedure itself,

@@ -362,17 +362,17 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.wait(lambda: "db.opt" not in self.status(), "its end")
 
     def test_files_copied_into_the_primary_cost_no_redundancy(self):
-        self.replicate("CREATE DATABASE app; CREATE TABLE app.t (id INT KEY, a INT CHECK (a)); INSERT app.t VALUES (1, 1)")
+        self.replicate("CREATE DATABASE app; CREATE TABLE app.t (id INT KEY, a INT CHECK (a));"
+                       "INSERT app.t VALUES (1, 1); CREATE VIEW app.v AS SELECT 1")
         self.shop.at(self.primary, "sh", "-ec", "cd /var/lib/mysql; cp -a app app_bak; cp -a app/t.frm app/t_old.frm")
         self.replicate("CREATE TABLE app.later (id INT KEY)")
         named = f"{self.primary} cannot open app.t_old (error 1932), app_bak.t (error 1932)"
         self.wait(lambda: named in self.status() or "not a complete copy" in self.log(self.replica), "the finding")
         self.assertNotIn("not a complete copy", self.log(self.replica))
-        self.until_compared_again()
-        self.assertEqual(self.evidence()["other_definitions"], "")
+        self.wait(lambda: self.evidence()["other_definitions"] == "view app_bak.v", "the only usable copy")
         self.shop.at(self.primary, "sh", "-ec", "cd /var/lib/mysql; rm -r app_bak app/t_old.frm")
-        self.replicate("DROP DATABASE app")
         self.until_well()
+        self.replicate("DROP DATABASE app")
         self.assertNotIn("not a complete copy", self.log(self.replica))
 
     def test_a_primary_with_lost_definitions_does_not_win(self):
