@@ -145,15 +145,13 @@ std::vector<Session> beyond_clients_share(const SeenSessions& seen) {
     if (session.kind == Session::Kind::client && session.state != SessionState::killed) ++count;
     if (session.like_ours || !can_be_ended(session, seen)) continue;
     ++of_user[session.user];
-    if (session.state == SessionState::idle && session.locks.empty() && !session.locks_rows && !session.reads_snapshot)
-      idle.push_back(session);
+    const bool only_reads = std::ranges::all_of(session.locks, [](auto& lock) { return lock.type == "SHARED_READ"; });
+    if (session.state == SessionState::idle && only_reads && !session.locks_rows) idle.push_back(session);
   }
-  std::string busiest;
-  std::size_t most = 1;  // an account's only session is not part of a pool
-  for (const Session& session : idle)
-    if (of_user[session.user] > most) std::tie(busiest, most) = std::pair(session.user, of_user[session.user]);
-  std::erase_if(idle, [&](const Session& session) { return most == 1 || session.user != busiest; });
-  std::ranges::sort(idle, std::greater{}, &Session::id);
+  const auto busiest = std::ranges::max_element(of_user, {}, [](const auto& each) { return each.second; });
+  // An account's only session is not part of a pool.
+  std::erase_if(idle, [&](const Session& session) { return busiest->second == 1 || session.user != busiest->first; });
+  std::ranges::sort(idle, std::greater{}, [](const Session& each) { return std::pair(!each.reads_snapshot, each.id); });
   idle.resize(std::min(idle.size(), count - std::min<std::size_t>(count, clients_share(seen.connections_max))));
   return idle;
 }

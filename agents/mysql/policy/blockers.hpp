@@ -65,7 +65,8 @@ std::vector<Session> in_the_way_of_writers(const SeenSessions& seen);
 std::vector<Session> in_the_way_of_logins(const SeenSessions& seen);
 /// Returns how many of a full server's connections may be in use while another node must get in at the same port.
 unsigned clients_share(unsigned connections_max);
-/// Returns sessions beyond that share that are idle and lock nothing: the youngest of the largest pool.
+/// Returns sessions beyond that share that are idle and have only read: the youngest of the largest pool, and first
+/// those without a transaction.
 std::vector<Session> beyond_clients_share(const SeenSessions& seen);
 
 class Blockers {

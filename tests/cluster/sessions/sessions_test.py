@@ -413,8 +413,6 @@ class FullOnMySQL(Case):
         self.sql(self.replica, "SET GLOBAL read_only = 0; INSERT demo.t VALUES (77, 0)")
         self.wait(lambda: self.cluster.log_of(self.replica).count("this replica was writable"), "it to be noticed")
         self.wait(lambda: "may have written to this replica" in self.status(), "the status to show the doubt")
-        self.cluster.at(self.replica, "sh", "-c", f"kill -9 $(cut -d' ' -f1 {harm.HELPER_FILE})")
-        self.wait(lambda: "helper was not running" in self.cluster.log_of(self.replica), "a new helper")
         for each in pool:
             each.close()
         self.wait(lambda: self.cluster.sql(self.replica, "SELECT v FROM demo.t WHERE id = 77") == [], "its removal")

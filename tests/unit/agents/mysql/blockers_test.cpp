@@ -147,6 +147,16 @@ TEST(Blockers, only_idle_clients_beyond_their_share_make_room) {
   EXPECT_EQ(clients_share(151), 141U);
 }
 
+TEST(Blockers, only_the_largest_pool_makes_room) {
+  SeenSessions seen{.all = {{.id = 10, .user = "shop"}, {.id = 11, .user = "shop"}}, .connections_max = 8};
+  for (SessionId id = 1; id <= 6; ++id) seen.all.push_back({.id = id, .user = "pool", .locks_rows = true});
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{});
+  seen.all[2].locks_rows = false;
+  for (const SessionId id : {2U, 3U})
+    seen.all[id + 1] = {.id = id, .user = "pool", .locks = {{"TABLE shop t", "SHARED_READ"}}, .reads_snapshot = true};
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{1, 3}));
+}
+
 TEST(Blockers, the_status_names_the_session_instead_of_guessing) {
   const Report report{.kind = Report::Kind::replica, .behind_s = 20, .held_up_by = "session 7 (a@b)"};
   ASSERT_EQ(parse_report(to_string(report)), report);
