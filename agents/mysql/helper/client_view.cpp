@@ -120,8 +120,7 @@ Canary::Seen ClientView::evidence(const ServerView& seen, const Record& record, 
     known.is_crowded = primary->second.at_max_connections;
     const std::optional<Fault>& fault = primary->second.fault;
     if (primary->second.stalled || (fault && fault->kind == Fault::Kind::disk)) known.blocked_since = now;
-    // A full primary keeps the receiver out, too, while its open connections may write. Its report shows the refusals.
-    if (known.is_crowded && !seen.streams && !is_deserted && !known.blocked_since) known.writes_arrive = true;
+    known.sees_writes = seen.streams || is_deserted || known.blocked_since;
   }
   return known;
 }

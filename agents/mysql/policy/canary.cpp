@@ -34,7 +34,15 @@ Canary::Effects Canary::step(Time now, const Seen& seen) {
 void Canary::take(Time now, AttemptResult result, const Seen& seen, Effects& out) {
   using enum AttemptResult::Kind;
   const Attempt attempt = *std::exchange(attempt_, std::nullopt);
+  // That others could write while the server refused the canary says nothing once it no longer answers.
+  if (report_.state == CanaryReport::State::fails_alone && failure_ && failure_->last.kind == no_write &&
+      result.kind == no_connection) {
+    failure_.reset();
+    unconfirmed_since_ = probed_at_;
+  }
   Time since = std::max(unconfirmed_since_, probed_at_ - outage_after);
+  // A full primary keeps the receiver out, too, while its open connections may write. It reports its refusals itself.
+  if (result.kind == no_room) result.kind = seen.sees_writes ? no_write : unknown;
   if (result.kind == served && !attempt.writes && seen.blocked_since) {
     result = {no_write, "commits do not complete"};
     since = std::min(since, *seen.blocked_since);

@@ -27,6 +27,7 @@ struct AttemptResult {
     served,   // or refused for a reason that concerns only the canary, such as its password
     no_connection,
     no_write,  // a new login has succeeded, but the server is read-only, or the write has failed
+    no_room,   // all connections are in use
   };
   Kind kind = Kind::unknown;
   std::string why = {};
@@ -43,6 +44,7 @@ class Canary {
     bool is_crowded = false;                   // the primary is at max_connections, so one login may be luck
     std::optional<Time> blocked_since = {};    // the primary is known not to complete commits
     std::optional<AttemptResult> result = {};  // of the last attempt, once
+    bool sees_writes = true;                   // this node would know if other clients wrote
   };
   struct Change {
     bool works = false;

@@ -73,7 +73,7 @@ class CanaryClient {
         if (code == Errc::not_found || (code == Errc::invalid && request.needs_writable))
           return {unknown, opened.error().what};
         if (code == Errc::permission || code == Errc::invalid) return {served};  // the server has answered
-        if (code == sql::no_free_connection) return {request.needs_writable ? no_write : served, opened.error().what};
+        if (code == sql::no_free_connection) return {request.needs_writable ? no_room : served, opened.error().what};
         return failed(no_connection, opened.error(), deadline);
       }
       if (!request.needs_writable) return {served};
@@ -172,7 +172,7 @@ std::optional<AttemptResult> ClientProbe::result() {
   const auto message = worker_.answer();
   if (!message) return std::nullopt;
   const auto answer = wire::decode<ProbeAnswer>(*message ? **message : "");
-  if (answer && answer->kind <= static_cast<std::uint8_t>(AttemptResult::Kind::no_write))
+  if (answer && answer->kind <= static_cast<std::uint8_t>(AttemptResult::Kind::no_room))
     return AttemptResult{static_cast<AttemptResult::Kind>(answer->kind), words_for_report(answer->why)};
   end();
   return AttemptResult{.why = "its process has failed"};

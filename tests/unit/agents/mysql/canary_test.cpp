@@ -157,6 +157,29 @@ TEST_F(CanaryTest, a_lucky_login_does_not_end_an_outage) {
   EXPECT_EQ(state(), State::quiet);
 }
 
+TEST_F(CanaryTest, a_full_primary_is_out_only_if_writes_cease) {
+  serve_first();
+  seen_.sees_writes = false;
+  run(20s, Kind::no_room);
+  EXPECT_TRUE(changes_.empty());
+  EXPECT_EQ(state(), State::blind);
+  seen_.sees_writes = true;
+  run(8s, Kind::no_room);
+  EXPECT_EQ(state(), State::no_write);
+}
+
+TEST_F(CanaryTest, a_full_primary_can_still_become_unreachable) {
+  serve_first();
+  seen_.writes_arrive = true;
+  run(20s, Kind::no_room);
+  EXPECT_EQ(state(), State::fails_alone);
+  seen_.writes_arrive = false;
+  run(10s, Kind::no_connection);
+  EXPECT_EQ(state(), State::no_connection);
+  ASSERT_EQ(changes_.size(), 1U);
+  EXPECT_FALSE(changes_[0].works);
+}
+
 TEST_F(CanaryTest, only_warns_while_other_clients_write) {
   serve_first();
   seen_.writes_arrive = true;
