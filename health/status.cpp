@@ -645,19 +645,22 @@ void await_canaries(const Situation& now, Findings& findings) {
 /// Only a leader notes that a node's resources have stopped, also if the node has returned since.
 void doubt_other_nodes(StatusView& view) {
   constexpr std::int64_t election_ms = 10'000;
-  const auto votes = std::ranges::count(view.cluster.nodes, true, &ipc::NodeInfo::stores);
+  const auto is_gone = [](const ipc::NodeInfo& node) {
+    return !node.up && std::ranges::all_of(node.links, [](const ipc::LinkInfo& link) {
+      const std::int64_t deadtime_ms = link.silent_ms - link.lasts_ms;
+      return link.lasts_ms > election_ms + 2 * deadtime_ms;
+    });
+  };
+  const auto votes =
+      std::ranges::count_if(view.cluster.nodes, [&](auto& node) { return node.stores && !is_gone(node); });
   if (2 * votes <= std::ssize(view.cluster.nodes))
     view.findings.add(
         {Kind::unreported, "", "", "too few nodes can vote for a leader, so what is shown may have stopped"});
   for (const ipc::NodeInfo& node : view.cluster.nodes) {
-    const auto is_long_silent = [&](const ipc::LinkInfo& link) {
-      const std::int64_t deadtime_ms = link.silent_ms - link.lasts_ms;
-      return link.lasts_ms > election_ms + 2 * deadtime_ms;
-    };
     const auto is_there = [&](const ResourceView& resource) {
       return std::ranges::contains(resource.instances, node.name, &InstanceView::node);
     };
-    if (!node.up && std::ranges::all_of(node.links, is_long_silent) && std::ranges::any_of(view.resources, is_there))
+    if (is_gone(node) && std::ranges::any_of(view.resources, is_there))
       view.findings.add(
           {Kind::unreported,
            node.name,

@@ -115,6 +115,9 @@ TEST_F(StatusTest, an_election_without_enough_voters_vouches_for_no_node) {
   daemon.cluster.lease_ms = 1000;
   daemon.cluster.nodes.at(1).stores = false;
   EXPECT_EQ(view().exit_code(), 3) << status_text(view(), false);
+  daemon.cluster.nodes.push_back(
+      {3, "w", false, false, true, {{.state = "dead", .silent_ms = 50'000, .lasts_ms = 49'000}}});
+  EXPECT_EQ(view().exit_code(), 3) << status_text(view(), false);
 }
 
 TEST_F(StatusTest, the_wait_for_the_first_leader_has_an_end) {
@@ -122,7 +125,7 @@ TEST_F(StatusTest, the_wait_for_the_first_leader_has_an_end) {
   daemon.cluster.lease_ms = 1000;
   daemon.status.nodes.clear();
   daemon.cluster.nodes.at(1).links = {{.state = "up", .lasts_ms = 8000}};
-  EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"STARTING", "still working"}));
+  EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"STARTING", "waits for a leader"}));
   daemon.cluster.nodes.at(1).links.at(0).lasts_ms = 20'000;
   EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"UNKNOWN", "df -h"}));
 }
