@@ -27,7 +27,7 @@ namespace systole::controller {
 namespace {
 
 /// How long to wait after the disk refused the configuration.
-constexpr Duration store_again_after = 1s;
+constexpr Duration store_again_after = 1s, vote_takes_max = 5s;
 /// How long a node that shuts down waits for a leader before it stops its resources itself, and how long if it has
 /// none.
 constexpr Duration leaving_timeout = 10s, leaving_timeout_with_nothing = 1s;
@@ -183,6 +183,7 @@ struct Core::Impl {
   WitnessRules witnesses{config, rules};
   Time store_again_at = never;  // when to store the configuration again after a failure
   std::string store_error;      // why storing failed; "": it succeeded
+  Time vote_due_at = never;     // when the oldest vote that is not on the disk yet should be there
   std::string addresses;        // see AddressesChanged
   Time leaderless_since{};      // during a shutdown: when there was last a leader
   // The lease has expired and the resources are being dropped. Until that is done, this node does not join a leader.
@@ -223,7 +224,10 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
   for (membership::Effect& effect : effects) {
     std::visit(Overloaded{
                    [&](membership::Transmit& transmit) { out.push_back(std::move(transmit)); },
-                   [&](membership::StoreVote& store) { out.push_back(store); },
+                   [&](membership::StoreVote& store) {
+                     vote_due_at = std::min(vote_due_at, now.at + vote_takes_max);
+                     out.push_back(store);
+                   },
                    [&](membership::Note& line) {
                      if (line.is_event) record_news(now, line.level == Level::warning, line.text);
                      out.push_back(std::move(line));
@@ -533,7 +537,10 @@ void Core::Impl::step(Now now, const Event& event) {
                    if (leaving && !ended) leave_alone(now);
                  },
                  [&](const membership::PacketIn& packet) { take(now, members.step(now, packet)); },
-                 [&](const membership::VoteStored& vote) { take(now, members.step(now, vote)); },
+                 [&](const membership::VoteStored& vote) {
+                   vote_due_at = never;
+                   take(now, members.step(now, vote));
+                 },
                  [&](const membership::PingAnswered& answer) {
                    if (!answer.of_peer) known.target_answered_at = now.at;
                    take(now, members.step(now, answer));
@@ -660,49 +667,48 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
                  fmt::format("the request has {} bytes; the limit is {}", bytes, most));
   if (auto refused = witnesses.refusal_of(config.membership.self, request.request))
     return out.push_back(Reply{request.client, std::move(*refused)});
-  std::visit(
-      Overloaded{
-          [&](const wire::ipc::QueryCib& query) {
-            const NodeId leading = members.leader();
-            const cib::Header header{members.quorate(), leading ? std::to_string(leading.value) : "",
-                                     known.num_updates};
-            out.push_back(ReplyCib{request.client, query, std::string(without_proof(documents.head().document)), header,
-                                   known.status});
-          },
-          [&](const wire::ipc::QueryCluster&) {
-            const NodeFacts facts{
-                config,       members, known, past.chronicle(), documents.head().stamp, lapsed, store_error.empty(),
-                lease_until()};
-            out.push_back(Reply{request.client, {exit_code::ok, "", describe_cluster(now, facts)}});
-          },
-          [&](const wire::ipc::QueryChronicle& query) { send_chronicle(request.client, query); },
-          [&](const wire::ipc::WriteChronicle& write) { write_chronicle(now, request.client, write.entry); },
-          [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request, lost.node); },
-          [&](const wire::ipc::EditSettings& edit) { edit_settings(request, edit); },
-          [&](const wire::ipc::AskMachine& question) {
-            if (!cib::is_privileged(request.user))
-              return reply(request.client, exit_code::permission, "this needs root");
-            ask_member(request.client, question.member, MachineAsked{request.client, question});
-          },
-          [&](const wire::ipc::Reexec&) { begin_reexec(now, request.client, false); },
-          [&](const wire::ipc::SetAttribute& wanted) {
-            if (!record_for_agent(now, request.client, wanted)) set_attribute(request.client, wanted);
-          },
-          [&](const wire::ipc::QueryRights&) {  // the shell has checked the ACLs
-            reply(request.client, exit_code::ok, "");
-          },
-          [&](const wire::ipc::QueryAttribute& wanted) { get_attribute(request.client, wanted); },
-          [&](const wire::ipc::Reload&) {  // handled by the shell
-            reply(request.client, exit_code::usage, "this process has no configuration to reload");
-          },
-          [&](const wire::ipc::ActAs&) {  // handled by the shell
-            reply(request.client, exit_code::usage, "this process does not know its clients");
-          },
-          [&](const auto&) {
-            run(now, forwarder, Forwarder::Ask{request, decider()});
-          },  // ChangeCib, Why, Cleanup
-      },
-      request.request);
+  std::visit(Overloaded{
+                 [&](const wire::ipc::QueryCib& query) {
+                   const NodeId leading = members.leader();
+                   const cib::Header header{members.quorate(), leading ? std::to_string(leading.value) : "",
+                                            known.num_updates};
+                   out.push_back(ReplyCib{request.client, query, std::string(without_proof(documents.head().document)),
+                                          header, known.status});
+                 },
+                 [&](const wire::ipc::QueryCluster&) {
+                   const bool stores = store_error.empty() && now.at < vote_due_at;
+                   const NodeFacts facts{config, members, known,        past.chronicle(), documents.head().stamp,
+                                         lapsed, stores,  lease_until()};
+                   out.push_back(Reply{request.client, {exit_code::ok, "", describe_cluster(now, facts)}});
+                 },
+                 [&](const wire::ipc::QueryChronicle& query) { send_chronicle(request.client, query); },
+                 [&](const wire::ipc::WriteChronicle& write) { write_chronicle(now, request.client, write.entry); },
+                 [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request, lost.node); },
+                 [&](const wire::ipc::EditSettings& edit) { edit_settings(request, edit); },
+                 [&](const wire::ipc::AskMachine& question) {
+                   if (!cib::is_privileged(request.user))
+                     return reply(request.client, exit_code::permission, "this needs root");
+                   ask_member(request.client, question.member, MachineAsked{request.client, question});
+                 },
+                 [&](const wire::ipc::Reexec&) { begin_reexec(now, request.client, false); },
+                 [&](const wire::ipc::SetAttribute& wanted) {
+                   if (!record_for_agent(now, request.client, wanted)) set_attribute(request.client, wanted);
+                 },
+                 [&](const wire::ipc::QueryRights&) {  // the shell has checked the ACLs
+                   reply(request.client, exit_code::ok, "");
+                 },
+                 [&](const wire::ipc::QueryAttribute& wanted) { get_attribute(request.client, wanted); },
+                 [&](const wire::ipc::Reload&) {  // handled by the shell
+                   reply(request.client, exit_code::usage, "this process has no configuration to reload");
+                 },
+                 [&](const wire::ipc::ActAs&) {  // handled by the shell
+                   reply(request.client, exit_code::usage, "this process does not know its clients");
+                 },
+                 [&](const auto&) {
+                   run(now, forwarder, Forwarder::Ask{request, decider()});
+                 },  // ChangeCib, Why, Cleanup
+             },
+             request.request);
 }
 
 void Core::Impl::edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit) {

@@ -121,6 +121,7 @@ class Cores {
                        if (!is_split && !cut_off.contains(id) && !cut_off.contains(packet.to.value)) send(packet);
                      },
                      [&](const membership::StoreVote& vote) {
+                       if (loses_votes.contains(id)) return;
                        votes_[id] = vote.vote;
                        later(id, membership::VoteStored{vote.vote});
                      },
@@ -194,6 +195,7 @@ class Cores {
   std::map<std::uint64_t, wire::ipc::Reply> replies;  // by client
   std::map<std::uint32_t, std::string> reported;      // log messages, by node
   std::set<std::uint32_t> reexecuted, edited;
+  std::set<std::uint32_t> loses_votes;  // these nodes never finish storing one
   Duration decision_time = 1ms;
   bool is_split = false;                                      // all packets are lost
   bool pings = false;                                         // daemons that start have a ping_target

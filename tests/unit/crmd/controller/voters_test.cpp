@@ -131,5 +131,19 @@ TEST(Core, shows_a_witnesss_hanging_disk_within_eight_seconds) {
   for (const std::uint32_t node : {1U, 2U}) EXPECT_FALSE(cluster.seen_by(node, 3).stores);
 }
 
+TEST(Core, a_node_that_cannot_store_its_vote_says_so) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  cluster.run(10s);
+  const std::uint32_t leader = cluster.leader(), other = 3 - leader;
+  cluster.loses_votes = {3};
+  cluster.kill(leader);
+  cluster.run(15s);
+  EXPECT_FALSE(cluster.seen_by(3, 3).stores);
+  EXPECT_TRUE(cluster.seen_by(other, other).stores);
+  cluster.loses_votes = {};
+  cluster.run(15s);
+  EXPECT_TRUE(cluster.seen_by(3, 3).stores);
+}
+
 }  // namespace
 }  // namespace systole::controller
