@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <ranges>
 #include <set>
 #include <span>
 #include <utility>
@@ -39,6 +40,31 @@ constexpr Duration lost_after = 1min;  // a lack of descriptors or of a key can 
 constexpr unsigned catalog_limit_s = 25, logged_names_max = 100, damaged_max = 100;
 constexpr unsigned no_file = 1017, table_denied = 1142, no_such_table = 1146, not_in_engine = 1932;
 constexpr const char* unsteady = "a difference may come from a statement that still runs on the primary";
+
+struct TablesOfBoth {
+  std::set<ComparedTable> here, there;
+
+  TableSet keys() const {
+    TableSet all;
+    for (const auto* const side : {&here, &there})
+      for (const ComparedTable& each : *side) all.insert(each.key());
+    return all;
+  }
+};
+
+/// Files that were copied into the primary's datadir by hand. They have no rows that a replica could lack, and usually
+/// keep the primary from being copied. Only InnoDB refuses to open them, so the rest of a copied folder counts, too.
+struct Strays {
+  std::set<ComparedTable> tables;
+  std::set<std::string> databases;  // that have such a table, and none on the replica
+
+  bool contains(const ComparedTable& table) const { return tables.contains(table) || databases.contains(table.schema); }
+  bool explains(const DefinitionDifference& difference) const {
+    using enum DefinedObject::Kind;
+    const auto& [kind, owner, name] = difference.object;
+    return kind >= table && kind <= trigger && difference.here.sum.empty() && contains({owner, name});
+  }
+};
 
 class Comparer {
  public:
@@ -168,26 +194,21 @@ class Comparer {
     return error;
   }
 
-  /// Call this for a table that only the primary lists. Files that were copied into its datadir by hand have no rows
-  /// that a replica could lack, and usually keep it from being copied. They are reported as a damaged table instead.
-  Result<bool> is_stray(const ComparedTable& table) {
-    const auto error = open_table(*there_, table);
-    return error ? Result<bool>(*error == not_in_engine || *error == no_file) : error.error();
-  }
-
-  Result<void> forget_strays(DefinitionCheck::Differences& found) {
-    using enum DefinedObject::Kind;
-    for (const DefinitionDifference& each : DefinitionCheck::Differences(found)) {
-      if (each.object.kind != table || !each.here.sum.empty()) continue;
-      const auto strays = is_stray({each.object.owner, each.object.name});
-      if (!strays) return strays.error();
-      if (!*strays) continue;
-      std::erase_if(found, [&](const DefinitionDifference& part) {
-        const auto& [kind, owner, name] = part.object;
-        return kind >= table && kind <= checks && owner == each.object.owner && name == each.object.name;
-      });
+  /// Opens the tables that only the primary lists. Those that are strays are reported as damaged tables.
+  Result<Strays> find_strays(const TablesOfBoth& tables) {
+    const auto& [own, other] = tables;
+    Strays strays;
+    for (const ComparedTable& table : other) {
+      if (own.contains(table) || strays.contains(table)) continue;
+      const auto error = open_table(*there_, table);
+      if (!error) return error.error();
+      if (match_of_error(*error) == RangeEnded::Match::too_long)
+        return Error{Errc::timeout, fmt::format("the primary has not opened {} (error {})", table.words(), *error)};
+      if (*error != not_in_engine && *error != no_file) continue;
+      strays.tables.insert(table);
+      if (!std::ranges::contains(own, table.schema, &ComparedTable::schema)) strays.databases.insert(table.schema);
     }
-    return {};
+    return strays;
   }
 
   Result<void> reopen(sql::Connection& server) {
@@ -403,11 +424,12 @@ class Comparer {
     const Product product = here_->dialect().product();
     const std::string question = definitions_question(product, own_users(settings_));
     DefinitionCheck::Differences found;
-    TableSet tables;
+    TablesOfBoth tables;
     const auto guarded = add_differences(guarded_definitions_question(product), true, found, tables);
     const auto plain = guarded ? add_differences(question, false, found, tables) : guarded;
-    if (!plain) return plain.error();
-    if (const auto examined = forget_strays(found); !examined) return examined;
+    const auto strays = plain ? find_strays(tables) : plain.error();
+    if (!strays) return strays.error();
+    std::erase_if(found, [&](const DefinitionDifference& each) { return strays->explains(each); });
     evidence_.unread_definitions = !plain->empty() ? fmt::format("definitions ({})", *plain)
                                    : !guarded->empty()
                                        ? fmt::format("views, triggers, events and constraints ({})", *guarded)
@@ -415,7 +437,7 @@ class Comparer {
     const bool has_unread = plain->empty() && !proof_.obstacle().empty();
     const auto steady = found.empty() && !has_unread ? true : were_definitions_steady();
     if (!steady) return steady.error();
-    if (*steady && has_unread) proof_.forget_dropped(tables);
+    if (*steady && has_unread) proof_.forget_dropped(tables.keys());
     // After a promotion, the replica may be the only one with the right definition.
     if (needs_copy(found) && !round_.primary_is_right()) evidence_.matched_release.clear();
     if (!found.empty()) next_record_ = {};
@@ -456,7 +478,7 @@ class Comparer {
   /// Returns why a server does not answer this question; "" if both do. The replica never calls the procedure itself,
   /// because a client could have replaced it to get the rights of the agent.
   Result<std::string> add_differences(const std::string& question, bool is_guarded, DefinitionCheck::Differences& found,
-                                      TableSet& tables) {
+                                      TablesOfBoth& tables) {
     constexpr unsigned no_procedure = 1305, not_executable = 1370, no_definer = 1449;
     const std::string outdated = "systole mysql password gives access to them";
     const Deadline deadline = Deadline::in(answer_timeout);
@@ -478,7 +500,7 @@ class Comparer {
     for (const auto& [server, all] : {std::pair(&here_->connection(), &own), std::pair(&*there_, &other)})
       for (const auto& [object, definition] : *all) {
         if (object.kind != DefinedObject::Kind::table) continue;
-        tables.insert(table_key(object.owner, object.name));
+        (all == &own ? tables.here : tables.there).insert({object.owner, object.name});
         if (definition.engine.empty())
           if (const auto opened = open_table(*server, {object.owner, object.name}); !opened) return opened.error();
       }
@@ -580,24 +602,20 @@ class Comparer {
     const auto here = here_->ask(list_question(), Deadline::in(answer_timeout));
     if (!here) return here.error();
     std::vector<ListedTable> own = tables_in(*here);
-    std::vector<ListedTable> other;
-    for (ListedTable& each : tables_in(*there)) {
-      const bool is_here = std::ranges::binary_search(own, each.name, {}, &ListedTable::name);
-      const auto strays = is_here ? false : is_stray(each.name);
-      if (!strays) return strays.error();
-      if (!*strays) other.push_back(std::move(each));
-    }
+    std::vector<ListedTable> other = tables_in(*there);
+    const auto names = std::views::transform(&ListedTable::name) | std::ranges::to<std::set>();
+    const TablesOfBoth tables{own | names, other | names};
+    const auto strays = find_strays(tables);
+    if (!strays) return strays.error();
+    std::erase_if(other, [&](const ListedTable& each) { return strays->contains(each.name); });
     const auto steady =
         std::ranges::equal(own, other, {}, &ListedTable::name, &ListedTable::name) ? true : were_definitions_steady();
     if (!steady) return steady.error();
     shape_.reset();
     // While tables come and go, one that a server lacks is noticed when it is read.
-    if (!*steady) {
-      std::set<ComparedTable> listed;
-      for (const ListedTable& each : own) listed.insert(each.name);
+    if (!*steady)
       for (const ListedTable& each : other)
-        if (!each.engine.empty() && !listed.contains(each.name)) own.push_back(each);
-    }
+        if (!each.engine.empty() && !tables.here.contains(each.name)) own.push_back(each);
     comparison.listed(now(), own, *steady ? other : own);
     return run_on_both(time_limit_statement());
   }

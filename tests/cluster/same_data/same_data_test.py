@@ -363,14 +363,21 @@ class OnMariaDB(Cases, unittest.TestCase):
 
     def test_files_copied_into_the_primary_cost_no_redundancy(self):
         self.replicate("CREATE DATABASE app; CREATE TABLE app.t (id INT KEY, a INT CHECK (a));"
-                       "INSERT app.t VALUES (1, 1); CREATE VIEW app.v AS SELECT 1")
+                       "INSERT app.t VALUES (1, 1); CREATE VIEW app.v AS SELECT 1;"
+                       "CREATE TABLE app.old (id INT KEY) ENGINE=MyISAM; FLUSH TABLES app.old;"
+                       "CREATE TRIGGER app.g BEFORE INSERT ON app.t FOR EACH ROW SET @a = 1")
         self.shop.at(self.primary, "sh", "-ec", "cd /var/lib/mysql; cp -a app app_bak; cp -a app/t.frm app/t_old.frm")
         self.replicate("CREATE TABLE app.later (id INT KEY)")
         named = f"{self.primary} cannot open app.t_old (error 1932), app_bak.t (error 1932)"
         self.wait(lambda: named in self.status() or "not a complete copy" in self.log(self.replica), "the finding")
         self.assertNotIn("not a complete copy", self.log(self.replica))
-        self.wait(lambda: self.evidence()["other_definitions"] == "view app_bak.v", "the only usable copy")
+        self.sql(self.replica, "SET sql_log_bin = 0; CREATE VIEW app.mark AS SELECT 1")
+        self.replicate("DROP TABLE app.later")
+        self.wait(lambda: self.evidence()["other_definitions"] == "view app.mark", "no difference but this one")
+        self.replicate("CREATE OR REPLACE VIEW app.mark AS SELECT 1")
+        self.wait(lambda: self.evidence()["other_definitions"] == "", "its end")
         self.shop.at(self.primary, "sh", "-ec", "cd /var/lib/mysql; rm -r app_bak app/t_old.frm")
+        self.replicate("DROP TABLE app.old")
         self.until_well()
         self.replicate("DROP DATABASE app")
         self.assertNotIn("not a complete copy", self.log(self.replica))
