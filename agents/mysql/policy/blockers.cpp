@@ -145,7 +145,9 @@ std::vector<Session> beyond_clients_share(const SeenSessions& seen) {
     if (session.kind == Session::Kind::client && session.state != SessionState::killed) ++count;
     if (session.like_ours || !can_be_ended(session, seen)) continue;
     ++of_user[session.user];
-    const bool only_reads = std::ranges::all_of(session.locks, [](auto& lock) { return lock.type == "SHARED_READ"; });
+    // Outside of a transaction, an idle session has this lock from MariaDB's LOCK TABLES.
+    const bool only_reads = std::ranges::all_of(
+        session.locks, [&](const MetadataLock& lock) { return lock.type == "SHARED_READ" && session.reads_snapshot; });
     if (session.state == SessionState::idle && only_reads && !session.locks_rows) idle.push_back(session);
   }
   const auto busiest = std::ranges::max_element(of_user, {}, [](const auto& each) { return each.second; });

@@ -155,6 +155,8 @@ TEST(Blockers, only_the_largest_pool_makes_room) {
   for (const SessionId id : {2U, 3U})
     seen.all[id + 1] = {.id = id, .user = "pool", .locks = {{"TABLE shop t", "SHARED_READ"}}, .reads_snapshot = true};
   EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{1, 3}));
+  seen.all[4].reads_snapshot = false;
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), (Ids{1, 2})) << "3 has run LOCK TABLES";
 }
 
 TEST(Blockers, the_status_names_the_session_instead_of_guessing) {
