@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "agents/mysql/protocol/lock.hpp"
@@ -98,7 +99,8 @@ void JobPolicy::repair_if_due(const Record& record) {
   if (cause == RepairCause::requested)
     instance_.warn_unless(instance_.state.change_repairs([](Repairs& all) { all.request.is_due = false; }),
                           "the state of the repair");
-  if (cause == RepairCause::written_to) next_check_ = now + doubt_checked_every;
+  if (cause == RepairCause::written_to)
+    next_check_ = now + std::clamp(now - *doubted_since_, doubt_checked_every, stuck_check_again);
   if (cause == RepairCause::stuck) next_check_ = now + (is_interrupted ? resume_after : stuck_check_again);
   instance_.warn_unless(port_.start_job(cause), "replication cannot be repaired");
 }
