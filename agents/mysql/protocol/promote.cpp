@@ -98,13 +98,13 @@ class Promotion {
   /// Reads the facts until `judge` grants the promotion, or refuses it for a reason that does not pass by itself.
   Result<Grant> await_permission(const std::function<Permission(const PromotionFacts&)>& judge) {
     std::string awaited;
-    for (Time end = end_of_waiting();;) {
+    for (Time end = end_of_waiting(), end_for_probe = never;;) {
       const auto facts = promotion_facts_now(instance_, request_.promoted, within(store_timeout));
       const Permission permission =
           facts ? judge(*facts) : Permission{.why = facts.error().what, .passing = facts.error().code != Errc::corrupt};
       if (permission.granted()) return Grant{*facts, permission};
-      if (permission.may_need_probe) end = std::min(end, within(report_timeout));
-      if (!permission.passing || !instance_.host.pause(retry_pause, end)) {
+      if (facts) end_for_probe = permission.may_need_probe ? std::min(end_for_probe, within(report_timeout)) : never;
+      if (!permission.passing || !instance_.host.pause(retry_pause, std::min(end, end_for_probe))) {
         cover("promotion refused");
         // The next attempt may need their records or histories, and there is no primary that would lift their bans.
         if (const auto reports = instance_.manager.reports(within(tool_timeout)))
