@@ -84,7 +84,9 @@ Result<void> OwnCopy::keep(const Record& record) const {
   if (const auto made = make_folder(folder_of(path_)); !made) return made;
   const std::string text = to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n";
   const auto written = write_file(path_, text, true);
-  return written || write_through_spare(path_, spare_path_, text) ? Result<void>() : written;
+  // Whatever has failed, this way flushes both the file and its name again.
+  const auto spared = written ? written : write_through_spare(path_, spare_path_, text);
+  return spared ? spared : Error{written.error().code, written.error().what + "; " + spared.error().what};
 }
 
 Result<void> OwnCopy::reserve_room() const {
