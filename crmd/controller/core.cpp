@@ -183,9 +183,10 @@ struct Core::Impl {
   WitnessRules witnesses{config, rules};
   Time store_again_at = never;  // when to store the configuration again after a failure
   std::string store_error;      // why storing failed; "": it succeeded
-  Time vote_due_at = never;     // when the oldest vote that is not on the disk yet should be there
-  std::string addresses;        // see AddressesChanged
-  Time leaderless_since{};      // during a shutdown: when there was last a leader
+  Vote newest_vote;
+  Time vote_due_at = never;  // when the next vote should be on the disk; never: the newest one is
+  std::string addresses;     // see AddressesChanged
+  Time leaderless_since{};   // during a shutdown: when there was last a leader
   // The lease has expired and the resources are being dropped. Until that is done, this node does not join a leader.
   bool lapsed = false, all_dropped = false;
   std::optional<JoinOffer> offer;  // the newest one; answered when it arrives, and again after a lapse
@@ -226,6 +227,7 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                    [&](membership::Transmit& transmit) { out.push_back(std::move(transmit)); },
                    [&](membership::StoreVote& store) {
                      vote_due_at = std::min(vote_due_at, now.at + vote_takes_max);
+                     newest_vote = store.vote;
                      out.push_back(store);
                    },
                    [&](membership::Note& line) {
@@ -538,7 +540,7 @@ void Core::Impl::step(Now now, const Event& event) {
                  },
                  [&](const membership::PacketIn& packet) { take(now, members.step(now, packet)); },
                  [&](const membership::VoteStored& vote) {
-                   vote_due_at = never;
+                   vote_due_at = vote.vote >= newest_vote ? never : now.at + vote_takes_max;
                    take(now, members.step(now, vote));
                  },
                  [&](const membership::PingAnswered& answer) {
