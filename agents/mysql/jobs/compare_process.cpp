@@ -9,7 +9,7 @@
 
 #include <algorithm>
 #include <ctime>
-#include <ranges>
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
@@ -42,12 +42,13 @@ constexpr unsigned no_file = 1017, table_denied = 1142, no_such_table = 1146, no
 constexpr const char* unsteady = "a difference may come from a statement that still runs on the primary";
 
 struct TablesOfBoth {
-  std::set<ComparedTable> here, there;
+  using Engines = std::map<ComparedTable, std::string>;
+  Engines here, there;
 
   TableSet keys() const {
     TableSet all;
     for (const auto* const side : {&here, &there})
-      for (const ComparedTable& each : *side) all.insert(each.key());
+      for (const auto& [name, engine] : *side) all.insert(name.key());
     return all;
   }
 };
@@ -56,7 +57,7 @@ struct TablesOfBoth {
 /// keep the primary from being copied. Only InnoDB refuses to open them, so the rest of a copied folder counts, too.
 struct Strays {
   std::set<ComparedTable> tables;
-  std::set<std::string> databases;  // that have such a table, and none on the replica
+  std::set<std::string> databases;  // that have such a table, no working one of InnoDB, and none on the replica
 
   bool contains(const ComparedTable& table) const { return tables.contains(table) || databases.contains(table.schema); }
   bool explains(const DefinitionDifference& difference) const {
@@ -196,18 +197,20 @@ class Comparer {
 
   /// Opens the tables that only the primary lists. Those that are strays are reported as damaged tables.
   Result<Strays> find_strays(const TablesOfBoth& tables) {
-    const auto& [own, other] = tables;
     Strays strays;
-    for (const ComparedTable& table : other) {
-      if (own.contains(table) || strays.contains(table)) continue;
+    std::set<std::string> genuine;  // databases
+    for (const auto& [table, engine] : tables.here) genuine.insert(table.schema);
+    for (const auto& [table, engine] : tables.there) {
+      if (tables.here.contains(table)) continue;
       const auto error = open_table(*there_, table);
       if (!error) return error.error();
       if (match_of_error(*error) == RangeEnded::Match::too_long)
         return Error{Errc::timeout, fmt::format("the primary has not opened {} (error {})", table.words(), *error)};
-      if (*error != not_in_engine && *error != no_file) continue;
-      strays.tables.insert(table);
-      if (!std::ranges::contains(own, table.schema, &ComparedTable::schema)) strays.databases.insert(table.schema);
+      if (*error == 0 && lower(engine) == "innodb") genuine.insert(table.schema);
+      if (*error == not_in_engine || *error == no_file) strays.tables.insert(table);
     }
+    for (const ComparedTable& table : strays.tables)
+      if (!genuine.contains(table.schema)) strays.databases.insert(table.schema);
     return strays;
   }
 
@@ -500,7 +503,7 @@ class Comparer {
     for (const auto& [server, all] : {std::pair(&here_->connection(), &own), std::pair(&*there_, &other)})
       for (const auto& [object, definition] : *all) {
         if (object.kind != DefinedObject::Kind::table) continue;
-        (all == &own ? tables.here : tables.there).insert({object.owner, object.name});
+        (all == &own ? tables.here : tables.there)[{object.owner, object.name}] = definition.engine;
         if (definition.engine.empty())
           if (const auto opened = open_table(*server, {object.owner, object.name}); !opened) return opened.error();
       }
@@ -603,8 +606,9 @@ class Comparer {
     if (!here) return here.error();
     std::vector<ListedTable> own = tables_in(*here);
     std::vector<ListedTable> other = tables_in(*there);
-    const auto names = std::views::transform(&ListedTable::name) | std::ranges::to<std::set>();
-    const TablesOfBoth tables{own | names, other | names};
+    TablesOfBoth tables;
+    for (const ListedTable& each : own) tables.here[each.name] = each.engine;
+    for (const ListedTable& each : other) tables.there[each.name] = each.engine;
     const auto strays = find_strays(tables);
     if (!strays) return strays.error();
     std::erase_if(other, [&](const ListedTable& each) { return strays->contains(each.name); });
