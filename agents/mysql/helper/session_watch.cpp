@@ -112,11 +112,15 @@ void SessionWatch::end_holders(std::string_view state, const std::string& condit
   for (std::size_t i = 0; i < found->rows.size(); ++i)
     holders.push_back(
         {parse_int<SessionId>(found->text(i, "ID")).value_or(0), found->text(i, "USER"), found->text(i, "HOST")});
-  std::vector<std::string> ended;
-  for (const Session& session : clients_.end(**server, holders, deadline))
-    ended.push_back(without_controls(to_string(session)));
-  if (!ended.empty())  // its owner, such as a nightly dump, may not tell anyone
-    agents::report_event(call_, fmt::format("ended {}, which held up other clients: {}", named(ended), why), true);
+  report_ended(clients_.end(**server, holders, deadline), fmt::format("other clients: {}", why));
+}
+
+/// Their owner, such as a nightly dump, may not tell anyone.
+void SessionWatch::report_ended(const std::vector<Session>& sessions, std::string_view held_up) {
+  std::vector<std::string> names;
+  for (const Session& session : sessions) names.push_back(without_controls(to_string(session)));
+  if (!names.empty())
+    agents::report_event(call_, fmt::format("ended {}, which held up {}", named(names), held_up), true);
 }
 
 void SessionWatch::add_findings(ServerView& seen) const {
@@ -209,7 +213,11 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, const ServerView&
   } else if (!crowded_since_) {
     crowded_since_ = boot_time();
   } else if (boot_time() - *crowded_since_ >= one_copy_grace) {
-    logins_.end(server, crowd, deadline);
+    const auto ended = logins_.end(server, crowd, deadline);
+    if (!ended.empty() && boot_time() >= next_crowd_event_) {  // a pool returns at once
+      next_crowd_event_ = boot_time() + 1h;
+      report_ended(ended, "the cluster's own logins: all connections are open. The log names further ones");
+    }
   }
   return marked ? noted : marked;
 }

@@ -36,6 +36,7 @@ class SessionWatch {
   Result<void> make_room(LocalServer& server, const ServerView& view, Deadline deadline);
   void free_clients(const ServerView& seen);
   void end_holders(std::string_view state, const std::string& condition, std::string_view why);
+  void report_ended(const std::vector<Session>& sessions, std::string_view held_up);
   Result<void> watch_event_states(LocalServer& server, Deadline deadline);
 
   const Settings& settings_;
@@ -45,7 +46,7 @@ class SessionWatch {
   SessionGuard applier_{settings_, log_, "replication"};
   SessionGuard clients_{settings_, log_, "other clients"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
-  Time next_check_{}, next_events_{}, next_freeing_{};
+  Time next_check_{}, next_events_{}, next_freeing_{}, next_crowd_event_{};
   bool was_urgent_ = false;
   ClientLimit limit_;
   bool may_be_limited_ = false;  // until the server has confirmed the limit's removal

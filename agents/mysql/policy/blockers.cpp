@@ -126,8 +126,8 @@ std::vector<Session> in_the_way_of_logins(const SeenSessions& seen) {
   if (ordinary_count <= seen.connections_max || ordinary.empty()) return extra;
   // One is enough: the server gives the connection beyond max_connections only to privileged accounts.
   extra.push_back(*std::ranges::max_element(ordinary, {}, [&](const Session& session) {
-    return std::tuple(!session.like_ours, session.state == SessionState::idle, session.locks.empty(),
-                      of_user[session.user], session.id);
+    return std::tuple(!session.like_ours, of_user[session.user], session.state == SessionState::idle,
+                      !session.locks_rows, session.locks.empty(), session.id);
   }));
   return extra;
 }

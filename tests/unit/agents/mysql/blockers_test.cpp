@@ -130,6 +130,15 @@ TEST(Blockers, frees_the_reserved_connection_and_the_extra_port) {
   EXPECT_EQ(ids_of(in_the_way_of_logins(seen)), (Ids{7, 5}));
 }
 
+TEST(Blockers, the_largest_pool_frees_the_reserved_connection) {
+  SeenSessions seen{.all = {{.id = 10, .user = "blog"}}, .connections_max = 3};
+  for (SessionId id = 1; id <= 3; ++id)
+    seen.all.push_back({.id = id, .user = "pool", .locks = {{"TABLE shop t", "SHARED_READ"}}, .locks_rows = id > 1});
+  EXPECT_EQ(ids_of(in_the_way_of_logins(seen)), Ids{1});
+  for (Session& each : seen.all) each.state = each.user == "pool" ? Session::State::running : Session::State::idle;
+  EXPECT_EQ(ids_of(in_the_way_of_logins(seen)), Ids{1});
+}
+
 TEST(Blockers, only_idle_clients_beyond_their_share_make_room) {
   SeenSessions seen{.read_only = false, .connections_max = 8};
   for (SessionId id = 1; id <= 6; ++id) seen.all.push_back({.id = id});
