@@ -91,6 +91,7 @@ class RequestSteps {
 
   AdminRequest next() {
     if (!request_.is_open()) return request_;
+    request_.since_s = std::min(request_.since_s, facts_.now_s);  // the clock may have been set back
     if (has_yielded(request_, record_)) return enter(Stage::done, record_.primary);
     // No person has confirmed the helper's own request for one state, and after a failure it would rest for an hour.
     if (request_.by.starts_with(helper_user) && record_.primary == facts_.self && request_.stage != Stage::switching)

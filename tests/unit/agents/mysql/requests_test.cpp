@@ -109,6 +109,16 @@ TEST_F(AdminRequests, for_a_move_expire_without_their_command) {
   EXPECT_EQ(step_while_healthy(), Stage::failed);
 }
 
+TEST_F(AdminRequests, expire_in_time_after_the_clock_is_set_back) {
+  request.kind = AdminRequest::Kind::standby;
+  facts.objection = "";
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::yielding));
+  facts.now_s -= 900;
+  EXPECT_EQ(step_while_healthy(), Stage::yielding);
+  facts.now_s += 21;
+  EXPECT_EQ(step_while_healthy(), Stage::failed);
+}
+
 TEST_F(AdminRequests, for_force_hold_only_while_nothing_has_changed) {
   facts.self = "n2";
   const auto outcome = [&](const char* record, const char* n1, std::int64_t age_s = 0) {
