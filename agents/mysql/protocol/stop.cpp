@@ -141,7 +141,7 @@ void step_aside(const Instance& instance, Time deadline) {
   if (const auto banned = instance.manager.set_banned(instance.self(), true, soon); !banned)
     return instance.warn("restarting the server here: " + banned.error().what);
   cover("the in-sync replica takes over from an ended server");
-  instance.note(fmt::format("the server has ended; {} has every acknowledged write and takes over", own->in_sync));
+  instance.note(fmt::format("the server has failed; {} has every acknowledged write and takes over", own->in_sync));
 }
 
 }  // namespace systole::mysql::operations

@@ -183,8 +183,9 @@ OcfCode MysqlAgent::demote(Call& call) {
     return call.fail(OcfCode::error, "its disk hangs: {}", killed ? "killed the server" : killed.error().what);
   }
   // Do not wait long for a server that hangs: the following stop ends it, and meanwhile the clients wait.
-  if (const auto server = local.server.connection(local.ports().within(settings.ack_timeout, call.deadline())); !server)
-    return call.explain(OcfCode::error, server.error().what);
+  const auto server = local.server.connection(local.ports().within(settings.ack_timeout, call.deadline()));
+  if (!server && server.error().code == Errc::timeout) operations::step_aside(local.ports(), call.deadline());
+  if (!server) return call.explain(OcfCode::error, server.error().what);
   return answer(call, operations::demote(local.ports(), local.request()));
 }
 

@@ -256,6 +256,13 @@ class ServerFaults(unittest.TestCase):
         self.write(self.primary)
         self.assert_both_have_everything()
 
+    def test_the_replica_takes_over_from_a_hung_primary(self):
+        """A restart in place would wait for crash recovery."""
+        os.kill(server := self.pair.server(self.primary), signal.SIGSTOP)
+        self.wait(lambda: self.pair.server(self.primary) != server, "the end of the server")
+        self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.replica)
+        self.assert_both_have_everything()
+
     def test_the_primary_is_restored_from_a_snapshot(self):
         datadir, snapshot = self.pair.rig.disk(self.primary, "var/lib/mysql"), self.pair.rig.dir / "snapshot"
         server = self.pair.server(self.primary)
