@@ -280,7 +280,8 @@ the checks of *systole mysql switch*.
 ## systole maintenance
 
 Makes the cluster leave all resources as they are: it starts, stops and monitors nothing, and there is no failover. Use it when you
-want to work on the resources by hand.
+want to work on the resources by hand. A node that loses its lease, as when it is cut off from the leader for a second, still ends its
+resources. They stay down until the maintenance ends, so do not use it for work on the network.
 
 *--off*
 	End the maintenance: the cluster checks what runs and manages it again.

@@ -503,7 +503,7 @@ int maintenance(ToolContext& context, bool off) {
   context.out += off ? "The cluster manages its resources again.\n"
                      : fmt::format(
                            "The cluster no longer starts, stops or monitors anything, so there is no failover "
-                           "either.\n{}\n",
+                           "either.\nA node that is cut off still ends its resources, and they stay down.\n{}\n",
                            health::how_to_end_maintenance);
   return exit_code::ok;
 }
