@@ -22,12 +22,7 @@ void Publisher::step(const ServerView& seen, const Record& record, std::optional
   constexpr Duration metrics_interval = 5s, certificate_every = 30s, timeout = 1s;
   if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
   const Time now = boot_time();
-  for (const EventReporter::Event& event : reporter_.step(now, {seen, record.in_sync, std::move(fault)})) {
-    if (event.outage == Duration::zero())
-      agents::report_event(call_, event.text, event.warns);
-    else
-      agents::report_service(call_, {"commits", agents::ServiceChange::Kind::interruption, event.outage, event.text});
-  }
+  report_events({seen, record.in_sync, std::move(fault)});
   note_copies(fmt::format("{} {}.{} {} {}", seen.pid, record.epoch, record.sequence, record.primary, record.in_sync));
   if (now < next_metrics_) return;
   next_metrics_ = now + metrics_interval;
@@ -36,6 +31,22 @@ void Publisher::step(const ServerView& seen, const Record& record, std::optional
     next_certificate_ = now + certificate_every;
     if (const auto end = sampler_.certificate_end(timeout)) metrics_.expires_s = *end;
   }
+}
+
+void Publisher::report_events(const EventReporter::Seen& seen) {
+  if (!reporter_) {
+    stored_problems_ = state_file(call_).read_or_empty().problems;
+    reporter_.emplace(boot_time(), stored_problems_);
+  }
+  for (const EventReporter::Event& event : reporter_->step(boot_time(), seen)) {
+    if (event.outage == Duration::zero())
+      agents::report_event(call_, event.text, event.warns);
+    else
+      agents::report_service(call_, {"commits", agents::ServiceChange::Kind::interruption, event.outage, event.text});
+  }
+  const auto open = reporter_->open_problems();
+  if (open != stored_problems_ && state_file(call_).change([&](State& state) { state.problems = open; }))
+    stored_problems_ = open;
 }
 
 /// The time outlasts this helper, which a change of the parameters replaces.

@@ -26,11 +26,13 @@ class Publisher {
   const Metrics& metrics() const { return metrics_; }
 
  private:
+  void report_events(const EventReporter::Seen& seen);
   void note_copies(const std::string& copies);
 
   agents::Call& call_;
   Sampler& sampler_;
-  EventReporter reporter_;
+  std::optional<EventReporter> reporter_;  // from the server's first answer on
+  EventReporter::OpenProblems stored_problems_;
   std::string copies_;  // see State::copies
   Metrics metrics_;
   Time next_metrics_{}, next_certificate_{};

@@ -11,6 +11,8 @@ namespace {
 
 /// A problem that returns within this time is still the same one.
 constexpr Duration problem_over_after = 3s;
+/// A new helper may need this long to find a problem again.
+constexpr Duration inherited_over_after = 30s;
 constexpr Duration noticeable_wait = 500ms;
 
 std::string in_seconds(Duration time) {
@@ -28,6 +30,7 @@ Sentences sentences_for(const Fault& fault) {
     case Fault::Kind::awaits_join:
       return {"cannot log in to the other database: " + fault.text, "the login no longer fails"};
     case Fault::Kind::network:
+    case Fault::Kind::full:
       return {"cannot connect to the other database: " + fault.text, "the connection no longer fails"};
     case Fault::Kind::disk:
     case Fault::Kind::folder:
@@ -84,18 +87,31 @@ std::vector<Sentences> problems_in(const EventReporter::Seen& seen) {
 
 }  // namespace
 
+EventReporter::EventReporter(Time now, const OpenProblems& inherited) {
+  for (const auto& [ends, began_ms] : inherited)
+    problems_[ends] = {Time{} + 1ms * std::clamp<std::int64_t>(began_ms, 0, to_ms(now.time_since_epoch())), now, true};
+}
+
+EventReporter::OpenProblems EventReporter::open_problems() const {
+  OpenProblems all;
+  for (const auto& [ends, problem] : problems_) all[ends] = to_ms(problem.began.time_since_epoch());
+  return all;
+}
+
 std::vector<EventReporter::Event> EventReporter::step(Time now, const Seen& seen) {
   std::vector<Event> out;
   if (!seen.server.answers) return out;
   for (auto& [begins, ends] : problems_in(seen)) {
     const auto [problem, is_new] = problems_.try_emplace(std::move(ends), Problem{now, now});
     problem->second.last_seen = now;
-    if (is_new) out.push_back({std::move(begins), true});
+    // An inherited one may have another cause now, or its warning may have been lost.
+    if (std::exchange(problem->second.is_inherited, false) || is_new) out.push_back({std::move(begins), true});
   }
   std::erase_if(problems_, [&](const auto& each) {
     const Problem& problem = each.second;
-    if (now - problem.last_seen < problem_over_after) return false;
-    out.push_back({fmt::format("{} (after {})", each.first, in_seconds(problem.last_seen - problem.began))});
+    if (now - problem.last_seen < (problem.is_inherited ? inherited_over_after : problem_over_after)) return false;
+    const std::string lasted = fmt::format(" (after {})", in_seconds(problem.last_seen - problem.began));
+    out.push_back({each.first + (problem.is_inherited ? "" : lasted)});
     return true;
   });
   follow_replica(seen, out);

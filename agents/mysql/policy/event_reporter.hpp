@@ -3,6 +3,7 @@
 // ends, and how long commits had to wait. Pure.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,12 +27,20 @@ class EventReporter {
     Duration outage = {};  // if not zero, the event is the end of an outage that has lasted so long
   };
 
+  /// When each problem began (ms since the boot), by the sentence for its end.
+  using OpenProblems = std::map<std::string, std::int64_t>;
+
+  /// Continues where another helper has stopped: the ends of its problems are reported, too.
+  EventReporter(Time now, const OpenProblems& inherited);
+
   /// Call this after each look at the server.
   std::vector<Event> step(Time now, const Seen& seen);
+  OpenProblems open_problems() const;
 
  private:
   struct Problem {
     Time began{}, last_seen{};
+    bool is_inherited = false;  // and not seen since
   };
   void follow_replica(const Seen& seen, std::vector<Event>& out);
 

@@ -52,6 +52,11 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
     case Fault::Kind::sample:
       return {fmt::format("the database on {} cannot be monitored: {}", node, fault.text),
               fmt::format("see the log of the database on {}, and whether its disks have room (df -h)", node)};
+    case Fault::Kind::full:
+      return {fmt::format("{} has no free connection for {}: {}", primary, node, fault.text),
+              fmt::format("make the applications' pools smaller, or raise the limit, as with 'systole config set "
+                          "{}.server.max_connections=N'",
+                          resource)};
     case Fault::Kind::other:
       break;
   }
@@ -65,7 +70,7 @@ bool spares_primary(const Fault& fault) {
 
 bool concerns_connection(const Fault& fault) {
   return fault.kind == Fault::Kind::login || fault.kind == Fault::Kind::awaits_join ||
-         fault.kind == Fault::Kind::network || fault.kind == Fault::Kind::stalled;
+         fault.kind == Fault::Kind::network || fault.kind == Fault::Kind::stalled || fault.kind == Fault::Kind::full;
 }
 
 const Fault* find(const DatabaseFacts& facts, const std::string& node) {
@@ -171,6 +176,7 @@ Fault fault_of_connection(unsigned error, std::string_view message) {
   // ER_MUST_CHANGE_PASSWORD, ER_MUST_CHANGE_PASSWORD_LOGIN
   static constexpr std::array<unsigned, 7> refusals{1130, 1045, 1698, 4150, 4151, 1820, 1862};
   const bool refused = std::ranges::find(refusals, error) != refusals.end();
+  const bool is_full = error == 1040;                      // ER_CON_COUNT_ERROR
   const bool unreachable = error >= 2000 && error < 3000;  // error numbers of the client library
   // The server's message is "error connecting to master 'user@host:port' - retry-time: … message: …".
   const auto address = between(message, "@", "'");
@@ -179,6 +185,7 @@ Fault fault_of_connection(unsigned error, std::string_view message) {
                                ? fmt::format("{}: {}", *address, message.substr(words + 9))
                                : std::string(message);
   return {.kind = refused       ? Fault::Kind::login
+                  : is_full     ? Fault::Kind::full
                   : unreachable ? Fault::Kind::network
                                 : Fault::Kind::other,
           .text = words_for_fault(text)};

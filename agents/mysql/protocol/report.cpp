@@ -21,8 +21,8 @@ constexpr char blank = '~';  // stands for ' ' in a text that must be one word
 
 // In the order of the enumerations.
 constexpr std::array<std::string_view, 3> report_kinds{"down", "replica", "primary"};
-constexpr std::array<std::string_view, 11> fault_kinds{"other",  "applier", "login",  "unjoined", "network", "disk",
-                                                       "folder", "stalled", "rejoin", "manifest", "sample"};
+constexpr std::array<std::string_view, 12> fault_kinds{"other",  "applier", "login",  "unjoined", "network", "disk",
+                                                       "folder", "stalled", "rejoin", "manifest", "sample",  "full"};
 
 void for_fields_of_checks(auto& report, auto& field) {
   field("unproven", report.checks.data.unproven);

@@ -49,6 +49,7 @@ struct Fault {
     rejoin,       // the database cannot follow the primary, and its repair or replacement fails
     manifest,     // it cannot be read, so the database can neither be started nor promoted
     sample,       // the server answers its helper's samples with an error
+    full,         // the other server has no free connection
   };
   Kind kind = Kind::other;
   std::string text = {};

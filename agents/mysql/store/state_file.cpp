@@ -61,7 +61,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RememberedClients, bypassing, ad
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BackupState, report, is_fault_certain, archived_s, retry_s, server_pid)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, repairs, last_known, layout, members, comparison,
                                                 failure, port_is_closed, served_ms, served_epoch, copies,
-                                                copies_since_s, clients, backups)
+                                                copies_since_s, clients, backups, problems)
 
 std::string to_text(const State& state) {
   nlohmann::json all = state;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -75,6 +76,7 @@ struct State {
   std::int64_t copies_since_s = 0;  // and Metrics::since_s for them
   RememberedClients clients = {};
   BackupState backups = {};
+  std::map<std::string, std::int64_t> problems = {};  // see EventReporter::OpenProblems
 };
 std::string to_text(const State& state);
 /// Returns an empty state if the text is damaged or of another version.

@@ -171,7 +171,7 @@ ENUMERATORS(mysql::CanaryReport::State, quiet, pending, no_connection, no_write,
 ENUMERATORS(mysql::Client::Use, connects, writes, mixes, bypasses)
 ENUMERATORS(mysql::Durability, lossless, crash_safe)
 ENUMERATORS(mysql::Fault::Kind, other, applier, login, awaits_join, network, disk, folder, stalled, rejoin, manifest,
-            sample)
+            sample, full)
 ENUMERATORS(mysql::FollowStage, copying, following, comparing, closing, draining, opening, open, done)
 ENUMERATORS(mysql::Product, mariadb, mysql)
 ENUMERATORS(mysql::RepairProgress::Kind, none, rejoining, copying, awaits_donor, awaits_stop, awaits_decision, blocked,
@@ -219,6 +219,6 @@ FIELDS(mysql::NodeState::SeenMember, member_s, fenced)
 FIELDS(mysql::BackupState, report, is_fault_certain, archived_s, retry_s, server_pid)
 FIELDS(mysql::State, helper, repairs, last_known, layout.source, layout.options, members, comparison, failure,
        port_is_closed, served_ms, served_epoch, clients.bypassing, clients.address, clients.shut_out, clients.epoch,
-       backups, copies, copies_since_s)
+       backups, copies, copies_since_s, problems)
 
 }  // namespace systole::formats

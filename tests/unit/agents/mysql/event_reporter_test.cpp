@@ -14,7 +14,7 @@ struct NewsTest : testing::Test {
       for (const EventReporter::Event& event : reporter.step(now, seen)) all.push_back(event.text);
     return all;
   }
-  EventReporter reporter;
+  EventReporter reporter{Time{}, {}};
   EventReporter::Seen seen{.server = {.answers = true}};
   Time now{};
 };
@@ -30,6 +30,19 @@ TEST_F(NewsTest, tells_a_flickering_problem_once) {
   EXPECT_TRUE(during(1min).empty()) << "a server that does not answer is not repaired";
   seen.server.answers = true;
   EXPECT_TRUE(tests::each_has_facts(during(1min), {{"11.9 s"}}));
+}
+
+TEST_F(NewsTest, a_new_helper_continues_the_open_problems) {
+  seen.server.at_max_connections = seen.server.disk_nearly_full = true;
+  EXPECT_EQ(during(10s).size(), 2U);
+  reporter = EventReporter(now, reporter.open_problems());
+  seen.server = {.answers = true};
+  EXPECT_TRUE(during(10s).empty()) << "it may not have found them yet";
+  seen.server.disk_nearly_full = true;
+  EXPECT_TRUE(tests::each_has_facts(during(40s), {{"nearly full"}, {"accepts clients again"}}));
+  seen.server.disk_nearly_full = false;
+  EXPECT_TRUE(tests::each_has_facts(during(4s), {{"disk space", "59.9 s"}}));
+  EXPECT_TRUE(reporter.open_problems().empty());
 }
 
 TEST_F(NewsTest, tells_that_statements_wait_for_a_table) {

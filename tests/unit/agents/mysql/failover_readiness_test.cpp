@@ -223,6 +223,7 @@ TEST(Fault, is_told_apart_by_the_servers_error_numbers) {
                            "maximum-retries: 100000  message: Access denied for user 'systole_replication'@'n2'");
   EXPECT_EQ(refused.kind, Kind::login);
   EXPECT_EQ(refused.text, "192.0.2.1:3307: Access denied for user 'systole_replication'@'n2'");
+  EXPECT_EQ(of("1040", "Too many connections").kind, Kind::full);
   EXPECT_EQ(of("2003", "Can't connect").kind, Kind::network);
   EXPECT_EQ(of("2005", "Unknown MySQL server host 'n1' (-3)").kind, Kind::network);
   EXPECT_EQ(of("1236", "Could not find first log").kind, Kind::applier) << "it needs a new copy";
