@@ -83,6 +83,7 @@ struct Core::Impl {
   NodeId decider() const { return witnesses.distrusts(members.leader()) ? NodeId{} : members.leader(); }
   void send_document(NodeId to, cib_sync::Message message);
   void take_document(Now now, NodeId from, cib_sync::Message message);
+  void vote_stored(Now now, const membership::VoteStored& stored);
   void not_stored(Now now, const DocumentStoreFailed& failed);
 
   // ---- tools
@@ -506,6 +507,11 @@ void Core::Impl::settle(Now now) {
 
 // ---------------------------------------------------------------- events
 
+void Core::Impl::vote_stored(Now now, const membership::VoteStored& stored) {
+  vote_due_at = stored.vote >= newest_vote ? never : now.at + vote_takes_max;
+  take(now, members.step(now, stored));
+}
+
 void Core::Impl::not_stored(Now now, const DocumentStoreFailed& failed) {
   cover("configuration not stored");
   if (std::exchange(store_error, failed.reason) != failed.reason)
@@ -539,10 +545,7 @@ void Core::Impl::step(Now now, const Event& event) {
                    if (leaving && !ended) leave_alone(now);
                  },
                  [&](const membership::PacketIn& packet) { take(now, members.step(now, packet)); },
-                 [&](const membership::VoteStored& vote) {
-                   vote_due_at = vote.vote >= newest_vote ? never : now.at + vote_takes_max;
-                   take(now, members.step(now, vote));
-                 },
+                 [&](const membership::VoteStored& stored) { vote_stored(now, stored); },
                  [&](const membership::PingAnswered& answer) {
                    if (!answer.of_peer) known.target_answered_at = now.at;
                    take(now, members.step(now, answer));

@@ -61,7 +61,7 @@ struct SeenSessions {
 /// Returns the sessions that would keep clients from writing to this server after its promotion.
 std::vector<Session> in_the_way_of_writers(const SeenSessions& seen);
 /// Returns the sessions that take the connections which the agent and the other servers need: the reserved one, and
-/// those of the extra port. The largest pool pays for the reserved one, whoever has it.
+/// those of the extra port. The largest pool pays for the reserved one, also if another client has it.
 std::vector<Session> in_the_way_of_logins(const SeenSessions& seen);
 /// Returns how many of a full server's connections may be in use while another node must get in at the same port.
 unsigned clients_share(unsigned connections_max);
