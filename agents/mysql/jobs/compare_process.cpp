@@ -150,9 +150,9 @@ class Comparer {
 
   /// Returns whether a copy could replace something intact by something damaged.
   bool is_primary_in_doubt() const {
-    return doubts_definitions_ || std::ranges::any_of(evidence_.damaged_on_primary, [&](const auto& each) {
-             return !evidence_.damaged.contains(each.first);
-           });
+    return doubts_definitions_ || has_own_tables_ ||
+           std::ranges::any_of(evidence_.damaged_on_primary,
+                               [&](const auto& each) { return !evidence_.damaged.contains(each.first); });
   }
 
   static bool concerns_query(const sql::Failure& error, const sql::Connection& server) {
@@ -212,6 +212,16 @@ class Comparer {
     for (const ComparedTable& table : strays.tables)
       if (!genuine.contains(table.schema)) strays.databases.insert(table.schema);
     return strays;
+  }
+
+  /// Returns the tables that only this server has, although no statement explains that. The primary may have lost their
+  /// files, so they are the only ones left. Call this only while the definitions are steady.
+  std::set<ComparedTable> find_own_tables(const TablesOfBoth& tables) {
+    std::set<ComparedTable> all;
+    for (const auto& [table, engine] : tables.here)
+      if (!tables.there.contains(table) && !explains(proof_.unproven(), table.key())) all.insert(table);
+    has_own_tables_ = !all.empty();
+    return all;
   }
 
   Result<void> reopen(sql::Connection& server) {
@@ -440,6 +450,7 @@ class Comparer {
     const bool has_unread = plain->empty() && !proof_.obstacle().empty();
     const auto steady = found.empty() && !has_unread ? true : were_definitions_steady();
     if (!steady) return steady.error();
+    if (*steady && plain->empty()) find_own_tables(tables);
     if (*steady && has_unread) proof_.forget_dropped(tables.keys());
     // After a promotion, the replica may be the only one with the right definition.
     if (needs_copy(found) && !round_.primary_is_right()) evidence_.matched_release.clear();
@@ -616,6 +627,9 @@ class Comparer {
         std::ranges::equal(own, other, {}, &ListedTable::name, &ListedTable::name) ? true : were_definitions_steady();
     if (!steady) return steady.error();
     shape_.reset();
+    // With more tables than the primary, this is still a complete copy. The comparison of definitions names them.
+    if (const auto more = *steady ? find_own_tables(tables) : std::set<ComparedTable>(); round_.primary_is_right())
+      std::erase_if(own, [&](const ListedTable& each) { return more.contains(each.name); });
     // While tables come and go, one that a server lacks is noticed when it is read.
     if (!*steady)
       for (const ListedTable& each : other)
@@ -652,15 +666,13 @@ class Comparer {
       const auto error = open_table(*there_, table);
       if (!error) return error.error();
       if (*error == 0) return RangeEnded{.match = Match::changed};
-      if (match_of_error(*error) != Match::changed)
-        return meaning_of({Error{Errc::invalid, ""}, *error}, *there_, table);
+      return meaning_of({Error{Errc::invalid, ""}, *error}, *there_, table);  // the next list judges a missing one
     }
     if (columns != columns_in(*there)) {
       const auto steady = were_definitions_steady();
       if (!steady) return steady.error();
       return *steady ? RangeEnded{.match = Match::different} : RangeEnded{.match = Match::apart, .why = unsteady};
     }
-    if (columns.empty()) return RangeEnded{.match = Match::changed};
     std::vector<std::string> names;
     for (std::size_t row = 0; row < key->rows.size(); ++row) {
       if (!key->text(row, "part").empty()) break;  // a prefix of a column cannot delimit ranges
@@ -868,6 +880,7 @@ class Comparer {
   std::map<ComparedTable, Time> damaged_since_;  // on this server, as far as this process knows
   std::string lost_table_;                       // see find_lost_table()
   bool doubts_definitions_ = false;              // the primary's may be damaged
+  bool has_own_tables_ = false;                  // see find_own_tables()
   std::optional<GtidList> other_domains_;        // see watch_domains()
   bool has_judged_definitions_ = false;
   bool is_undone_ = false;  // a crash explains why they differ

@@ -208,8 +208,8 @@ std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::strin
     if (!report.checks.data.other_definitions.empty())
       all.push_back(
           fmt::format("these definitions on {} differ from the primary's: {}. Make them equal, or if the primary's are "
-                      "right, run {}",
-                      node, report.checks.data.other_definitions, reseed_command(resource, node)));
+                      "right, run {}. If the primary has lost tables, run 'systole mysql switch {}' instead",
+                      node, report.checks.data.other_definitions, reseed_command(resource, node), resource));
     if (!report.checks.no_collation.empty())
       all.push_back(
           fmt::format("these databases on {} have an empty db.opt, as after a power loss, so new tables get the "

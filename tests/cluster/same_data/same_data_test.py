@@ -382,6 +382,24 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.replicate("DROP DATABASE app")
         self.assertNotIn("not a complete copy", self.log(self.replica))
 
+    def test_the_replica_keeps_tables_that_the_primary_loses(self):
+        self.replicate("CREATE DATABASE pay; CREATE TABLE pay.p (id INT KEY); INSERT pay.p VALUES (7)")
+        damaged, intact = self.primary, self.replica
+        self.shop.at(damaged, "mv", "/var/lib/mysql/pay", "/var/tmp/pay")
+        self.sql(damaged, "FLUSH LOCAL TABLES")
+
+        def is_replaced():
+            return "not a complete copy" in self.log(intact)
+        self.wait(lambda: "table pay.p" in self.status() or is_replaced(), "the finding")
+        finished = self.comparison()["finished"]
+        self.wait(lambda: self.comparison().get("finished") != finished or is_replaced(), "a round")
+        self.assertFalse(is_replaced())
+        self.shop.at(damaged, "systole", "mysql", "switch")
+        self.assertEqual(self.sql(intact, "SELECT id FROM pay.p"), "7\n")
+        self.shop.at(damaged, "systole", "mysql", "reseed", "--yes")
+        self.until_well()
+        self.replicate("DROP DATABASE pay")
+
     def test_a_primary_with_lost_definitions_does_not_win(self):
         self.replicate("CREATE DATABASE torn COLLATE latin2_bin;"
                        "CREATE TABLE torn.t (id INT KEY) PARTITION BY HASH (id); INSERT INTO torn.t VALUES (7)")
