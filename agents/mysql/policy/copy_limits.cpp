@@ -13,15 +13,19 @@ constexpr unsigned copies_without_pause = 3;
 constexpr std::int64_t first_copy_pause_s = 60, last_copy_pause_s = 3600, series_ends_after_s = 4 * 3600;
 constexpr std::size_t set_aside_max = 3;
 
+bool continues(const CopySeries& series, std::int64_t now_s) {
+  return now_s - series.last_s < series_ends_after_s;
+}
+
 }  // namespace
 
 CopySeries after_copy(const CopySeries& before, std::int64_t now_s, std::uint64_t epoch) {
-  const bool continues = now_s - before.last_s < series_ends_after_s;
-  return {.count = continues ? before.count + 1 : 1, .last_s = now_s, .epoch = epoch};
+  return {.count = continues(before, now_s) ? before.count + 1 : 1, .last_s = now_s, .epoch = epoch};
 }
 
 bool is_disposable(const CopyFacts& facts) {
-  return !facts.asked && facts.epoch != 0 && facts.series.epoch == facts.epoch && facts.set_aside > 0;
+  return !facts.asked && facts.epoch != 0 && facts.series.epoch == facts.epoch && facts.set_aside > 0 &&
+         continues(facts.series, facts.now_s);
 }
 
 std::string why_copy_needs_person(const CopyFacts& facts) {

@@ -31,6 +31,7 @@ TEST(CopyLimits, only_a_copy_of_the_present_primary_is_disposable) {
   EXPECT_NE(why_copy_waits(after_failover), "");
   EXPECT_FALSE(is_disposable({.series = again.series, .epoch = 7, .set_aside = 0}));
   EXPECT_FALSE(is_disposable({.series = again.series, .epoch = 7, .set_aside = 1, .asked = true}));
+  EXPECT_FALSE(is_disposable({.series = again.series, .now_s = 86400, .epoch = 7, .set_aside = 1})) << "another cause";
   EXPECT_FALSE(is_disposable({.set_aside = 1})) << "without a record";
 }
 
