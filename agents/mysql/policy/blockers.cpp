@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -124,6 +125,13 @@ std::vector<Session> in_the_way_of_logins(const SeenSessions& seen) {
   }
   if (extra_count + extra_connections_needed <= seen.extra_connections_max) extra.clear();
   if (ordinary_count <= seen.connections_max || ordinary.empty()) return extra;
+  const auto is_stranger = [](const Session& each) {
+    return each.state == SessionState::logging_in && each.locks.empty();
+  };
+  if (std::ranges::any_of(ordinary, is_stranger)) {
+    std::ranges::copy_if(ordinary, std::back_inserter(extra), is_stranger);
+    return extra;
+  }
   // One is enough: the server gives the connection beyond max_connections only to privileged accounts.
   extra.push_back(*std::ranges::max_element(ordinary, {}, [&](const Session& session) {
     return std::tuple(!session.like_ours, of_user[session.user], session.state == SessionState::idle,
@@ -142,6 +150,7 @@ std::vector<Session> beyond_clients_share(const SeenSessions& seen) {
   std::vector<Session> idle;
   std::size_t count = 0;  // also the cluster's own: those of a node that has lost its power stay for hours
   for (const Session& session : seen.all) {
+    if (session.state == SessionState::logging_in) continue;  // or a stranger could have any session ended
     if (session.kind == Session::Kind::client && session.state != SessionState::killed) ++count;
     if (session.like_ours || !can_be_ended(session, seen)) continue;
     ++of_user[session.user];

@@ -25,6 +25,7 @@ struct MetadataLock {
 struct Session {
   enum class Kind { client, applier, server };
   enum class State {
+    logging_in,  // over the network, so its name is only a claim
     idle,
     running,     // or waiting for a row, which the list of processes does not show
     for_lock,    // it waits for a metadata lock
@@ -61,7 +62,8 @@ struct SeenSessions {
 /// Returns the sessions that would keep clients from writing to this server after its promotion.
 std::vector<Session> in_the_way_of_writers(const SeenSessions& seen);
 /// Returns the sessions that take the connections which the agent and the other servers need: the reserved one, and
-/// those of the extra port. The largest pool pays for the reserved one, also if another client has it.
+/// those of the extra port. The reserved one is taken from those that have not logged in, or else from the largest
+/// pool.
 std::vector<Session> in_the_way_of_logins(const SeenSessions& seen);
 /// Returns how many of a full server's connections may be in use while another node must get in at the same port.
 unsigned clients_share(unsigned connections_max);

@@ -117,9 +117,12 @@ Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) 
                     .host = threads->text(row, "HOST"),
                     .kind = kind_of_thread(command),
                     .state = state_of_thread(command, threads->text(row, "STATE"))};
+    // A scheduled event has this command, too, but no port.
+    if (command == "Connect" && session.host.contains(':')) session.state = Session::State::logging_in;
     session.works = session.kind == Session::Kind::applier;
     session.ours = session.id == server.session_id();
-    session.like_ours = has({settings_.control.user, settings_.user, settings_.replication.user}, session.user);
+    session.like_ours = session.state != Session::State::logging_in &&
+                        has({settings_.control.user, settings_.user, settings_.replication.user}, session.user);
     seen.all.push_back(std::move(session));
   }
   if (const auto added = read_locks(server, seen, deadline); !added) return added.error();

@@ -139,6 +139,14 @@ TEST(Blockers, the_largest_pool_frees_the_reserved_connection) {
   EXPECT_EQ(ids_of(in_the_way_of_logins(seen)), Ids{1});
 }
 
+TEST(Blockers, no_client_pays_for_those_that_never_log_in) {
+  SeenSessions seen{.connections_max = 4};
+  for (SessionId id = 1; id <= 5; ++id)
+    seen.all.push_back({.id = id, .user = "pool", .state = id > 3 ? Session::State::logging_in : Session::State::idle});
+  EXPECT_EQ(ids_of(in_the_way_of_logins(seen)), (Ids{4, 5}));
+  EXPECT_EQ(ids_of(beyond_clients_share(seen)), Ids{});
+}
+
 TEST(Blockers, only_idle_clients_beyond_their_share_make_room) {
   SeenSessions seen{.read_only = false, .connections_max = 8};
   for (SessionId id = 1; id <= 6; ++id) seen.all.push_back({.id = id});
