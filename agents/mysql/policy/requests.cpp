@@ -447,7 +447,8 @@ class RequestSteps {
     using enum Fault::Kind;
     const Report* const report = report_from(database_, record_.primary);
     if (report == nullptr || !report->fault) return false;
-    return report->fault->kind == login || report->fault->kind == network || report->fault->kind == other;
+    const Fault::Kind kind = report->fault->kind;
+    return kind == login || kind == network || kind == full || kind == other;
   }
   /// Returns whether the primary serves without this replica, whose restart therefore costs nothing.
   bool is_detached(const std::string& node) const {

@@ -193,7 +193,9 @@ Fault fault_of_connection(unsigned error, std::string_view message) {
 
 Fault fault_of_connection(const Error& error) {
   const bool unreachable = error.code == Errc::not_connected || error.code == Errc::timeout || error.code == Errc::io;
+  const bool is_full = error.code == Errc::too_big;  // see sql::no_free_connection
   return {.kind = error.code == Errc::permission ? Fault::Kind::login
+                  : is_full                      ? Fault::Kind::full
                   : unreachable                  ? Fault::Kind::network
                                                  : Fault::Kind::other,
           .text = words_for_fault(error.what)};

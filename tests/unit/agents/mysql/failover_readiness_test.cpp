@@ -232,6 +232,7 @@ TEST(Fault, is_told_apart_by_the_servers_error_numbers) {
   EXPECT_EQ(fault_of_replication({.io = IoThread::running, .sql_errno = 1062})->kind, Kind::applier);
   EXPECT_EQ(fault_of_connection(Error{Errc::permission, "x"}).kind, Kind::login);
   EXPECT_EQ(fault_of_connection(Error{Errc::timeout, "x"}).kind, Kind::network);
+  EXPECT_EQ(fault_of_connection(Error{Errc::too_big, "x"}).kind, Kind::full);
 }
 
 }  // namespace
