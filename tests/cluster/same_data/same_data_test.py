@@ -202,7 +202,7 @@ class Cases(Fixture):
         self.wait(lambda: self.sql(self.primary, question), "the statement")
         self.sql(self.primary, "SET sql_log_bin = 0; CREATE TABLE unseen (id INT PRIMARY KEY)")
         self.kill("comparison")
-        self.wait(lambda: "still runs" in self.evidence()["unread_definitions"], "the doubt")
+        self.wait(lambda: "still runs" in self.evidence().get("unread_definitions", ""), "the doubt")
         self.sql(self.primary, f"SET sql_log_bin = 0; DROP TABLE unseen; KILL {self.sql(self.primary, question)}")
         sleeper.wait()
         del self.shop.children["sleeper"]
@@ -352,6 +352,7 @@ class OnMariaDB(Cases, unittest.TestCase):
         self.boot(former)
         self.until_copied(former, "emptied the definitions in app/db.opt")
         self.assertIn("utf8mb4_unicode_ci", self.sql(former, "SHOW CREATE DATABASE app"))
+        self.replicate("DROP DATABASE app")
 
     def test_a_collation_that_both_servers_lose_is_named(self):
         self.replicate("CREATE DATABASE bare COLLATE latin2_bin; CREATE TABLE bare.t (id INT KEY)")
