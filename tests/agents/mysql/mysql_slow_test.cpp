@@ -67,7 +67,7 @@ class Slow : public testing::TestWithParam<Product> {
   }
 
   void start_in_a_hurry(const std::string& node) {
-    const Answer answer = rig->call(node, "start", {{"CRM_meta_timeout", "9000"}});
+    const Answer answer = rig->call_program(Rig::agent(), node, "start", {{"CRM_meta_timeout", "9000"}});
     ASSERT_EQ(answer.code, 0) << answer.err;
   }
   /// The manager must not be told of a success, and must not try again before the server is ready.

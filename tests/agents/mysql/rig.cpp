@@ -20,6 +20,7 @@
 #include "agents/mysql/server/sampler.hpp"
 #include "agents/mysql/store/cluster_manager.hpp"
 #include "agents/mysql/store/own_copy.hpp"
+#include "agents/mysql/store/state_file.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -237,7 +238,17 @@ Environment Rig::environment(const std::string& node, const std::string& action)
 }
 
 Answer Rig::call(const std::string& node, const std::string& action, const Extra& extra) {
-  return call_program(tests::product_folder() + "/lib/ocf/resource.d/systole/mysql", node, action, extra);
+  Answer answer = call_program(agent(), node, action, extra);
+  if (action != "start" || answer.code != 0) return answer;
+  const StateFile state(agents::paths_from(environment(node, "")), "db");
+  const std::string job = state.beside("start.pid");
+  EXPECT_TRUE(eventually([&] { return !find_background(job); })) << "the start does not end";
+  if (fs::exists(job)) answer = {.code = 1, .out = {}, .err = state.read_or_empty().failure};
+  return answer;
+}
+
+std::string Rig::agent() {
+  return tests::product_folder() + "/lib/ocf/resource.d/systole/mysql";
 }
 
 void Rig::prefer_programs_in(const std::string& folder) {

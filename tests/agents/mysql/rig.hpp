@@ -47,11 +47,13 @@ class Rig {
 
   /// Calls the agent on a node. Names in `extra` that begin with a lower-case letter or with CRM_ are parameters and
   /// get the prefix OCF_RESKEY_; others are passed unchanged. As a manager would, the first promotion waits for the
-  /// helpers; if not all nodes run, it is forced.
+  /// helpers; if not all nodes run, it is forced. Whether a start continues in the background depends on the machine's
+  /// speed, so it is awaited, and its result is returned.
   Answer call(const std::string& node, const std::string& action, const Extra& extra = {});
   /// Puts the folder first in the PATH of later calls.
   void prefer_programs_in(const std::string& folder);
-  /// Does what call() does with another program than the agent.
+  static std::string agent();  // its path
+  /// Does what call() does with any program, but leaves a start to continue in the background.
   Answer call_program(const std::string& program, const std::string& node, const std::string& action,
                       const Extra& extra);
 
