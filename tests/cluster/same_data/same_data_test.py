@@ -195,9 +195,10 @@ class Cases(Fixture):
         self.until_compared_again()
 
     def test_a_long_statement_does_not_hide_a_missing_table(self):
-        """Its text looks like that of a statement that could have created the table."""
+        """It is of a kind that could have created the table."""
         self.until_compared_again()
-        sleeper = self.shop.background("sleeper", self.primary, *MARIADB, "-ce", "DO SLEEP(9999) /* create it */")
+        sleeper = self.shop.background("sleeper", self.primary, *MARIADB, "-e",
+                                       "CREATE TEMPORARY TABLE shop.pause AS SELECT SLEEP(9999)")
         question = "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE = 'User sleep'"
         self.wait(lambda: self.sql(self.primary, question), "the statement")
         self.sql(self.primary, "SET sql_log_bin = 0; CREATE TABLE unseen (id INT PRIMARY KEY)")
