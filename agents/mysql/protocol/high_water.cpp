@@ -18,6 +18,16 @@ std::string scope_of_mark(const Record& record, const std::string& node) {
   return record.in_sync == node ? to_string(record) + " at " : "";
 }
 
+/// A primary that resumes takes its replica into the new epoch unchecked, so that replica's mark must stay valid.
+/// Returns the record under which the mark was made in that case, and otherwise `record`.
+Record before_resumption(std::string_view mark, const Record& record, const std::string& node) {
+  const auto marked = parse_record(mark.substr(0, mark.rfind(" at")));
+  if (!marked || record.in_sync != node || marked->epoch >= record.epoch) return record;
+  Record resumed = after_promotion_of(marked->primary, *marked, marked->primary_id);
+  resumed.epoch = record.epoch;  // several attempts may have failed
+  return resumed == record ? *marked : record;
+}
+
 }  // namespace
 
 bool is_garbled(std::string_view mark) {
@@ -26,7 +36,7 @@ bool is_garbled(std::string_view mark) {
 }
 
 bool is_below_mark(std::string_view mark, const Record& record, const std::string& self, const History& position) {
-  const std::string scope = scope_of_mark(record, self);
+  const std::string scope = scope_of_mark(before_resumption(mark, record, self), self);
   if (scope.empty() || !mark.starts_with(scope)) return !scope.empty() && is_garbled(mark);
   const auto reached = parse_history(mark.substr(scope.size()));
   return !reached || !contains(position, *reached);

@@ -211,7 +211,8 @@ void World::kill_helper(int n) {
   if (!here.helper) return;
   if (here.helper->is_in_a_call()) count("helper died in a call");
   if (const auto rewind = std::exchange(here.rewind, std::nullopt))
-    if (here.own.rewinds == rewind->counted_before && here.checks < rewind->checks + 30) is_rewind_missed_ = true;
+    if (here.own.rewinds == rewind->counted_before && (here.checks < rewind->checks + 30 || here.server.read_only))
+      is_rewind_missed_ = true;  // only a writable server's helper writes the record
   here.helper.reset();
   here.helper_life += 1;
   here.checks = 0;

@@ -44,6 +44,11 @@ TEST_F(HighWater, a_replicas_mark_has_only_what_it_applied_in_sync) {
   EXPECT_TRUE(is_below("n2", "0-7-8", record_));
   EXPECT_FALSE(is_below("n2", "0-7-9", record_));
   EXPECT_FALSE(is_below("n2", "0-7-8", with_in_sync(with_in_sync(record_, ""), "n2", "b")));
+  const Record resumed = after_promotion_of("n1", record_, "a");
+  EXPECT_TRUE(is_below("n2", "0-7-8", resumed));
+  EXPECT_TRUE(is_below("n2", "0-7-8", after_promotion_of("n1", resumed, "a")));
+  EXPECT_FALSE(is_below("n2", "0-7-9", resumed));
+  EXPECT_FALSE(is_below("n2", "0-7-8", with_in_sync(with_in_sync(resumed, ""), "n2", "b")));
 }
 
 TEST_F(HighWater, no_position_reaches_a_garbled_mark) {
