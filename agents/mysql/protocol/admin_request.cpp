@@ -97,6 +97,10 @@ Result<void> check_turn(const AdminRequest& wanted, const std::optional<AdminReq
   if (wanted.kind == AdminRequest::Kind::force) return {};  // the last resort; no other request can proceed then
   // A node runs one `leave` at a time, so the command of the earlier one is dead.
   if (wanted.kind == AdminRequest::Kind::leave && other->kind == wanted.kind && other->node == wanted.node) return {};
+  // A server that does not return from its restart may need just that.
+  if (wanted.kind == AdminRequest::Kind::reseed && other->stage == AdminRequest::Stage::restarting &&
+      other->node == wanted.node)
+    return {};
   return Error{Errc::exists, fmt::format("another request is under way ({})", request_words(*other))};
 }
 

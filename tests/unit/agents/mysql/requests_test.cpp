@@ -408,6 +408,17 @@ TEST_F(AdminRequests, to_leave_exclude_others_until_the_server_stops) {
   EXPECT_EQ(step(before, "primary 3.1", ""), Stage::done);
 }
 
+TEST_F(AdminRequests, for_a_copy_replace_the_restart_of_that_node) {
+  using enum AdminRequest::Kind;
+  request.kind = restart;
+  request.stage = Stage::restarting;
+  request.node = "n2";
+  EXPECT_TRUE(check_turn({.kind = reseed, .node = "n2"}, request));
+  EXPECT_FALSE(check_turn({.kind = reseed, .node = "n3"}, request));
+  request.stage = Stage::switching;
+  EXPECT_FALSE(check_turn({.kind = reseed, .node = "n2"}, request));
+}
+
 TEST_F(AdminRequests, do_not_begin_long_after_they_were_filed) {
   facts.now_s += 301;
   EXPECT_EQ(step_while_healthy(), Stage::failed);
