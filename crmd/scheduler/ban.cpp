@@ -57,6 +57,16 @@ bool is_cleared(const Plan& plan, const Item& item, int node) {
                              [&](const Item* other) { return other->cleared_on.contains(node); });
 }
 
+/// A database's agent steps aside for another instance. If none is left, the ban would only prolong the outage.
+bool is_banned_in_vain(const Plan& plan, const Item& item, const cib::NodeState& state) {
+  if (!is_database(plan, item) || cib::counted_failures(state, item.history_id).points >= item.migration_threshold)
+    return false;
+  const auto is_usable = [&](int node) { return plan.nodes[std::size_t(node)].can_run(); };
+  return std::ranges::none_of(with_history(plan, item.history_id), [&](const Item* instance) {
+    return std::ranges::any_of(instance->running_on, is_usable);
+  });
+}
+
 void count_failures(Plan& plan, Item& item, int node) {
   const cib::NodeState* state = plan.nodes[std::size_t(node)].state;
   if (state == nullptr) return;
@@ -73,7 +83,7 @@ void count_failures(Plan& plan, Item& item, int node) {
   if (item.failure_timeout_s > 0 && last + item.failure_timeout_s > plan.view.epoch_s && last > 0)
     recheck(plan, last + item.failure_timeout_s);
   if (item.migration_threshold == 0 || item.failure_ignored) return;
-  if (count.points >= item.migration_threshold) ban(plan, item, node);
+  if (count.points >= item.migration_threshold && !is_banned_in_vain(plan, item, *state)) ban(plan, item, node);
 }
 
 }  // namespace

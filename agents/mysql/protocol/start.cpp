@@ -313,6 +313,10 @@ Reply start_server(const Instance& instance, const Request& request) {
 }  // namespace
 
 Reply start(const Instance& instance, const Request& request) {
+  if (!request.continues)  // crmd starts a banned instance if no other one is left, and would stop it again
+    instance.warn_unless(
+        instance.manager.set_banned(instance.self(), false, instance.within(tool_timeout, request.deadline)),
+        "the cluster may stop this server once more");
   const Reply reply = start_server(instance, request);
   if (reply.is_ok() && !reply.continues) instance.host.start_helper();
   if (!reply.is_ok()) step_aside(instance, request.deadline);  // the manager promotes nothing between its attempts

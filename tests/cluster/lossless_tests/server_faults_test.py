@@ -8,10 +8,12 @@ import os
 import shutil
 import signal
 import subprocess
+import types
 import unittest
 
 from harness.lossless import harm
 from harness.lossless.grounds import CrmdGrounds
+from harness.lossless.strain import want_database
 from harness.mariadb import DATABASE_SQL
 from harness.programs import build_folder
 from harness.sql_session import Session
@@ -261,6 +263,19 @@ class ServerFaults(unittest.TestCase):
         os.kill(server := self.pair.server(self.primary), signal.SIGSTOP)
         self.wait(lambda: self.pair.server(self.primary) != server, "the end of the server")
         self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.replica)
+        self.assert_both_have_everything()
+
+    def test_a_primary_that_has_stepped_aside_in_vain_returns(self):
+        """Without a failure beside it, this ban would never expire."""
+        want_database(trial := types.SimpleNamespace(cluster=self.pair, primary=self.primary), "Stopped")
+        self.wait(lambda: not any(map(self.pair.server, (self.primary, self.replica))), "both servers to stop")
+        ban = ("attrd_updater", "--name", "fail-count-db#takeover_0")
+        self.pair.at(self.primary, *ban, "--update", "INFINITY")
+        self.pair.at(self.primary, "crm_attribute", "--node", self.replica, "--name", "standby", "--update", "on")
+        want_database(trial, "Started")
+        self.wait(lambda: self.pair.primary() == self.primary, "the primary to resume")
+        self.assertNotIn("INFINITY", self.pair.at(self.primary, *ban, "--query", check=False).stdout)
+        self.pair.at(self.primary, "crm_attribute", "--node", self.replica, "--name", "standby", "--update", "off")
         self.assert_both_have_everything()
 
     def test_the_primary_is_restored_from_a_snapshot(self):
