@@ -34,19 +34,16 @@ void Publisher::step(const ServerView& seen, const Record& record, std::optional
 }
 
 void Publisher::report_events(const EventReporter::Seen& seen) {
-  if (!reporter_) {
-    stored_problems_ = state_file(call_).read_or_empty().problems;
-    reporter_.emplace(boot_time(), stored_problems_);
-  }
-  for (const EventReporter::Event& event : reporter_->step(boot_time(), seen)) {
+  if (!reporter_) reporter_.emplace(boot_time(), state_file(call_).read_or_empty().problems);
+  const std::vector<EventReporter::Event> events = reporter_->step(boot_time(), seen);
+  for (const EventReporter::Event& event : events) {
     if (event.outage == Duration::zero())
       agents::report_event(call_, event.text, event.warns);
     else
       agents::report_service(call_, {"commits", agents::ServiceChange::Kind::interruption, event.outage, event.text});
   }
-  const auto open = reporter_->open_problems();
-  if (open != stored_problems_ && state_file(call_).change([&](State& state) { state.problems = open; }))
-    stored_problems_ = open;
+  if (!events.empty())  // if this fails, the next helper may not report a problem's end
+    static_cast<void>(state_file(call_).change([&](State& state) { state.problems = reporter_->open_problems(); }));
 }
 
 /// The time outlasts this helper, which a change of the parameters replaces.

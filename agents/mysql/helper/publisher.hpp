@@ -32,8 +32,7 @@ class Publisher {
   agents::Call& call_;
   Sampler& sampler_;
   std::optional<EventReporter> reporter_;  // from the server's first answer on
-  EventReporter::OpenProblems stored_problems_;
-  std::string copies_;  // see State::copies
+  std::string copies_;                     // see State::copies
   Metrics metrics_;
   Time next_metrics_{}, next_certificate_{};
 };
