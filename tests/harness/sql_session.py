@@ -73,10 +73,10 @@ class Session:
 class Persistent(threading.Thread):
     """A client that opens its session again as soon as it was ended. If it `waits`, its first login may fail, too."""
 
-    def __init__(self, *arguments, waits=False):
+    def __init__(self, *arguments, waits=False, **more):
         super().__init__()
-        self.arguments, self.closed = arguments, threading.Event()
-        self.session, self.pause = (None, 0.2) if waits else (Session(*arguments), 0.01)
+        self.log_in, self.closed = lambda: Session(*arguments, **more), threading.Event()
+        self.session, self.pause = (None, 0.2) if waits else (self.log_in(), 0.01)
         self.start()
 
     def run(self):
@@ -86,7 +86,7 @@ class Persistent(threading.Thread):
             if self.session:
                 self.session.close()
             try:
-                self.session = Session(*self.arguments)
+                self.session = self.log_in()
             except OSError:
                 self.session = None
                 self.closed.wait(self.pause)

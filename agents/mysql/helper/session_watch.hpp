@@ -26,6 +26,9 @@ class SessionWatch {
   };
   /// Call this after each sample that the server has answered.
   void step(const ServerView& seen, Need need);
+  /// Call this after each sample that the server has not answered. Logs in even if privileged clients have taken the
+  /// reserved connection, too: without a helper, writers would wait for a lost replica for ever.
+  void force_entry(const ServerProcess& process);
   /// Adds what the other nodes should know.
   void add_findings(ServerView& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.
@@ -46,7 +49,7 @@ class SessionWatch {
   SessionGuard applier_{settings_, log_, "replication"};
   SessionGuard clients_{settings_, log_, "other clients"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
-  Time next_check_{}, next_events_{}, next_freeing_{}, next_crowd_event_{};
+  Time next_check_{}, next_events_{}, next_freeing_{}, next_crowd_event_{}, next_entry_{};
   bool was_urgent_ = false;
   ClientLimit limit_;
   bool may_be_limited_ = false;  // until the server has confirmed the limit's removal

@@ -2,7 +2,7 @@
 systole_library(mysql_server KIND outer
   SOURCES checks.cpp credentials.cpp data_version.cpp log_place.cpp log_stamp.cpp manifest.cpp definitions.cpp paths.cpp
           options.cpp owner.cpp peer_tls.cpp private_server.cpp process.cpp profile.cpp proxy_route.cpp unsafe_settings.cpp
-          server_config.cpp settings.cpp backup_settings.cpp unit.cpp variables.cpp
+          server_config.cpp server_sockets.cpp settings.cpp backup_settings.cpp unit.cpp variables.cpp
   USES mysql_dialect kit net)
 systole_library(mysql_account KIND outer SOURCES account.cpp USES mysql_server config libsodium)
 systole_library(mysql_replication KIND outer

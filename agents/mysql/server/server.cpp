@@ -2,10 +2,7 @@
 // A monitor uses only statements that never wait for a blocked commit or a full disk.
 #include "agents/mysql/server/server.hpp"
 #include <fmt/format.h>
-#include <netinet/in.h>
 #include <sys/random.h>
-#include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include <cmath>
 #include <filesystem>
@@ -13,6 +10,7 @@
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/server_sockets.hpp"
 #include "agents/mysql/server/unsafe_settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -27,24 +25,6 @@ namespace {
 IoThread io_state(const std::string& word) {
   if (word == "Yes") return IoThread::running;
   return word == "No" ? IoThread::stopped : IoThread::connecting;
-}
-
-/// Ends the process's TCP connections to a port, including those that it is still making. This only saves time, so
-/// errors are ignored.
-void end_connections(pid_t pid, unsigned port) {
-  const Fd process = open_pidfd(pid);
-  std::error_code failed, closed;
-  for (std::filesystem::directory_iterator each(fmt::format("/proc/{}/fd", pid), failed), end; !failed && each != end;
-       each.increment(failed)) {
-    const auto number = parse_int<int>(each->path().filename().string());
-    if (!number || !each->is_socket(closed)) continue;
-    const Fd socket(static_cast<int>(::syscall(SYS_pidfd_getfd, process.get(), *number, 0)));
-    sockaddr_in peer{};  // an IPv6 address has its port in the same place
-    socklen_t size = sizeof peer;
-    if (::getsockopt(socket.get(), SOL_SOCKET, SO_PEERNAME, &peer, &size) == 0 &&
-        (peer.sin_family == AF_INET || peer.sin_family == AF_INET6) && ntohs(peer.sin_port) == port)
-      ::shutdown(socket.get(), SHUT_RDWR);
-  }
 }
 
 std::uint32_t random_bits() {
@@ -142,12 +122,12 @@ std::vector<sql::Account> accounts_of(const Settings& settings) {
 
 Result<sql::Connection> open_with_retries(const Settings& settings, const sql::Account& account, Deadline deadline) {
   std::optional<Error> full;
-  for (;;) {
+  for (Duration pause = 1ms;; pause = std::min<Duration>(2 * pause, 50ms)) {  // clients race for a free connection
     auto opened = sql::Connection::open(settings.local(), account, deadline);
     if (opened) return opened;
     if (opened.error().code == sql::no_free_connection) full = opened.error();
     // A later attempt may have run out of time, which says less.
-    const bool again = opened.error().code == sql::no_free_connection && pause_for(50ms, deadline.at());
+    const bool again = opened.error().code == sql::no_free_connection && pause_for(pause, deadline.at());
     if (!again) return full && deadline.over() ? *full : opened.error();
   }
 }
@@ -555,7 +535,7 @@ Result<void> LocalServer::stop_receiver(Deadline deadline) {
   const Deadline until = Deadline::in(proxy != 0 ? 0ms : 100ms);  // behind a proxy, it waits for a greeting instead
   const auto stopped = connection_.query(std::string(dialect_[Phrase::stop_receiver]), deadline, 10ms, [&] {
     if (meanwhile_) meanwhile_();
-    if (until.over() && pid && status && *status) end_connections(*pid, proxy != 0 ? proxy : (*status)->port);
+    if (until.over() && pid && status && *status) end_connections_to(*pid, proxy != 0 ? proxy : (*status)->port);
   });
   return stopped ? Result<void>() : stopped.error();
 }

@@ -2,20 +2,17 @@
 #include "agents/mysql/workers/port_filter.hpp"
 
 #include <fmt/format.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
-#include <filesystem>
 #include <map>
 #include <utility>
 
 #include "agents/kit/attributes.hpp"
+#include "agents/mysql/server/server_sockets.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
 #include "common/net/source_filter.hpp"
 #include "common/net/tcp.hpp"
 #include "common/os/child.hpp"
-#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -95,32 +92,23 @@ Result<void> admit(const agents::Call& call, Nodes nodes, const Fd& listener, co
                fmt::format("the address of {} does not resolve, so all callers are admitted", unknown)};
 }
 
-/// The duplicate must be closed at once: it would keep the port open after the server's end.
-Fd duplicate(pid_t server, const std::string& number) {
-  return Fd(
-      static_cast<int>(::syscall(SYS_pidfd_getfd, open_pidfd(server).get(), parse_int<int>(number).value_or(-1), 0)));
-}
-
 /// Returns the numbers of the sockets that listen at the port.
 Result<std::string> filter_server(const agents::Call& call, pid_t server, unsigned port,
                                   const std::vector<std::string>& peers) {
-  const std::string folder = fmt::format("/proc/{}/fd/", server);
   const auto nodes = read_nodes(call);
-  const auto numbers = nodes ? list_folder(folder) : nodes.error();
+  const auto numbers = nodes ? sockets_of(server) : nodes.error();
   if (!numbers) return numbers.error();
   std::string found;
   Result<void> filtered;
-  for (const std::string& number : *numbers) {
-    std::error_code closed;
-    if (!std::filesystem::read_symlink(folder + number, closed).string().starts_with("socket:") && !closed) continue;
-    const Fd socket = duplicate(server, number);
+  for (const int number : *numbers) {
+    const Fd socket = borrow_socket(server, number);
     if (!socket && errno != EBADF) filtered = errno_error("cannot get the sockets of the server");
     int listens = 0;
     socklen_t size = sizeof listens;
     ::getsockopt(socket.get(), SOL_SOCKET, SO_ACCEPTCONN, &listens, &size);
     if (listens == 0 || net::own_address(socket.get()).port != port) continue;
     if (const auto admitted = admit(call, *nodes, socket, peers); !admitted) filtered = admitted;
-    found += " " + number;
+    found += fmt::format(" {}", number);
   }
   if (const auto announced = announce(call, *nodes, peers); !announced) return announced.error();
   const auto wanted = words(call.params().text("admitted_networks"));
@@ -152,7 +140,8 @@ void PortFilter::step(const std::vector<std::string>& peers, bool is_cut_off) {
   const Time now = boot_time();
   if (port_ == 0 || worker_.is_busy() || now < not_before_) return;
   std::uint32_t dropped = 0;
-  for (const std::string& number : listeners_) dropped += net::dropped_packets(duplicate(server_, number));
+  for (const std::string& number : listeners_)
+    dropped += net::dropped_packets(borrow_socket(server_, parse_int<int>(number).value_or(-1)));
   if (dropped == dropped_ && peers == peers_ && failures_ == 0 && !is_cut_off && now < due_) return;
   not_before_ = now + (lasting_failure().empty() ? 2s : 10s);
   due_ = now + 1min;

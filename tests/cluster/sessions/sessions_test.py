@@ -406,6 +406,26 @@ class FullOnMySQL(Case):
         self.wait(lambda: self.cluster.at(self.primary, "systole", "config", "set", "db.server.max_connections=",
                                           "--yes", check=False).returncode == 0, "the restart to end")
 
+    def test_a_privileged_pool_does_not_lock_the_helper_out(self):
+        """A change of the parameters replaces the helper, and the pool takes its connection."""
+        primary, server = self.primary, self.cluster.server(self.primary)
+        self.sql(primary, "CREATE USER mighty; GRANT CONNECTION_ADMIN ON *.* TO mighty; SET GLOBAL max_connections = 30")
+        writer = self.session(primary, "root")
+        pool = [self.session(primary, "mighty", kind=Persistent, waits=True, port=3306) for _ in range(50)]
+        self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
+        self.cluster.at(self.replica, "systole", "config", "set", "db.server.max_connections=33", "--yes",
+                        check=False)  # it says that the server is still full
+        self.wait(lambda: "max_connections = 33" in self.cluster.log_of(primary).replace("`", ""), "the new limit")
+        self.wait(lambda: "for the helper's login" in self.cluster.log_of(primary), "the helper to make room")
+        self.cluster.rig.poweroff(self.replica)
+        writer.run(WRITE)
+        self.assertEqual(self.cluster.server(primary), server)
+        for each in pool:
+            each.close()
+        self.cluster.rig.poweron(self.replica)
+        self.wait_for_redundancy()
+        self.cluster.at(primary, "systole", "config", "set", "db.server.max_connections=", "--yes")
+
     def test_a_write_to_the_replica_is_not_forgotten(self):
         self.sql(self.primary, "CREATE USER crowd; SET GLOBAL max_connections = 30")
         pool = [self.session(self.primary, "crowd", "DO 0", kind=Persistent, waits=True) for _ in range(50)]
