@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/flavor.hpp"
+#include "agents/mysql/server/lost_tables.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
 #include "agents/mysql/server/replication.hpp"
@@ -22,6 +24,14 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration lock_timeout = 60s;
+
+/// Returns its name without the database's; "" unless the statement proves that the table is new.
+std::string table_created_by(std::string_view statement) {
+  const Opening opening = opening_of(statement);
+  const bool is_new = opening.verb == "create" && opening.object == "table" && !opening.replaces &&
+                      !lower(statement.substr(0, statement.size() - opening.rest.size())).contains("exists");
+  return is_new ? std::string(opening.name) : "";
+}
 
 }  // namespace
 
@@ -86,6 +96,8 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
                                             deadline);
     if (!folder) return folder.error();
     kept += *folder + "\n";
+    for (const ErrantTransaction& each : errant->transactions)
+      for (const std::string& statement : each.sql) archived_tables_.insert(table_created_by(statement));
   }
   PeerHistory saved = peer;  // the relay log may still have what was applied
   for (const ErrantTransaction& each : errant->transactions)
@@ -99,6 +111,18 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
   // The lock has lasted only if its session has.
   if (const auto alive = server->ask("SELECT 1", deadline.within(settings_.sql_timeout)); !alive) return alive.error();
   return kept;
+}
+
+/// The primary may have dropped a table, or lost its files, and its logs may be too short to tell.
+Result<void> Reseed::check_copy_has_all_tables() const {
+  auto missing = table_files_missing_in(settings_, database_in(places_.incoming()));
+  if (!missing) return missing.error();
+  std::erase_if(*missing, [&](const std::string& file) {
+    const std::string name = file.substr(file.find('/') + 1);
+    return archived_tables_.contains(name.substr(0, name.find_first_of(".#")));
+  });
+  return missing->empty() ? Result<void>()
+                          : Error{Errc::refused, "the copy lacks " + without_controls(named(*missing))};
 }
 
 Result<void> Reseed::make_ready(const Lock& lock, const Record& record, const Record& seen, bool disposable,
@@ -124,6 +148,11 @@ Result<void> Reseed::make_ready(const Lock& lock, const Record& record, const Re
       locker_.reset();
       return saved.error();
     }
+  }
+  if (const auto whole = kept ? check_copy_has_all_tables() : Result<void>(); !whole) {
+    kept = whole.error();
+    log_.warning("keeping the old database beside the copy, because it may have the only copy of a table: {}",
+                 kept.error().what);
   }
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");

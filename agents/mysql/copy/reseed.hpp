@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,7 @@ class Reseed {
   Result<void> check_program(Deadline deadline);
   Result<void> shut_writers_out(const Lock& lock, Deadline deadline);
   Result<std::string> archive_errant(const Lock& lock, Deadline deadline);
+  Result<void> check_copy_has_all_tables() const;
 
   const Settings& settings_;
   CopyPlaces places_;
@@ -48,8 +50,9 @@ class Reseed {
   ArchivePlace archives_;
   Log& log_;
   std::string series_;
-  std::vector<std::string> options_;   // of the server
-  std::optional<LocalServer> locker_;  // the session that shuts the writers out
+  std::set<std::string> archived_tables_;  // that errant transactions have created
+  std::vector<std::string> options_;       // of the server
+  std::optional<LocalServer> locker_;      // the session that shuts the writers out
 };
 
 }  // namespace systole::mysql

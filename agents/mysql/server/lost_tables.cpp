@@ -298,6 +298,23 @@ Result<std::vector<std::string>> unrecovered_tables(const Settings& settings) {
   return all;
 }
 
+Result<std::vector<std::string>> table_files_missing_in(const Settings& settings, const std::string& copy) {
+  Settings other = settings;
+  other.datadir = copy;
+  const auto own = files_of_databases(settings);
+  const auto copied = own ? files_of_databases(other) : own;
+  if (!copied) return copied.error();
+  const std::set<std::filesystem::path> present(copied->begin(), copied->end());
+  std::vector<std::string> all;
+  for (const std::filesystem::path& file : *own) {
+    const bool is_index = lower(file.filename().string()).starts_with("fts_0");  // its name changes with a rebuild
+    if (has({".frm", ".ibd", ".MYD", ".MAD", ".CSV", ".ARZ"}, file.extension().native()) && !is_index &&
+        !present.contains(file))
+      all.push_back(file);
+  }
+  return all;
+}
+
 bool has_definition_files(const Settings& settings) {
   return settings.product == Product::mariadb;
 }

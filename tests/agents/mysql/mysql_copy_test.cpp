@@ -457,6 +457,20 @@ TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archiv
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "3");
 }
 
+TEST(MysqlReseed, keeps_a_database_whose_table_the_primary_has_lost) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"CREATE TABLE d.mine (a INT)"}));
+  ASSERT_NO_FATAL_FAILURE(rig.run_in_session("n1", {"SET sql_log_bin = 0", "DROP TABLE d.t"}));
+  Log log;
+  std::vector<std::string> reported;
+  ASSERT_TRUE(reseed(rig, log, reported));
+  rig.kill_server("n2");
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_EQ(CopyPlaces(settings_on(rig, "n2")).count_set_aside(), 1U);
+}
+
 /// Returns the hidden folders of the agent in n2's datadir, which the server must not take for databases.
 std::vector<std::string> hidden_in_datadir(Rig& rig) {
   std::vector<std::string> names;
