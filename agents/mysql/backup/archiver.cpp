@@ -47,20 +47,25 @@ bool imports_tablespace(const LoggedTransaction& transaction) {
 }
 
 /// Appends the log of one server to a timeline.
-class Appender {
- public:
-  Appender(const ServerLog& log, Timeline& timeline) : log_(log), timeline_(timeline) {
-    for (const int number : {0, 1}) {
-      const auto text = read_file(notes_file(folder_of(timeline.path), number), 64 << 20);
-      for (const std::string& line : split(text ? *text : "", '\n')) {
-        const std::vector<std::string> parts = split(line, ';');  // a complete line ends with one
-        const std::int64_t time_s = parts.size() == 3 ? parse_int<std::int64_t>(parts[0]).value_or(0) : 0;
-        if (time_s < timeline.span.to_s || time_s >= log.asked.to_s) continue;
-        if (const auto position = parse_history(parts[1]); position && !diverged(*position, log.state))
-          notes_[time_s] = *position;
-      }
+/// Returns what was committed before the end of each second since the timeline's end; see watch_commits().
+std::map<std::int64_t, History> notes_after(const Timeline& timeline, const ServerLog& log) {
+  std::map<std::int64_t, History> notes;
+  for (const int number : {0, 1}) {
+    const auto text = read_file(notes_file(folder_of(timeline.path), number), 64 << 20);
+    for (const std::string& line : split(text ? *text : "", '\n')) {
+      const std::vector<std::string> parts = split(line, ';');  // a complete line ends with one
+      const std::int64_t time_s = parts.size() == 3 ? parse_int<std::int64_t>(parts[0]).value_or(0) : 0;
+      if (time_s < timeline.span.to_s || time_s >= log.asked.to_s) continue;
+      if (const auto position = parse_history(parts[1]); position && !diverged(*position, log.state))
+        notes[time_s] = *position;
     }
   }
+  return notes;
+}
+
+class Appender {
+ public:
+  Appender(const ServerLog& log, Timeline& timeline) : log_(log), timeline_(timeline) {}
   ~Appender() { ::unlink(spool_.c_str()); }
 
   /// errc::archive_ended: this log does not continue the timeline.
@@ -167,7 +172,7 @@ class Appender {
   Timeline& timeline_;
   const std::string spool_ = timeline_.path + "/spool";
   History position_ = position_of(timeline_.state);
-  std::map<std::int64_t, History> notes_;  // what was committed before the end of each second
+  std::map<std::int64_t, History> notes_ = notes_after(timeline_, log_);
   std::int64_t after_s_ = timeline_.span.to_s;
 };
 
@@ -196,7 +201,12 @@ Result<void> extend(Timeline& timeline, const ServerLog& log, const Record& reco
     appended = Appender(log, timeline).run();
   }
   if (!appended) return appended;
-  timeline.span = {std::min(timeline.span.from_s, log.asked.from_s), log.asked.from_s};  // a clock can be set back
+  if (log.is_read_only) {
+    for (const auto& [time_s, position] : notes_after(timeline, log))
+      if (contains(position_of(timeline.state), position)) timeline.span.to_s = time_s;
+  } else {
+    timeline.span = {std::min(timeline.span.from_s, log.asked.from_s), log.asked.from_s};  // a clock can be set back
+  }
   return write_manifest(timeline);
 }
 
@@ -212,7 +222,9 @@ Result<ServerLog> ask_server_log(const std::string& host, const Connector& conne
   const auto end = ask((*dialect)[Phrase::committed_end]);
   const auto row = end ? ask((*dialect)[Phrase::log_position]) : end;
   const auto files = row ? ask("SHOW BINARY LOGS") : row;
-  if (!files) return Error(files.error());
+  const auto closed = files ? ask(fmt::format("SELECT {}", read_only_flag)) : files;
+  if (!closed) return Error(closed.error());
+  log.is_read_only = closed->value() != "0";
   log.asked.to_s = exact_time() / 1s;
   const auto state = parse_history(row->text(0, "state")), purged = parse_history(row->text(0, "purged"));
   const auto record = parse_record(row->text(0, "record"));
@@ -290,12 +302,14 @@ Error watch_commits(const std::string& folder, const Connector& connect) {
   auto server = connect();
   const auto dialect = server ? dialect_of(*server, Deadline::in(log_answer_timeout)) : server.error();
   if (!dialect) return dialect.error();
-  const std::string question = fmt::format("SELECT REPLACE({}, '\\n', '')", (*dialect)[Phrase::logged]);
+  const std::string question =
+      fmt::format("SELECT REPLACE({}, '\\n', ''), {} AS closed", (*dialect)[Phrase::logged], read_only_flag);
   for (std::int64_t number = std::time(nullptr) / notes_per_file_s;;)
     for (const Duration lead : {100ms, 5ms}) {  // the second answer may come too late
       pause_for(1s - (exact_time() + lead) % 1s, never);
       const auto position = server->query(question, Deadline::in(log_answer_timeout));
       if (!position) return position.error();
+      if (position->text(0, "closed") != "0") continue;  // see ServerLog::is_read_only
       const std::int64_t now_s = exact_time() / 1s;
       const bool is_new = std::exchange(number, now_s / notes_per_file_s) != now_s / notes_per_file_s;
       const std::string path = notes_file(folder, number);
