@@ -318,6 +318,16 @@ TEST_F(MysqlArchive, a_complete_backup_is_preferred_unless_a_later_one_differs) 
   last.failure = "it differs";
   ASSERT_TRUE(write_manifest(last));
   EXPECT_TRUE(plan_in_words(plan({.gtid = at("0-1-3")}).value()).contains("it differs"));
+  EXPECT_TRUE(plan_in_words(plan().value()).contains("it differs"));
+}
+
+TEST_F(MysqlArchive, a_closed_server_proves_only_the_time_of_its_notes) {
+  back_up(1, 100);
+  ASSERT_TRUE(write_file(folder_.path() + "/commits-0", "105;0-1-2;\n110;0-1-3;\n"));
+  now_s_ = 500;
+  ServerLog snapshot = server({log_of(1, 2)}, "0-1-2")().value();
+  snapshot.is_read_only = true;
+  EXPECT_EQ(archive([&] { return snapshot; }).span.to_s, 105);
 }
 
 TEST_F(MysqlArchive, a_log_without_its_manifest_is_written_again) {
