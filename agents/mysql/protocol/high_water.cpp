@@ -18,9 +18,14 @@ std::string scope_of_mark(const Record& record, const std::string& node) {
   return record.in_sync == node ? to_string(record) + " at " : "";
 }
 
-/// A primary that resumes takes its replica into the new epoch unchecked, so that replica's mark must stay valid.
-/// Returns the record under which the mark was made in that case, and otherwise `record`.
+/// A primary that resumes begins an epoch, but removes nothing from either database, so their marks stay valid. Returns
+/// the record under which the mark was made in that case, and otherwise `record`.
 Record before_resumption(std::string_view mark, const Record& record, const std::string& node) {
+  if (record.primary == node) {  // of an older epoch, nothing shows whether another node was the primary in between
+    Record before = record;
+    --before.epoch;
+    return mark.starts_with(scope_of_mark(before, node)) ? before : record;
+  }
   const auto marked = parse_record(mark.substr(0, mark.rfind(" at")));
   if (!marked || record.in_sync != node || marked->epoch >= record.epoch) return record;
   Record resumed = after_promotion_of(marked->primary, *marked, marked->primary_id);

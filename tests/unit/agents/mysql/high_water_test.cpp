@@ -26,14 +26,16 @@ class HighWater : public testing::Test {
   Time now_{};
 };
 
-TEST_F(HighWater, a_primarys_mark_ends_with_its_epoch_or_history) {
+TEST_F(HighWater, a_primarys_mark_ends_with_its_role_or_history) {
   sample("n1");
   EXPECT_TRUE(is_below("n1", "0-7-9", record_));
   EXPECT_TRUE(is_below("n1", "0-7-9", with_in_sync(record_, "")));
   EXPECT_FALSE(is_below("n1", "0-7-10", record_));
   EXPECT_FALSE(is_below("n1", "0-7-9", with_rewind(record_)));
-  EXPECT_FALSE(is_below("n1", "0-7-9", after_promotion_of("n1", record_, "a")));
-  EXPECT_FALSE(is_below("n1", "0-7-9", after_promotion_of("n2", record_, "b")));
+  EXPECT_TRUE(is_below("n1", "0-7-9", after_promotion_of("n1", record_, "a")));
+  const Record replaced = after_promotion_of("n2", record_, "b");
+  EXPECT_FALSE(is_below("n1", "0-7-9", replaced));
+  EXPECT_FALSE(is_below("n1", "0-7-9", after_promotion_of("n1", replaced, "a")));
 }
 
 TEST_F(HighWater, a_replicas_mark_has_only_what_it_applied_in_sync) {
