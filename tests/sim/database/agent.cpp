@@ -210,9 +210,10 @@ void World::kill_helper(int n) {
   Node& here = node(n);
   if (!here.helper) return;
   if (here.helper->is_in_a_call()) count("helper died in a call");
+  const bool is_closed_alone = here.server.read_only && here.own.in_sync.empty();  // its helper writes no record then
   if (const auto rewind = std::exchange(here.rewind, std::nullopt))
-    if (here.own.rewinds == rewind->counted_before && (here.checks < rewind->checks + 30 || here.server.read_only))
-      is_rewind_missed_ = true;  // only a writable server's helper writes the record
+    if (here.own.rewinds == rewind->counted_before && (here.checks < rewind->checks + 30 || is_closed_alone))
+      is_rewind_missed_ = true;
   here.helper.reset();
   here.helper_life += 1;
   here.checks = 0;
