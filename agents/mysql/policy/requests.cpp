@@ -739,6 +739,8 @@ Result<void> RequestPolicy::read(Time deadline) {
   const auto is_changing_settings = manager.is_changing_settings(deadline);
   if (!is_changing_settings) return is_changing_settings.error();
   const AdminRequest admitted = admit_request(**filed, request_, *is_changing_settings);
+  if (admitted != request_ && is_open() && request_->stage == Stage::restarting)  // see prepare()
+    if (const auto lifted = manager.set_banned(request_->node, false, deadline); !lifted) return lifted;
   if (const auto stored = admitted == request_ ? Result<void>() : store(admitted, deadline); !stored) return stored;
   return manager.store_admin_request(instance_.self(), RequestSlot::inbox, std::nullopt, deadline);
 }

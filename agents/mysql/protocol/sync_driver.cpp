@@ -112,8 +112,10 @@ Freshness SyncDriver::age_of_reports() {
 /// sooner if this one is no longer in sync, for example because both servers have ended, or this disk is new.
 void SyncDriver::give_up_takeover(const ServerView& seen) {
   const Record& record = sync_.record();
-  const bool has_no_successor = sync_.state() == SyncState::replica && record.exists() &&
-                                (record.in_sync.empty() || record.in_sync == instance_.self());
+  const auto successor = sync_.reports().find(record.in_sync);
+  const bool is_gone = successor == sync_.reports().end() || successor->second.kind == Report::Kind::down;
+  const bool has_no_successor =
+      sync_.state() == SyncState::replica && record.exists() && (is_gone || record.in_sync == instance_.self());
   const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
   if (!waits) return let_return_at_.reset();
   if (!let_return_at_) let_return_at_ = instance_.within(has_no_successor ? Duration(1s) : takeover_timeout);
