@@ -26,7 +26,7 @@ def socket_in(namespace):
 
 class Session:
     """Logs in by the node's socket, or at a TCP port, and runs statements that return no rows. Raises OSError if the
-    server refuses either."""
+    server refuses either. The user None never logs in."""
 
     def __init__(self, cluster, node, user, *statements, port=None, address=None, machine="cl"):
         rig = cluster.rig
@@ -36,6 +36,8 @@ class Session:
             self.channel.connect((address or rig.address(node), port) if port else
                                  f"/proc/{rig.pid(node)}/root/run/mysqld/mysqld.sock")
             greeting = self.answer()
+            if user is None:
+                return
             self.id = int.from_bytes(greeting[greeting.index(b"\0", 1) + 1:][:4], "little")
             proof = token(b"" if user == "root" else user.encode(), challenge_of(greeting))
             self.send(1, ABILITIES.to_bytes(4, "little") + (1 << 24).to_bytes(4, "little") + bytes([33]) + bytes(23) +
@@ -75,6 +77,7 @@ class Persistent(threading.Thread):
 
     def __init__(self, *arguments, waits=False, **more):
         super().__init__()
+        self.was_refused = False
         self.log_in, self.closed = lambda: Session(*arguments, **more), threading.Event()
         self.session, self.pause = (None, 0.2) if waits else (self.log_in(), 0.01)
         self.start()
@@ -88,7 +91,7 @@ class Persistent(threading.Thread):
             try:
                 self.session = self.log_in()
             except OSError:
-                self.session = None
+                self.session, self.was_refused = None, True
                 self.closed.wait(self.pause)
 
     def close(self):

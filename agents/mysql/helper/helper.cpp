@@ -119,7 +119,7 @@ class Helper {
         report_failure();
         break;
       case InstanceState::unresponsive:
-        sessions_.force_entry(process_);
+        sessions_.force_entry();
         report_silence();
         break;
       case InstanceState::primary:

@@ -12,7 +12,6 @@
 #include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/events.hpp"
 #include "agents/mysql/server/manifest.hpp"
-#include "agents/mysql/server/server_sockets.hpp"
 #include "agents/mysql/sql/process_list.hpp"
 #include "agents/mysql/workers/disk_check.hpp"
 #include "common/base/text.hpp"
@@ -25,11 +24,6 @@ namespace {
 constexpr Duration sessions_every = 1s, sessions_timeout = 1s;
 /// How long a session may hold up a replica, or take the cluster's connections, while no replica is in sync.
 constexpr Duration one_copy_grace = 2s;
-
-bool is_unused(const Session& session) {
-  using enum Session::State;
-  return (session.state == idle || session.state == logging_in) && session.locks.empty() && !session.locks_rows;
-}
 
 /// The server does not say which port a client has used.
 Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadline) {
@@ -51,8 +45,7 @@ Result<void> note_extra_port(SeenSessions& seen, unsigned port, Deadline deadlin
 void SessionWatch::step(const ServerView& seen, Need need) {
   if (seen.writable && seen.longest_wait < 100ms) free_clients(seen);  // commits that hang come first
   const Time now = boot_time();
-  const bool sessions_due = now >= next_check_ && (need.is_urgent || !seen.writable || may_be_limited_ ||
-                                                   (seen.at_max_connections && seen.longest_wait == Duration::zero()));
+  const bool sessions_due = now >= next_check_ && (need.is_urgent || !seen.writable || may_be_limited_);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
   if (!sessions_due && !events_due) return;
@@ -70,21 +63,13 @@ void SessionWatch::step(const ServerView& seen, Need need) {
     log_.warning("cannot check the server's {}: {}", sessions_due ? "sessions" : "scheduled events", complaint_);
 }
 
-void SessionWatch::force_entry(const ServerProcess& process) {
-  constexpr Duration login_timeout = 200ms;
+void SessionWatch::force_entry() {
   if (boot_time() < next_entry_) return;
+  const auto server = sampler_.force_entry(log_, Deadline::in(sessions_timeout));
   next_entry_ = boot_time() + sessions_every;
-  const auto refused = sampler_.connect(Deadline::in(login_timeout));
-  if (refused || refused.error().code != sql::no_free_connection) return;
-  const auto ended = end_least_used_connection(process.pid(), settings_.replication_port);
-  if (!ended) {
-    if (std::exchange(complaint_, ended.error().what) != ended.error().what)
-      log_.warning("cannot make room for the helper's login: {}", complaint_);
-    return;
-  }
-  const bool is_in = sampler_.connect(Deadline::in(login_timeout)).has_value();
-  log_.warning("all connections were open: ended the least used one for the helper's login{}",
-               is_in ? "" : ", but another client was faster");
+  if (!server && server.error().code == sql::no_free_connection &&
+      std::exchange(complaint_, server.error().what) != server.error().what)
+    log_.warning("the helper cannot log in: {}", complaint_);
 }
 
 /// Ends the sessions behind which clients wait because of the cluster's own work. Either wait could last for hours.
@@ -231,8 +216,7 @@ Result<void> SessionWatch::watch_sessions(LocalServer& server, const ServerView&
   const auto marked = prepared->rows.empty() ? Result<void>() : IncompleteMark(settings_).set_once(blocked);
   const auto noted = may_be_full ? note_extra_port(*seen, settings_.extra_port, deadline) : Result<void>();
   std::vector<Session> crowd = in_the_way_of_logins(*seen);
-  if (!urgent)  // then no client of a primary loses any work
-    std::erase_if(crowd, [&](const Session& each) { return each.on_extra_port || (writable && !is_unused(each)); });
+  std::erase_if(crowd, [&](const Session& session) { return !urgent && session.on_extra_port; });
   if (crowd.empty()) {
     crowded_since_.reset();
   } else if (!crowded_since_) {

@@ -28,7 +28,7 @@ class SessionWatch {
   void step(const ServerView& seen, Need need);
   /// Call this after each sample that the server has not answered. Logs in even if privileged clients have taken the
   /// reserved connection, too: without a helper, writers would wait for a lost replica for ever.
-  void force_entry(const ServerProcess& process);
+  void force_entry();
   /// Adds what the other nodes should know.
   void add_findings(ServerView& seen) const;
   /// Ends the connection or the applier whose commit blocks all others, when the disk has space again.

@@ -7,9 +7,7 @@
 #include <iterator>
 
 #include "agents/mysql/server/paths.hpp"
-#include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/server.hpp"
-#include "agents/mysql/server/server_sockets.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -30,25 +28,14 @@ Result<void> check_open_connections(LocalServer& server, const std::optional<std
   return Error{Errc::invalid, fmt::format("{} connections are open, more than max_connections={}", *open, *most)};
 }
 
-/// A higher max_connections is the cure for a full server, and is needed without a restart.
-Result<LocalServer> log_in(const Settings& settings, Deadline deadline) {
-  constexpr int attempts = 5;  // a pool may be faster
-  auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
-  for (int i = 0; i < attempts && !server && server.error().code == sql::no_free_connection; ++i) {
-    const auto process = ServerProcess::find(settings.place());
-    if (!process || !end_least_used_connection(process->pid(), settings.replication_port)) break;
-    server = LocalServer::connect(settings, deadline.within(500ms));
-  }
-  return server;
-}
-
 }  // namespace
 
-Result<void> apply_variables(agents::Call& call, const Settings& settings, Cluster& cluster) {
+Result<void> apply_variables(agents::Call& call, const Settings& settings, Cluster& cluster, Sampler& sampler) {
   if (cluster.last_known().variables == settings.variables) return {};
-  const Deadline deadline = Deadline(call.deadline()).within(call.left() / 2).within(15s);  // a failover would wait
-  auto server = log_in(settings, deadline);
-  if (!server) return server.error();
+  const Deadline deadline = Deadline(call.deadline()).within(call.left() / 2).within(15s);      // a failover would wait
+  const auto entered = sampler.force_entry(call.log(), deadline.within(settings.sql_timeout));  // to raise the limit
+  if (!entered) return entered.error();
+  LocalServer* const server = *entered;
   if (const auto strict = server->run(std::string(refuse_adjusting), deadline); !strict) return strict;
   const VariableValues wanted = usable_variables(settings.variables);
   const auto help = ask_help(settings, with_variables(settings.additional, wanted), deadline);

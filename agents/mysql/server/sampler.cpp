@@ -9,7 +9,9 @@
 #include "agents/mysql/binlog/log_events.hpp"
 #include "agents/mysql/server/lazy_flushing.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/replication.hpp"
+#include "agents/mysql/server/server_sockets.hpp"
 #include "agents/mysql/sql/literal.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -136,6 +138,21 @@ Result<LocalServer*> Sampler::connect(Deadline deadline) {
   if (!server_) return &server_.emplace(std::move(*opened));
   server_->connection() = std::move(opened->connection());  // a BlockerKiller may refer to the LocalServer
   return &*server_;
+}
+
+Result<LocalServer*> Sampler::force_entry(Log& log, Deadline deadline) {
+  constexpr Duration attempt_lasts = 200ms;
+  constexpr unsigned ended_at_once_max = 8;
+  for (unsigned count = 1;; count = std::min(2 * count, ended_at_once_max)) {  // other clients may be faster
+    const auto server = connect(deadline.within(attempt_lasts));
+    if (server || deadline.over()) return server;
+    if (server.error().code != sql::no_free_connection) return connect(deadline);
+    const auto process = ServerProcess::find(settings_.place());
+    const auto ended =
+        process ? end_least_used_connections(process->pid(), settings_.replication_port, count) : process.error();
+    if (!ended) return Error{sql::no_free_connection, fmt::format("{}; {}", server.error().what, ended.error().what)};
+    log.warning("all connections are open: ended {} with the least traffic, so that the cluster can log in", count);
+  }
 }
 
 Result<LocalServer*> Sampler::spare(Deadline deadline) {

@@ -120,7 +120,9 @@ class Sampler {
 
   /// Returns the connection, which is opened if there is none, or if it is broken.
   Result<LocalServer*> connect(Deadline deadline);
-  /// The same; nullptr if the server does not answer.
+  /// The same, but ends connections from outside while strangers or privileged clients have even the reserved one.
+  Result<LocalServer*> force_entry(Log& log, Deadline deadline);
+  /// As connect(); nullptr if the server does not answer.
   LocalServer* server(Deadline deadline);
   /// Returns the connection for statements that may wait. A server without a free connection gets no second one.
   Result<LocalServer*> spare(Deadline deadline);

@@ -8,8 +8,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <compare>
 #include <cstdint>
 #include <filesystem>
+#include <iterator>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,14 +25,23 @@
 namespace systole::mysql {
 namespace {
 
-/// Returns the bytes in both directions; nullopt: this is no established TCP connection.
-std::optional<std::uint64_t> traffic_of(const Fd& socket) {
+/// The cluster's own are among so few connections, and the pool must be on the Unix socket.
+constexpr unsigned connections_spared = 4;
+
+struct Use {
+  bool awaits_answer = false;  // then the server would not notice the connection's end
+  std::uint64_t bytes = 0;     // in both directions
+  auto operator<=>(const Use&) const = default;
+};
+
+/// Returns nullopt unless this is an established TCP connection.
+std::optional<Use> use_of(const Fd& socket) {
   constexpr std::uint8_t established = 1;
   tcp_info info{};
   socklen_t size = sizeof info;
   if (::getsockopt(socket.get(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_state != established)
     return std::nullopt;
-  return info.tcpi_bytes_received + info.tcpi_bytes_acked;
+  return Use{info.tcpi_last_data_recv < info.tcpi_last_data_sent, info.tcpi_bytes_received + info.tcpi_bytes_acked};
 }
 
 }  // namespace
@@ -65,21 +77,22 @@ void end_connections_to(pid_t server, unsigned port) {
   }
 }
 
-Result<void> end_least_used_connection(pid_t server, unsigned port) {
+Result<void> end_least_used_connections(pid_t server, unsigned port, unsigned count) {
   const auto numbers = sockets_of(server);
   if (!numbers) return numbers.error();
-  Fd chosen;
-  std::uint64_t least = UINT64_MAX;
+  std::multimap<Use, Fd> chosen;
+  unsigned open = 0;
   for (const int number : *numbers) {
     Fd socket = borrow_socket(server, number);
     if (!socket && errno != EBADF) return errno_error("cannot get the sockets of the server");
-    const auto traffic = traffic_of(socket);
-    if (!traffic || *traffic > least || net::own_address(socket.get()).port != port) continue;
-    least = *traffic;
-    chosen = std::move(socket);
+    const auto use = use_of(socket);
+    if (!use || net::own_address(socket.get()).port != port) continue;
+    ++open;
+    chosen.emplace(*use, std::move(socket));
+    if (chosen.size() > count) chosen.erase(std::prev(chosen.end()));
   }
-  if (!chosen) return Error{Errc::not_found, fmt::format("no client is connected to port {}", port)};
-  if (::shutdown(chosen.get(), SHUT_RDWR) != 0) return errno_error("cannot end a client's connection");
+  if (open < connections_spared + count) return Error{Errc::not_found, fmt::format("few of them use port {}", port)};
+  for (const auto& [use, socket] : chosen) ::shutdown(socket.get(), SHUT_RDWR);  // it fails if the client has gone
   return {};
 }
 

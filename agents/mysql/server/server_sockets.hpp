@@ -21,9 +21,10 @@ Fd borrow_socket(pid_t server, int number);
 /// Ends the server's TCP connections to a port, including those that it is still making. Errors are ignored.
 void end_connections_to(pid_t server, unsigned port);
 
-/// Makes room in a server whose every connection is taken, so that nobody can log in to end one. Ends the client's
-/// connection at `port` that has carried the fewest bytes: most likely a pool's latest, which has nothing to lose. Log
-/// in at once, because the pool will. Errc::not_found: no client is connected by TCP.
-Result<void> end_least_used_connection(pid_t server, unsigned port);
+/// Makes room in a server whose every connection is taken, so that the agent cannot log in to end one. Ends the
+/// connections at `port` that have carried the fewest bytes, idle ones first: most likely a stranger's or a pool's
+/// latest, which have nothing to lose. Log in at once, because they will. Errc::not_found: the clients do not use that
+/// port.
+Result<void> end_least_used_connections(pid_t server, unsigned port, unsigned count);
 
 }  // namespace systole::mysql

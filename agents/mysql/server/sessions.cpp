@@ -41,6 +41,13 @@ Session::State state_of_thread(const std::string& command, const std::string& st
   return state == "User lock" || state.ends_with("metadata lock") ? State::for_lock : State::running;
 }
 
+/// A scheduled event has the command Connect, too, but no port. MySQL shows neither a user nor a host yet, and a thread
+/// from its cache may still show Sleep.
+bool is_logging_in(const std::string& command, const Session& session) {
+  if (session.user.empty() && session.host.empty()) return command == "Connect" || command == "Sleep";
+  return command == "Connect" && session.host.contains(':');
+}
+
 template <class N>
 N number_in(const sql::Table& table, std::size_t row, std::string_view column) {
   return parse_int<N>(table.text(row, column)).value_or(0);
@@ -117,8 +124,7 @@ Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) 
                     .host = threads->text(row, "HOST"),
                     .kind = kind_of_thread(command),
                     .state = state_of_thread(command, threads->text(row, "STATE"))};
-    // A scheduled event has this command, too, but no port.
-    if (command == "Connect" && session.host.contains(':')) session.state = Session::State::logging_in;
+    if (is_logging_in(command, session)) session.state = Session::State::logging_in;
     session.works = session.kind == Session::Kind::applier;
     session.ours = session.id == server.session_id();
     session.like_ours = session.state != Session::State::logging_in &&

@@ -91,7 +91,7 @@ void flush_unrecovered_tables(Call& call, const Settings& settings) {
 
 Result<std::string> ask_log_name(LocalInstance& local, Time deadline) {
   const Time soon = local.ports().within(local.settings.sql_timeout, deadline);
-  const auto server = local.server.connection(soon);
+  const auto server = local.server.sampler().force_entry(local.call.log(), Deadline(soon));
   const auto log = server ? (*server)->ask("SELECT @@global.log_bin_basename", Deadline(soon)) : server.error();
   return log ? Result<std::string>(log->value()) : Error(log.error());
 }
@@ -183,7 +183,9 @@ OcfCode MysqlAgent::demote(Call& call) {
     return call.fail(OcfCode::error, "its disk hangs: {}", killed ? "killed the server" : killed.error().what);
   }
   // Do not wait long for a server that hangs: the following stop ends it, and meanwhile the clients wait.
-  const auto server = local.server.connection(local.ports().within(settings.ack_timeout, call.deadline()));
+  auto server = local.server.connection(local.ports().within(settings.ack_timeout, call.deadline()));
+  if (!server && server.error().code == sql::no_free_connection)
+    server = local.server.sampler().force_entry(call.log(), Deadline(call.deadline()).within(settings.sql_timeout));
   if (!server && server.error().code == Errc::timeout) operations::step_aside(local.ports(), call.deadline());
   if (!server) return call.explain(OcfCode::error, server.error().what);
   return answer(call, operations::demote(local.ports(), local.request()));
@@ -212,8 +214,9 @@ OcfCode MysqlAgent::reload(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   LocalInstance local(call, settings, program_);
-  if (const auto applied = apply_variables(call, settings, local.cluster); !applied)
+  if (const auto applied = apply_variables(call, settings, local.cluster, local.server.sampler()); !applied)
     call.log().notice("the server needs a restart for its new variables: {}", applied.error().what);
+  local.server.sampler().disconnect();  // the next helper may need that connection
   if (!settings.promotable) return OcfCode::ok;
   const auto start = local.jobs.status(Job::start);
   if (!start) return call.explain(OcfCode::error, start.error().what);

@@ -285,6 +285,8 @@ OcfCode MysqlAgent::monitor(Call& call) {
   if (is_restart_due(call, cluster)) return call.explain(OcfCode::error, restart_for_parameters);
   std::optional<LocalServer> server;
   Facts facts{gather(settings, deadline, &server)};
+  if (turns_away(facts) && facts.failure->code == sql::no_free_connection && call.meta().is_promotable())
+    handle_helper(local);  // it makes room for itself
   if (turns_away(facts)) return without_login(call, settings, cluster.was_promoted(*process), *facts.failure);
   if (!facts.variables && restarts_with_copy(call, settings)) return call.explain(OcfCode::error, planned_restart);
   if (!call.meta().is_promotable()) {

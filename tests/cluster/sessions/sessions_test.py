@@ -409,14 +409,16 @@ class FullOnMySQL(Case):
     def test_a_privileged_pool_does_not_lock_the_helper_out(self):
         """A change of the parameters replaces the helper, and the pool takes its connection."""
         primary, server = self.primary, self.cluster.server(self.primary)
-        self.sql(primary, "CREATE USER mighty; GRANT CONNECTION_ADMIN ON *.* TO mighty; SET GLOBAL max_connections = 30")
+        self.sql(primary, "CREATE USER mighty; GRANT CONNECTION_ADMIN ON *.* TO mighty")
+        self.sql(primary, "SET GLOBAL max_connections = 30")
         writer = self.session(primary, "root")
         pool = [self.session(primary, "mighty", kind=Persistent, waits=True, port=3306) for _ in range(50)]
         self.wait(lambda: "max_connections are open" in self.status(), "the server to be full")
         self.cluster.at(self.replica, "systole", "config", "set", "db.server.max_connections=33", "--yes",
                         check=False)  # it says that the server is still full
         self.wait(lambda: "max_connections = 33" in self.cluster.log_of(primary).replace("`", ""), "the new limit")
-        self.wait(lambda: "for the helper's login" in self.cluster.log_of(primary), "the helper to make room")
+        self.assertIn("so that the cluster can log in", self.cluster.log_of(primary))
+        harm.kill_helpers(self, [])
         self.cluster.rig.poweroff(self.replica)
         writer.run(WRITE)
         self.assertEqual(self.cluster.server(primary), server)
@@ -425,6 +427,30 @@ class FullOnMySQL(Case):
         self.cluster.rig.poweron(self.replica)
         self.wait_for_redundancy()
         self.cluster.at(primary, "systole", "config", "set", "db.server.max_connections=", "--yes")
+
+    def flood(self, node):
+        """Returns connections that never log in, and take the place of each one that ends."""
+        strangers = [Persistent(self.cluster, node, None, waits=True, port=3306) for _ in range(50)]
+        for each in strangers:
+            self.addCleanup(each.close)
+        self.wait(lambda: any(each.was_refused for each in strangers), "the server to be full")
+        return strangers
+
+    def test_strangers_cost_no_session_and_no_failover(self):
+        self.sql(self.replica, "SET GLOBAL max_connections = 30, GLOBAL connect_timeout = 600")
+        self.sql(self.primary, "CREATE USER few")
+        self.wait(lambda: self.cluster.sql(self.replica, "SHOW GRANTS FOR few"), "the account")
+        clients = [self.session(self.replica, "few", "DO 0") for _ in range(20)]
+        strangers, successor, server = self.flood(self.replica), self.replica, self.cluster.server(self.replica)
+        self.wait(lambda: "logins of the cluster" in self.cluster.log_of(successor), "the helper to end sessions")
+        self.assertEqual([each.id for each in clients if each.was_ended()], [])
+        self.cluster.rig.poweroff(self.primary)
+        self.wait(lambda: self.cluster.record(successor)["p"] == successor, "the promotion")
+        for each in strangers:
+            each.close()
+        self.wait(lambda: self.cluster.sql(successor, WRITE) is not None, "a write")
+        self.assertEqual(self.cluster.server(successor), server)
+        self.sql(successor, "SET GLOBAL max_connections = DEFAULT, GLOBAL connect_timeout = DEFAULT")
 
     def test_a_write_to_the_replica_is_not_forgotten(self):
         self.sql(self.primary, "CREATE USER crowd; SET GLOBAL max_connections = 30")
