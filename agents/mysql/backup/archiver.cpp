@@ -46,7 +46,6 @@ bool imports_tablespace(const LoggedTransaction& transaction) {
   return token == "import" && has({"tablespace", "partition"}, take());
 }
 
-/// Appends the log of one server to a timeline.
 /// Returns what was committed before the end of each second since the timeline's end; see watch_commits().
 std::map<std::int64_t, History> notes_after(const Timeline& timeline, const ServerLog& log) {
   std::map<std::int64_t, History> notes;
@@ -63,6 +62,7 @@ std::map<std::int64_t, History> notes_after(const Timeline& timeline, const Serv
   return notes;
 }
 
+/// Appends the log of one server to a timeline.
 class Appender {
  public:
   Appender(const ServerLog& log, Timeline& timeline) : log_(log), timeline_(timeline) {}

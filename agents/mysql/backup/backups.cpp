@@ -168,7 +168,7 @@ Result<std::map<std::string, Connector>> Backups::servers(const agents::Attribut
   return all;
 }
 
-Result<Timeline> Backups::archive(const Record& record, const agents::Attributes& attributes) const {
+Result<Timeline> Backups::archive(const Record& record, const agents::Attributes& attributes, bool has_closed) const {
   if (!is_own_) return Error{Errc::refused, "these are the backups of another node"};
   const auto all = servers(attributes);
   if (!all) return all.error();
@@ -176,8 +176,10 @@ Result<Timeline> Backups::archive(const Record& record, const agents::Attributes
   LogSource primary;
   std::vector<LogSource> others;
   for (const auto& each : *all)
-    (each.first == record.primary ? primary : others.emplace_back()) = [&each] {
-      return ask_server_log(each.first, each.second);
+    (each.first == record.primary ? primary : others.emplace_back()) = [&each, has_closed] {
+      auto log = ask_server_log(each.first, each.second);
+      if (log && has_closed) log->is_read_only = false;
+      return log;
     };
   return as_user(owner_, [&] { return continue_archive(folder_, record, primary, others, use_ == Use::write); });
 }

@@ -36,8 +36,9 @@ class Backups {
 
   /// Returns how the owner reaches the server of each node.
   Result<std::map<std::string, Connector>> servers(const agents::Attributes& attributes) const;
-  /// Brings the archive up to the present, and returns the manifest of its timeline.
-  Result<Timeline> archive(const Record& record, const agents::Attributes& attributes) const;
+  /// Brings the archive up to the present, and returns the manifest of its timeline. `has_closed`: the caller has
+  /// just made the primary read-only, so it still has the last write.
+  Result<Timeline> archive(const Record& record, const agents::Attributes& attributes, bool has_closed = false) const;
   /// Removes what has expired, and describes the rest.
   Result<BackupReport> survey() const;
   /// Takes a backup of this node's server, `only_if_due` or in any case. Then it restores the previous one, applies the

@@ -304,12 +304,12 @@ class RestoreJob {
                          [this](const auto& step) { instance_.note(step); });
   }
 
-  void archive(bool has_log = true) const {
+  void archive(bool has_closed = false) const {  // then it runs in a worker, which has no log
     for (const std::string& folder : {order_.from, std::string()}) {
       const auto backups = open(folder);
       const auto record = backups ? manager_.record(soon()) : backups.error();
-      if (const auto added = record ? backups->archive(*record, attributes_) : record.error();
-          has_log && backups && !added)
+      if (const auto added = record ? backups->archive(*record, attributes_, has_closed) : record.error();
+          !has_closed && backups && !added)
         instance_.inform("nothing was added to the archive: " + added.error().what);
     }
   }
@@ -318,10 +318,10 @@ class RestoreJob {
   void archive_briefly() const {
     Worker worker(30s);
     worker.run([this] {
-      archive(false);
+      archive(true);
       // A restore leaves out the second that it names, so the archive must reach one more than its last write.
       await_next_second();
-      archive(false);
+      archive(true);
       return "done";
     });
     while (!worker.answer()) pause_for(20ms, never);
