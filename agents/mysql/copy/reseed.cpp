@@ -25,12 +25,14 @@ namespace {
 
 constexpr Duration lock_timeout = 60s;
 
-/// Returns its name without the database's; "" unless the statement proves that the table is new.
+/// Returns "shop/orders", or "/orders" if the statement names no database; "" unless the statement proves that the
+/// table is new.
 std::string table_created_by(std::string_view statement) {
   const Opening opening = opening_of(statement);
   const bool is_new = opening.verb == "create" && opening.object == "table" && !opening.replaces &&
+                      !opening.is_temporary &&
                       !lower(statement.substr(0, statement.size() - opening.rest.size())).contains("exists");
-  return is_new ? std::string(opening.name) : "";
+  return is_new ? fmt::format("{}/{}", opening.schema, opening.name) : "";
 }
 
 }  // namespace
@@ -118,8 +120,8 @@ Result<void> Reseed::check_copy_has_all_tables() const {
   auto missing = table_files_missing_in(settings_, database_in(places_.incoming()));
   if (!missing) return missing.error();
   std::erase_if(*missing, [&](const std::string& file) {
-    const std::string name = file.substr(file.find('/') + 1);
-    return archived_tables_.contains(name.substr(0, name.find_first_of(".#")));
+    const std::string table = file.substr(0, file.find_first_of(".#", file.find('/')));
+    return archived_tables_.contains(table) || archived_tables_.contains(table.substr(table.find('/')));
   });
   return missing->empty() ? Result<void>()
                           : Error{Errc::refused, "the copy lacks " + without_controls(named(*missing))};

@@ -39,7 +39,7 @@ std::string why_copy_needs_person(const CopyFacts& facts) {
 
 std::string why_copy_waits(const CopyFacts& facts) {
   if (facts.asked) return {};
-  if (facts.set_aside >= set_aside_max && !is_disposable(facts))
+  if (facts.set_aside >= set_aside_max + (is_disposable(facts) ? 1 : 0))  // even that one may have to be kept
     return fmt::format("the next copy waits until you remove one of {} replaced databases (*.systole-old*)",
                        facts.set_aside);
   if (facts.series.count < copies_without_pause) return {};

@@ -26,6 +26,7 @@ TEST(CopyLimits, only_a_copy_of_the_present_primary_is_disposable) {
   const CopyFacts again{.series = {.count = 1, .epoch = 7}, .epoch = 7, .set_aside = 3};
   EXPECT_TRUE(is_disposable(again));
   EXPECT_EQ(why_copy_waits(again), "");
+  EXPECT_NE(why_copy_waits({.series = again.series, .epoch = 7, .set_aside = 4}), "");
   const CopyFacts after_failover{.series = again.series, .epoch = 8, .set_aside = 3};
   EXPECT_FALSE(is_disposable(after_failover));
   EXPECT_NE(why_copy_waits(after_failover), "");
