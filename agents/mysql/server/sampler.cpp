@@ -150,7 +150,10 @@ Result<LocalServer*> Sampler::force_entry(Log& log, Deadline deadline) {
     const auto process = ServerProcess::find(settings_.place());
     const auto ended =
         process ? end_least_used_connections(process->pid(), settings_.replication_port, count) : process.error();
-    if (!ended) return Error{sql::no_free_connection, fmt::format("{}; {}", server.error().what, ended.error().what)};
+    if (!ended) {
+      const auto later = connect(deadline);
+      return later ? later : Error{later.error().code, fmt::format("{}; {}", later.error().what, ended.error().what)};
+    }
     log.warning("all connections are open: ended {} with the least traffic, so that the cluster can log in", count);
   }
 }
