@@ -49,7 +49,7 @@ def donor_dies(trial):
     never_promoted(trial, trial.replica, 8)
     trial.power_on(trial.primary)
     trial.healed()
-    wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
+    trial.await_return()
     copied(trial, before)
 
 
@@ -84,7 +84,7 @@ def empty_disk(trial):
         shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
     trial.power_on(trial.replica)
     trial.healed()
-    wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
+    trial.await_return()
     trial.steady_since(before)
     nothing_beside(trial)
 
@@ -126,5 +126,5 @@ def write_to_replica(trial, statements):
     wait_until(lambda: trial.cluster.role(trial.replica) != "replica", NOTICED_LIMIT,
                f"{trial.replica}'s applier to stop", 0.1)
     trial.healed()
-    wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
+    trial.await_return()
     trial.steady_since(before)

@@ -36,7 +36,7 @@ def statements(trial):
     try:
         wait_until(lambda: len(lines_of(out)) > 10, REDUNDANCY_LIMIT, "acknowledged statements")
         yield
-        wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
+        trial.await_return()
     finally:
         trial.cluster.end_children("statements")
     check(trial, lines_of(out))

@@ -10,6 +10,7 @@ from harness.waiting import Failure, wait_until
 
 STEADY = 2.0              # s of undisturbed writing before the fault
 REDUNDANCY_LIMIT = 300.0  # s for what must happen, also on a busy machine, and if a failed start is repeated
+FULL_RATE = 30.0          # s in which a returning replica competes with all writers
 SERVES_LIMIT = 20.0       # s in which a database must accept writes during the fault
 WRITERS = 8
 
@@ -58,6 +59,16 @@ class Trial:
         self.primary = wait_until(self.cluster.redundant, seconds, "full redundancy", 0.2, self.cluster.summary)
         self.replica = self.cluster.in_sync(self.primary)
         self.third = next((n for n in self.cluster.others(self.primary) if n != self.replica), None)
+
+    def await_return(self):
+        """Waits for redundancy after a fault. Whether an applier outruns the writers depends on the machine, so they
+        are paced after a while."""
+        try:
+            wait_until(self.cluster.redundant, FULL_RATE, "full redundancy", 0.3)
+        except Failure:
+            self.note(f"after {FULL_RATE:.0f} s without redundancy, the writers were paced by the replica's lag")
+            with self.cluster.paced():
+                wait_until(self.cluster.redundant, REDUNDANCY_LIMIT - FULL_RATE, "full redundancy", 0.3)
 
     # -- state -----------------------------------------------------------------------------------------------------
     def rows(self, node):
@@ -180,7 +191,7 @@ class Trial:
         """Waits for redundancy and compares all databases with the ledger. Returns the results and the end time."""
         self.healed_at = self.healed_at or time.monotonic()
         try:
-            wait_until(self.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
+            self.await_return()
             self.redundant_at = time.monotonic()
             wait_until(lambda: self.cluster.first_write_after(self.redundant_at), REDUNDANCY_LIMIT, "a later write")
             wait_until(lambda: self.lists.works(self.healed_at), REDUNDANCY_LIMIT, "a later append and read")
