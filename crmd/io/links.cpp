@@ -111,17 +111,14 @@ Error bind_error(const LinkSetup& setup, int why) {
   }
 }
 
+/// Returns a socket of an earlier run, or one that is not bound yet.
 Result<udp::socket> open_socket(asio::io_context& context, const LinkSetup& setup, KeptSockets& kept) {
   boost::system::error_code code;
   const auto address = asio::ip::make_address(setup.address, code);
   if (code) return Error{Errc::invalid, fmt::format("'{}' is not a valid IP address", setup.address)};
-  if (const auto lacks = lacks_interface(setup.address); lacks) return *lacks;
-  const auto group = group_of(setup);
-  if (!group) return group.error();
   const udp protocol = address.is_v6() ? udp::v6() : udp::v4();
-  const udp::endpoint endpoint(group->value_or(address), setup.port);
   udp::socket socket(context);
-  Fd bound = kept.take(endpoint);
+  Fd bound = setup.group.empty() ? kept.take({address, setup.port}) : Fd();
   const bool is_bound = static_cast<bool>(bound);
   if (is_bound)
     socket.assign(protocol, bound.release(), code);
@@ -130,20 +127,6 @@ Result<udp::socket> open_socket(asio::io_context& context, const LinkSetup& setu
   if (code) return errno_error(fmt::format("cannot open a socket for {}", setup.address), code.value());
   const int fd = socket.native_handle();
   if (address.is_v6() && !is_bound) socket.set_option(asio::ip::v6_only(true), code);
-  if ((is_bound || !setup.interface.empty()) && ::setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, setup.interface.c_str(),
-                                                             static_cast<socklen_t>(setup.interface.size())) != 0) {
-    const int why = errno;
-    if (why == ENODEV)
-      return Error{Errc::not_found,
-                   fmt::format("there is no interface '{}' on this machine (see: ip link); cluster.conf "
-                               "names it for the link with address {}",
-                               setup.interface, setup.address)};
-    return errno_error(fmt::format("cannot use interface '{}'", setup.interface), why);
-  }
-  if (!is_bound) socket.bind(endpoint, code);
-  if (code) return bind_error(setup, code.value());
-  if (*group)
-    if (const auto joined = join_group(socket, setup, **group); !joined) return joined.error();
   // Errors are ignored: without these options the link has less room for bursts, and normal priority.
   if (::setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_buffer_bytes, sizeof receive_buffer_bytes) != 0)
     ::setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes, sizeof receive_buffer_bytes);
@@ -153,7 +136,38 @@ Result<udp::socket> open_socket(asio::io_context& context, const LinkSetup& setu
   return socket;
 }
 
+Result<void> bind_to_device(int socket, std::uint32_t device) {
+  std::uint32_t present = 0;
+  socklen_t size = sizeof present;
+  if (::getsockopt(socket, SOL_SOCKET, SO_BINDTOIFINDEX, &present, &size) == 0 && present == device) return {};
+  if (::setsockopt(socket, SOL_SOCKET, SO_BINDTOIFINDEX, &device, sizeof device) == 0) return {};
+  return errno_error("cannot bind a link to its interface");
+}
+
 }  // namespace
+
+/// The socket stays the same, because the pulse waits for it, and systemd may hold it.
+Result<void> Links::attach(Link& link) {
+  const auto place = place_of(link.setup);
+  if (!place || link.attached == *place) return place ? Result<void>() : place.error();
+  udp::socket& socket = link.socket;
+  if (const auto before = std::exchange(link.attached, std::nullopt)) leave_group(socket, *before);
+  if (const auto bound = bind_to_device(socket.native_handle(), place->device); !bound) return bound;
+  boost::system::error_code code;
+  if (socket.local_endpoint(code).port() == 0)
+    socket.bind({place->group.value_or(asio::ip::make_address(link.setup.address, code)), link.setup.port}, code);
+  if (code) return bind_error(link.setup, code.value());
+  if (place->group)
+    if (const auto joined = join_group(socket, link.setup, *place->group); !joined) return joined;
+  link.attached = *place;
+  return {};
+}
+
+Links::Places Links::attach() {
+  Places all;
+  for (const auto& link : links_) all.push_back(attach(*link) ? link->attached : std::nullopt);
+  return all;
+}
 
 Links::Links(NodeId self, Sealer sealer, BeatTimes times, Log& log, OnReceived on_received)
     : self_(self),
@@ -180,20 +194,26 @@ Result<std::unique_ptr<Links>> Links::open(NodeId self, const std::vector<LinkSe
                                            BeatTimes times, Log& log, OnReceived on_received, KeptSockets kept) {
   std::unique_ptr<Links> links(new Links(self, std::move(sealer), times, log, std::move(on_received)));
   if (!links->alarm_) return errno_error("cannot create a timer");
+  std::vector<Error> absent;  // the network may provide them later
   for (const LinkSetup& setup : setups) {
     auto socket = open_socket(links->unused_, setup, kept);
     if (!socket) return socket.error();
-    const auto group = group_of(setup);
-    if (!group) return group.error();
-    links->links_.push_back(
-        std::make_unique<Link>(Link{std::move(*socket), setup, scope_of(setup.address), *group, 0}));
+    Link& link = *links->links_.emplace_back(std::make_unique<Link>(Link{std::move(*socket), setup}));
+    const auto attached = attach(link);
+    link.place = link.attached;
+    if (attached) continue;
+    if (attached.error().code != Errc::not_found && attached.error().code != Errc::refused) return attached.error();
+    absent.push_back(attached.error());
   }
+  if (!absent.empty() && absent.size() == setups.size()) return absent.front();
+  for (const Error& each : absent) log.warning("a link is down: {}", each.what);
   kept.release_rest();
   for (const int socket : links->sockets()) keep_socket(socket);
   auto endpoints = links->endpoints(peers);
   if (!endpoints) return endpoints.error();
   links->peers_ = std::move(*endpoints);
-  links->refuse_strangers(peers);
+  links->addresses_ = peers;
+  links->refuse_strangers();
   // Block all signals in the new thread: the main thread handles them.
   sigset_t all, before;
   sigfillset(&all);
@@ -207,7 +227,7 @@ Result<std::unique_ptr<Links>> Links::open(NodeId self, const std::vector<LinkSe
 std::vector<int> Links::sockets() const {
   std::vector<int> all;
   for (const auto& link : links_)
-    if (!link->group) all.push_back(link->socket.native_handle());
+    if (link->place && !link->place->group) all.push_back(link->socket.native_handle());
   return all;
 }
 
@@ -218,14 +238,15 @@ Result<Links::Endpoints> Links::endpoints(const std::map<NodeId, std::vector<std
       boost::system::error_code code;
       auto address = asio::ip::make_address(addresses[i], code);
       if (code) return Error{Errc::invalid, fmt::format("'{}' is not a valid IP address", addresses[i])};
-      if (links_[i]->group) {
-        found[id].emplace_back(*links_[i]->group, links_[i]->setup.port);
+      const LinkPlace place = links_[i]->place.value_or(LinkPlace{});
+      if (place.group) {
+        found[id].emplace_back(*place.group, links_[i]->setup.port);
         continue;
       }
       // Use this node's own interface: the peer's name for its interface has no meaning here.
       if (address.is_v6() && address.to_v6().is_link_local()) {
         asio::ip::address_v6 from_here = address.to_v6();
-        from_here.scope_id(links_[i]->scope);
+        from_here.scope_id(place.scope);
         address = from_here;
       }
       found[id].emplace_back(address, links_[i]->setup.port);
@@ -235,11 +256,11 @@ Result<Links::Endpoints> Links::endpoints(const std::map<NodeId, std::vector<std
 
 /// Asks the kernel to drop packets from unknown addresses. An error is ignored, because such packets fail
 /// authentication anyway. Groups are left out, because a node may send to a group from another of its addresses.
-void Links::refuse_strangers(const std::map<NodeId, std::vector<std::string>>& peers) {
+void Links::refuse_strangers() {
   for (std::size_t link = 0; link < links_.size(); ++link) {
-    if (links_[link]->group) continue;
+    if (!links_[link]->setup.group.empty()) continue;
     std::vector<asio::ip::address> sources;
-    for (const auto& [id, addresses] : peers) {
+    for (const auto& [id, addresses] : addresses_) {
       boost::system::error_code code;
       if (link < addresses.size()) sources.push_back(asio::ip::make_address(addresses[link], code));
     }
@@ -262,8 +283,22 @@ Result<void> Links::reconfigure(const std::map<NodeId, std::vector<std::string>>
     sealer_ = std::move(shared);
     witness_keys_.clear();
   }
-  refuse_strangers(peers);
+  addresses_ = peers;
+  refuse_strangers();
   return {};
+}
+
+void Links::use(const Places& places) {
+  for (std::size_t link = 0; link < links_.size(); ++link) {
+    if (!places[link] || places[link] == links_[link]->place) continue;
+    {
+      const std::lock_guard lock(mutex_);
+      links_[link]->place = places[link];
+      if (auto wanted = endpoints(addresses_)) peers_ = std::move(*wanted);
+    }
+    if (!places[link]->group) keep_socket(links_[link]->socket.native_handle());
+    log_.notice("link {} ({}): its interface is there now", link, links_[link]->setup.address);
+  }
 }
 
 void Links::transmit(NodeId to, std::size_t link, wire::Packet packet, Time good_until) {
@@ -294,6 +329,7 @@ void Links::transmit(NodeId to, std::size_t link, wire::Packet packet, Time good
 
 /// Called with the lock, or by the core's thread, which alone changes peers and sealer.
 int Links::send(std::size_t link, NodeId to, const wire::Packet& packet, std::size_t key) {
+  if (!links_[link]->place) return EADDRNOTAVAIL;  // the kernel would bind the socket to any port
   const std::string sealed = sealer_->seal(wire::encode_packet(packet), key);
   boost::system::error_code code;
   links_[link]->socket.send_to(asio::buffer(sealed), peers_.at(to)[link], 0, code);

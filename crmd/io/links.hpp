@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -30,6 +31,16 @@ struct LinkSetup {
   std::string group{};    // "": packets go to each node separately; or a multicast address, or "broadcast"
 };
 
+/// Where a link's socket is attached. An interface gets a new index when it is created again, as a bond or a VLAN is.
+struct LinkPlace {
+  std::uint32_t device = 0;  // the index of the only interface that it uses; 0: any
+  std::uint32_t scope = 0;   // that of a link-local address
+  /// The address for all packets of this link; nullopt if they go to each node separately.
+  std::optional<boost::asio::ip::address> group = {};
+  std::uint32_t group_device = 0;
+  bool operator==(const LinkPlace&) const = default;
+};
+
 struct Received {
   Time at{};  // the time at which the core must assume that it arrived
   std::size_t link = 0;
@@ -42,14 +53,21 @@ class Links {
   using OnReceived = std::function<void()>;
 
   /// Opens the sockets and starts the pulse thread. `peers` has the addresses of each node, one for each link. `kept`
-  /// has sockets of an earlier run, whose ports need not be free. Errors: not_found (no such interface), exists (port
-  /// in use), refused (the address is not on this machine), permission.
+  /// has sockets of an earlier run, whose ports need not be free. Errors: exists (port in use), permission; and only
+  /// if no link can be used, not_found (no such interface) and refused (the address is not on this machine).
   static Result<std::unique_ptr<Links>> open(NodeId self, const std::vector<LinkSetup>& setups,
                                              const std::map<NodeId, std::vector<std::string>>& peers, Sealer sealer,
                                              BeatTimes times, Log& log, OnReceived on_received, KeptSockets kept = {});
   ~Links();
 
+  /// Attaches each socket to its address and interface as they are now. This can wait for the kernel, so it is for one
+  /// thread other than the core's. nullopt: the link cannot be used now.
+  using Places = std::vector<std::optional<LinkPlace>>;
+  Places attach();
+
   // ---- for the core's thread
+  /// Takes what attach() has returned.
+  void use(const Places& places);
   /// Sends the packet; it may get lost. A failing link is logged once. `good_until` is explained in beats.hpp.
   void transmit(NodeId to, std::size_t link, wire::Packet packet, Time good_until);
   /// Returns the new packets in order. A caller that reads the clock first gets everything received until then.
@@ -66,16 +84,16 @@ class Links {
   struct Link {
     boost::asio::ip::udp::socket socket;
     LinkSetup setup;
-    std::uint32_t scope;  // interface index for link-local addresses
-    /// The address for all packets of this link; nullopt if they go to each node separately.
-    std::optional<boost::asio::ip::address> group;
-    int last_error = 0;  // errno of the last send
+    std::optional<LinkPlace> attached = {};  // for attach()
+    std::optional<LinkPlace> place = {};     // like peers_; nullopt until the socket is bound
+    int last_error = 0;                      // errno of the last send
   };
   Links(NodeId self, Sealer sealer, BeatTimes times, Log& log, OnReceived on_received);
   void pulse();
   bool wait();
   void arm(Time now);
-  void refuse_strangers(const std::map<NodeId, std::vector<std::string>>& peers);
+  static Result<void> attach(Link& link);
+  void refuse_strangers();
   void receive_all(std::size_t link);
   void receive(std::size_t link, std::string_view datagram);
   void count(Sealer::Refusal refusal);
@@ -92,7 +110,8 @@ class Links {
   using Endpoints = std::map<NodeId, std::vector<boost::asio::ip::udp::endpoint>>;
   Result<Endpoints> endpoints(const std::map<NodeId, std::vector<std::string>>& peers) const;
 
-  std::string buffer_;                    // of the pulse thread
+  std::map<NodeId, std::vector<std::string>> addresses_;  // of the peers; for the core's thread
+  std::string buffer_;                                    // of the pulse thread
   std::shared_ptr<const Sealer> opener_;  // the pulse thread's reference to the sealer, updated whenever it wakes up
 
   mutable std::mutex mutex_;  // protects the members below, which both threads use

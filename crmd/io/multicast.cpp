@@ -7,6 +7,7 @@
 #include <boost/asio/ip/multicast.hpp>
 
 #include <algorithm>
+#include <cstring>
 #include "common/net/address.hpp"
 
 namespace systole::io {
@@ -29,6 +30,20 @@ Result<net::LocalAddress> interface_with(const std::string& address) {
                            address)};
 }
 
+Result<asio::ip::address> group_on(const net::LocalAddress& interface, const LinkSetup& setup, std::uint32_t index) {
+  if (setup.group == "broadcast") {
+    if (!interface.broadcast)
+      return Error{Errc::refused,
+                   fmt::format("the interface of {} does not support broadcast; set a mcastaddr", setup.address)};
+    return asio::ip::make_address(to_text(*interface.broadcast));
+  }
+  boost::system::error_code code;
+  const auto group = asio::ip::make_address(setup.group, code);
+  if (code || !group.is_multicast())
+    return Error{Errc::invalid, fmt::format("'{}' is not a multicast address", setup.group)};
+  return group.is_v6() ? asio::ip::address(asio::ip::address_v6(group.to_v6().to_bytes(), index)) : group;
+}
+
 }  // namespace
 
 Result<bool> has_carrier(const std::vector<std::string>& addresses) {
@@ -41,27 +56,39 @@ Result<bool> has_carrier(const std::vector<std::string>& addresses) {
   return false;
 }
 
-Result<std::optional<asio::ip::address>> group_of(const LinkSetup& setup) {
-  using Group = std::optional<asio::ip::address>;
-  if (setup.group.empty()) return Group{};
+Result<LinkPlace> place_of(const LinkSetup& setup) {
+  boost::system::error_code code;
+  const auto own = asio::ip::make_address(setup.address, code);
+  const bool is_link_local = own.is_v6() && own.to_v6().is_link_local();
+  LinkPlace place{.scope = is_link_local ? static_cast<std::uint32_t>(own.to_v6().scope_id()) : 0};
+  if (is_link_local && place.scope == 0)
+    return Error{Errc::not_found, fmt::format("the link-local address {} needs its interface in cluster.conf, as in "
+                                              "{}%eth0, and that interface must exist (see: ip -6 addr)",
+                                              setup.address, setup.address.substr(0, setup.address.find('%')))};
+  place.device = setup.interface.empty() ? place.scope : ::if_nametoindex(setup.interface.c_str());
+  if (place.device == 0 && !setup.interface.empty())
+    return Error{Errc::not_found, fmt::format("there is no interface '{}' on this machine (see: ip link); cluster.conf "
+                                              "names it for the link with address {}",
+                                              setup.interface, setup.address)};
+  if (setup.group.empty()) return place;
   const auto interface = interface_with(setup.address);
   if (!interface) return interface.error();
-  if (setup.group == "broadcast") {
-    if (!interface->broadcast)
-      return Error{Errc::refused,
-                   fmt::format("the interface of {} does not support broadcast; set a mcastaddr", setup.address)};
-    return Group{asio::ip::make_address(to_text(*interface->broadcast))};
-  }
-  boost::system::error_code code;
-  auto group = asio::ip::make_address(setup.group, code);
-  if (code || !group.is_multicast())
-    return Error{Errc::invalid, fmt::format("'{}' is not a multicast address", setup.group)};
-  if (group.is_v6()) {
-    asio::ip::address_v6 there = group.to_v6();
-    there.scope_id(::if_nametoindex(interface->interface.c_str()));
-    group = there;
-  }
-  return Group{group};
+  place.group_device = ::if_nametoindex(interface->interface.c_str());
+  const auto group = group_on(*interface, setup, place.group_device);
+  if (!group) return group.error();
+  place.group = *group;
+  if (group->is_v6() && place.device == 0) place.device = place.group_device;
+  return place;
+}
+
+void leave_group(asio::ip::udp::socket& socket, const LinkPlace& place) {
+  if (!place.group || !place.group->is_multicast()) return;
+  const asio::ip::udp::endpoint group(*place.group, 0);
+  group_req request{};
+  request.gr_interface = place.group_device;
+  std::memcpy(&request.gr_group, group.data(), group.size());
+  ::setsockopt(socket.native_handle(), place.group->is_v6() ? IPPROTO_IPV6 : IPPROTO_IP, MCAST_LEAVE_GROUP, &request,
+               sizeof request);
 }
 
 Result<void> join_group(asio::ip::udp::socket& socket, const LinkSetup& setup, const asio::ip::address& group) {
@@ -81,22 +108,6 @@ Result<void> join_group(asio::ip::udp::socket& socket, const LinkSetup& setup, c
   if (code)
     return errno_error(fmt::format("cannot send to {} from {}", group.to_string(), setup.address), code.value());
   return {};
-}
-
-std::uint32_t scope_of(const std::string& address) {
-  boost::system::error_code code;
-  const auto parsed = asio::ip::make_address(address, code);
-  if (code || !parsed.is_v6() || !parsed.to_v6().is_link_local()) return 0;
-  return static_cast<std::uint32_t>(parsed.to_v6().scope_id());
-}
-
-std::optional<Error> lacks_interface(const std::string& address) {
-  boost::system::error_code code;
-  const auto parsed = asio::ip::make_address(address, code);
-  if (code || !parsed.is_v6() || !parsed.to_v6().is_link_local() || parsed.to_v6().scope_id() != 0) return {};
-  return Error{Errc::not_found, fmt::format("the link-local address {} needs its interface in cluster.conf, as in "
-                                            "{}%eth0, and that interface must exist (see: ip -6 addr)",
-                                            address, address.substr(0, address.find('%')))};
 }
 
 }  // namespace systole::io

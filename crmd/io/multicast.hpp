@@ -15,20 +15,17 @@
 
 namespace systole::io {
 
-/// Returns the group's address; nullopt if packets go to each node separately. Errors: refused (this machine does not
-/// have the link's address, or its interface does not support broadcast), invalid (a malformed address).
-Result<std::optional<boost::asio::ip::address>> group_of(const LinkSetup& setup);
+/// Errors: not_found (no such interface), refused (this machine does not have the address of a link with a group, or
+/// its interface does not support broadcast), invalid (a malformed address).
+Result<LinkPlace> place_of(const LinkSetup& setup);
 
 /// Joins the group with a socket that is bound to it.
 Result<void> join_group(boost::asio::ip::udp::socket& socket, const LinkSetup& setup,
                         const boost::asio::ip::address& group);
+/// A socket can be in only a few groups, and those of a removed interface count.
+void leave_group(boost::asio::ip::udp::socket& socket, const LinkPlace& place);
 
 /// Returns true if any of these addresses is on an interface that is up and has a carrier.
 Result<bool> has_carrier(const std::vector<std::string>& addresses);
-
-/// Returns the interface index of a link-local address; 0 if it names no interface, and for other addresses.
-std::uint32_t scope_of(const std::string& address);
-/// Returns an error for a link-local address without an interface, or with one that does not exist.
-std::optional<Error> lacks_interface(const std::string& address);
 
 }  // namespace systole::io

@@ -163,14 +163,9 @@ Started<void> Daemon::open_links(io::KeptSockets kept) {
   auto links = io::Links::open(
       conf.nodes[setting_.self].id, setups, peer_addresses(setting_), sealer_of(setting_), times, log_,
       [this] { asio::post(context_, [this] { pump(); }); }, std::move(kept));
-  if (!links) {
-    const bool wrong = links.error().code == Errc::not_found;
-    const bool forbidden = links.error().code == Errc::permission;
-    return Failure{wrong       ? exit_code::configuration
-                   : forbidden ? exit_code::permission
-                               : exit_code::unavailable,
+  if (!links)  // an interface or an address may come later, and systemd then tries again
+    return Failure{links.error().code == Errc::permission ? exit_code::permission : exit_code::unavailable,
                    links.error().what};
-  }
   links_ = std::move(*links);
   return {};
 }
@@ -250,12 +245,13 @@ void Daemon::check_carrier(Time now) {
   });
 }
 
-/// A failed check leaves the last result in place.
+/// The links follow their interfaces. A failed check leaves the last result in place.
 void Daemon::watch_addresses(std::string before) {
   answers_.run([this, before = std::move(before)]() -> io::WorkerThread::AtHome {
     const auto found = net::interface_addresses();
-    return [this, before, text = found ? addresses_text(*found) : before] {
-      if (text != before) put(controller::AddressesChanged{text});
+    return [this, before, text = found ? addresses_text(*found) : before, places = links_->attach()] {
+      links_->use(places);
+      if (text != before && !setting_.conf.nodes[setting_.self].witness) put(controller::AddressesChanged{text});
       address_timer_.expires_after(address_check_interval);
       address_timer_.async_wait([this, text](const boost::system::error_code& stopped) {
         if (!stopped) watch_addresses(text);
@@ -307,7 +303,7 @@ int Daemon::run() {
                                              io::present());
   follow_companions(core_->sync().head().document);
   if (may_have_request(options_.config)) follow_request(true);
-  if (!setting_.conf.nodes[setting_.self].witness) watch_addresses("");
+  watch_addresses("");
   wait_for_signal();
   check_for_lost_configurations();
   put(membership::Tick{});

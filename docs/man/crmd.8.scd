@@ -72,7 +72,7 @@ this node. Two unprivileged child processes, which *ps* shows as _crmd-confined_
 *64*: Unknown option.++
 *65*: The CIB is damaged.++
 *66*: A file is missing.++
-*69*: The port is in use, or no interface has this node's address.++
+*69*: The port is in use, or no link has its interface and this node's address.++
 *71*: A system call failed.++
 *74*: A directory cannot be used.++
 *77*: Permission denied: privileges are missing, or the key file has the wrong owner or mode.++

@@ -72,7 +72,7 @@ class TheDaemonRefuses(Case):
 
     def test_an_unknown_interface(self):
         self.daemon.configure(interface="nosuchif0")
-        self.refused(self.daemon.fails(), 78, "there is no interface 'nosuchif0'")
+        self.refused(self.daemon.fails(), 69, "there is no interface 'nosuchif0'")
 
     def test_an_address_that_is_not_on_this_machine(self):
         self.daemon.configure(address="192.0.2.77")

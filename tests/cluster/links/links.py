@@ -91,6 +91,39 @@ class Links(ClusterTest):
         self.assertIn("10.77.1.255:5407", listens)
         self.assert_undisturbed()
 
+    def follow_an_interface(self, addresses, totem):
+        """Each link but the first is on the interface ring, which does not exist when the nodes start."""
+        self.set_up_cluster({f"n{n}": [f"10.77.0.{n}", *(each.format(n) for each in addresses)] for n in (1, 2)},
+                            totem=PATIENT_TOTEM + totem)
+
+        def await_links(state):
+            wait_until(lambda: all((link["state"] == "up") == (state == "up") for link in self.links_of("n1")[1:]),
+                       PATIENCE, f"the links to be {state}",
+                       state=lambda: str(self.links_of("n1")) + self.file("n2", "var/log/crmd.log"))
+
+        def create(number):
+            self.rig.at(f"n{number}", "sh", "-ec", f"""ip link add ring link eth1 type macvlan mode bridge
+                ip link set ring up; ip addr add 10.78.0.{number}/24 brd + dev ring
+                for each in fe80::78:{number} fd78::{number}; do ip addr add $each/64 dev ring nodad; done""")
+
+        create(1)
+        create(2)
+        await_links("up")
+        self.rig.at("n2", "ip", "link", "delete", "ring")
+        await_links("down")
+        create(2)
+        await_links("up")
+        self.assert_undisturbed()
+
+    def test_links_follow_an_interface_that_is_created_again(self):
+        self.follow_an_interface(["10.78.0.{}", "fe80::78:{}%ring", "fd78::{}"],
+                                 "  interface {\n linknumber: 1\n interface: ring\n }\n")
+
+    def test_groups_follow_an_interface_that_is_created_again(self):
+        interface = "  interface {\n linknumber: %d\n mcastaddr: %s\n }\n"
+        self.follow_an_interface(["10.78.0.{}", "fd78::{}"], "  transport: multicast\n" + "".join(
+            interface % each for each in enumerate(("239.192.7.1", "239.192.7.2", "ff12::7"))))
+
     def test_new_ping_targets_and_peer_addresses_apply_on_reload(self):
         self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]},
                             quorum="mode: ping\nping_target: 10.77.0.254")
