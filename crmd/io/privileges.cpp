@@ -51,10 +51,14 @@ std::string granted(bool yes) {
 
 }  // namespace
 
-bool ask_for_privileges(Log& log) {
+bool ask_for_realtime() {
   sched_param parameters{};
   parameters.sched_priority = ::sched_get_priority_min(SCHED_RR);
-  const bool is_realtime = ::sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &parameters) == 0;
+  return ::sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &parameters) == 0;
+}
+
+bool ask_for_privileges(Log& log) {
+  const bool is_realtime = ask_for_realtime();
   const std::string realtime = granted(is_realtime);
   const std::string memory = granted(::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0);
   if (rlimit first{}; ::getrlimit(RLIMIT_NOFILE, &first) == 0 && first.rlim_cur < descriptors_wanted) {

@@ -13,6 +13,8 @@ namespace systole::io {
 /// line what was granted. None of it is required, but all of it helps to send heartbeats on time. Returns true if
 /// real-time scheduling was granted, so that timers are never late by more than a moment.
 bool ask_for_privileges(Log& log);
+/// Asks only for real-time scheduling, and returns whether it was granted.
+bool ask_for_realtime();
 
 /// Permanently drops all capabilities except those in privileges.cpp. Call this before there are other threads. Agents
 /// have all capabilities again, because root executes them. Only an error is logged.

@@ -5,6 +5,7 @@
 #include <malloc.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdio>
@@ -32,7 +33,8 @@ int run(const Options& options) {
   auto setting = read_setting(options);
   if (!setting) return say(setting.error());
   if (options.check) {
-    auto timing = timing_of(*setting, true);
+    // A change of settings and a re-exec rely on this check. Only root can find out what the daemon would get.
+    auto timing = timing_of(*setting, ::geteuid() != 0 || io::ask_for_realtime());
     if (!timing) return say(timing.error());
     setting->timing = *timing;
     fmt::print("{}", describe(*setting));
