@@ -18,7 +18,9 @@
 #include <cstring>
 
 #include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/process.hpp"
 #include "common/os/timer.hpp"
 
@@ -37,6 +39,24 @@ constexpr Duration spawn_interval = 200ms;                   // limits the resta
 constexpr Duration timeout_without = 2s;                     // then an error is logged
 constexpr auto time_to_die = std::chrono::milliseconds(10);  // until then its socket still accepts connections
 constexpr int stale_max = 2;                                 // a single one may mean that both processes were stopped
+
+std::vector<std::string> watchdog_arguments(const GuardianSettings& settings) {
+  std::vector<std::string> words;
+  if (!settings.watchdog.empty())
+    words = {"--watchdog", settings.watchdog, "--watchdog-timeout", std::to_string(settings.watchdog_timeout.count())};
+  if (settings.watchdog_fences) words.emplace_back("--watchdog-fencing");
+  return words;
+}
+
+/// Returns those with which this guardian was started.
+Result<std::vector<std::string>> watchdog_arguments(pid_t guardian) {
+  const auto line = read_file(fmt::format("/proc/{}/cmdline", guardian));
+  if (!line) return line.error();
+  std::vector<std::string> words = split(*line, '\0');
+  std::erase(words, "");
+  words.erase(words.begin(), std::ranges::find(words, "--watchdog"));
+  return words;
+}
 
 }  // namespace
 
@@ -154,10 +174,7 @@ bool GuardianClient::try_to_connect() {
 void GuardianClient::spawn() {
   spawn_at_ = boot_time() + spawn_interval;
   std::vector<std::string> words{settings_.program, "--rundir", settings_.run_directory};
-  if (!settings_.watchdog.empty())
-    words.insert(words.end(), {"--watchdog", settings_.watchdog, "--watchdog-timeout",
-                               std::to_string(settings_.watchdog_timeout.count())});
-  if (settings_.watchdog_fences) words.emplace_back("--watchdog-fencing");
+  words.append_range(watchdog_arguments(settings_));
   const auto started =
       settings_.program.empty()
           ? Error{Errc::not_found, "systole-guardian is missing beside crmd: reinstall the package"}
@@ -231,12 +248,24 @@ void GuardianClient::receive() {
   std::visit([this](const auto& which) { take(which); }, *message);
 }
 
+/// A guardian outlasts a re-exec, but the other nodes rely on the timeout that is configured now. Its device would
+/// reset the machine unless the next guardian feeds it.
+bool GuardianClient::has_other_watchdog(const guardian::State& state) const {
+  if (state.pid == child_.pid()) return false;
+  const auto present = watchdog_arguments(state.pid);
+  if (present && present->size() > 1 && present->at(1) != settings_.watchdog) {
+    log_.warning("the guardian keeps the watchdog {} until Systole is stopped on this node", present->at(1));
+    return false;
+  }
+  return (present && *present != watchdog_arguments(settings_)) || (settings_.watchdog_fences && !state.fences);
+}
+
 void GuardianClient::take(const guardian::State& state) {
   if (state.version != guardian::protocol_version)
     kill_it(fmt::format("it belongs to another release (protocol version {}, expected {})", state.version,
                         guardian::protocol_version));
-  else if (settings_.watchdog_fences && !state.fences && state.pid != child_.pid())
-    kill_it("it was started without watchdog_fencing; a new one takes over");
+  else if (has_other_watchdog(state))
+    kill_it("it was started with other settings of the watchdog; a new one takes over");
   else
     map_page();
   if (!socket_.is_open()) return;

@@ -87,6 +87,7 @@ class GuardianClient {
   void receive();
   ssize_t receive_datagram();
   void send_lease();
+  bool has_other_watchdog(const guardian::State& state) const;
   void take(const guardian::State& state);
   void take(const guardian::Ack& ack);
   void take(const guardian::TeardownNews& news);

@@ -159,6 +159,14 @@ class DevicesTest(unittest.TestCase):
         self.command("n1", "systole daemon reexec")
         self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
 
+    def test_a_reexec_gives_the_watchdog_its_new_timeout(self):
+        self.start_with_watchdog(boot="[ $HOSTNAME != n1 ] || sed -i 's/g_timeout: 3/g_timeout: 4/' /etc/systole/*.conf")
+        self.owner()
+        self.cluster.at("n1", "sed", "-i", "s/g_timeout: 4/g_timeout: 3/", "/etc/systole/cluster.conf")
+        self.command("n1", "systole daemon reexec")
+        wait_until(lambda: "--watchdog-timeout 3" in self.command("n1", "ps ax"), PATIENCE, "another guardian")
+        self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
+
     def test_a_node_without_its_watchdog_leaves_the_cluster(self):
         self.start_with_watchdog(boot="[ ! -e /etc/no-watchdog ] || rm /run/watchdog")
         self.owner()  # the first election needs all nodes
