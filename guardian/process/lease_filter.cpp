@@ -19,6 +19,11 @@ constexpr int attempts_max = 3;
 
 constexpr std::array families{FilterFamily::ip, FilterFamily::ip6, FilterFamily::arp};
 
+/// Differs from every real list.
+std::vector<Ip> unknown_rules() {
+  return {Ip{}};
+}
+
 std::vector<Ip> of_family(FilterFamily family, const std::vector<Ip>& all) {
   std::vector<Ip> own;
   std::ranges::copy_if(all, std::back_inserter(own),
@@ -43,7 +48,7 @@ void LeaseFilter::guard(std::vector<Ip> addresses, bool left_behind) {
   if (!thread_.joinable()) {
     if (addresses.empty() && !left_behind) return;
     if (left_behind)
-      for (Family& family : families_) family.active = {Ip{}};  // unknown rules: differs from every real list
+      for (Family& family : families_) family.active = unknown_rules();
     active_ = std::move(addresses);
     sched_param parameters{};
     ::sched_getparam(0, &parameters);
@@ -91,7 +96,9 @@ Duration LeaseFilter::bring_up_to_date(const std::vector<Ip>& active) {
     Family& family = families_[static_cast<std::size_t>(which)];
     if (boot_time() < family.again) continue;
     const auto updated = update(which, of_family(which, active));
-    family.again = updated ? Time{} : boot_time() + after_failure;
+    // Rules that are not renewed would soon block the addresses.
+    const bool has_rules = !family.active.empty() && family.active != unknown_rules();
+    family.again = updated || has_rules ? Time{} : boot_time() + after_failure;
     if (updated) continue;
     const std::lock_guard lock(mutex_);
     if (updated.error().what != last_complaint_) complaint_ = last_complaint_ = updated.error().what;

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -127,6 +128,22 @@ TEST_F(LeaseFilterTest, a_firewall_that_is_loaded_again_does_not_end_it) {
     ASSERT_TRUE(becomes_true(is_there)) << output_of("nft list ruleset");
     ASSERT_EQ(std::system("nft flush ruleset"), 0);
     EXPECT_TRUE(becomes_true([&] { return is_there() && answers(vip); }));
+  });
+}
+
+TEST_F(LeaseFilterTest, a_failed_renewal_is_repeated_soon) {
+  in_own_network([this] {
+    std::atomic<bool> fails{false};
+    LeaseFilter filter([&] {
+      ::syscall(SYS_setresuid, -1, fails ? 65534 : 0, -1);  // of the filter's thread alone
+      return lease();
+    });
+    filter.guard({vip});
+    ASSERT_TRUE(becomes_true([] { return output_of("nft list ruleset").contains("ip daddr @held"); }));
+    fails = true;
+    ASSERT_TRUE(becomes_true([this] { return !answers(vip); }));
+    fails = false;
+    EXPECT_TRUE(becomes_true([this] { return answers(vip); }));
   });
 }
 
