@@ -44,7 +44,7 @@ Result<void> Reporter::poll(std::int64_t now_ms) {
 Result<void> Reporter::report(std::int64_t now_ms) {
   // The chronicle comes first. Otherwise the news that the leader is lost could be left to that leader.
   const std::uint64_t before = chronicle_.mark;
-  if (const auto read = read_chronicle(); !read) return read;
+  if (const auto read = read_chronicle(now_ms); !read) return read;
   const auto reply = daemon_.ask(ipc::QueryCluster{});
   if (!reply) return reply.error();
   if (!reply->cluster) return refusal(*reply);
@@ -92,13 +92,20 @@ Result<void> Reporter::read_alerts(const ipc::ClusterInfo& cluster) {
 }
 
 /// Entries that are there at the first call are not news.
-Result<void> Reporter::read_chronicle() {
+Result<void> Reporter::read_chronicle(std::int64_t now_ms) {
   const auto changed = control::update_chronicle(daemon_, chronicle_);
   if (!changed) return changed.error();
-  if (!*changed) return {};
-  if (seen_)
-    for (wire::ChronicleEntry& entry : beyond(*seen_, chronicle_.entries)) news_.push_back(std::move(entry));
-  seen_ = numbers_of(chronicle_.entries);
+  if (*changed) {
+    if (seen_) news_.append_range(beyond(*seen_, chronicle_.entries));
+    seen_ = numbers_of(chronicle_.entries);
+  }
+  // A message that is dated in the future would hold up all others, and seem to cover what happens until then.
+  const auto before = std::exchange(redated_ms_, {});
+  for (wire::ChronicleEntry& entry : chronicle_.entries) {
+    const std::pair id(entry.life, entry.number);
+    if (const auto known = before.find(id); known != before.end() || entry.at_ms > now_ms)
+      entry.at_ms = redated_ms_[id] = known != before.end() ? std::min(known->second, now_ms) : now_ms;
+  }
   return {};
 }
 
@@ -166,7 +173,7 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
     change.why = main_reason(*view);
     change.lasted_ms = now_ms - *since_ms;
     if (const auto noted = note(recorded, std::move(change)); !noted) return noted;
-    if (const auto read = read_chronicle(); !read) return read;
+    if (const auto read = read_chronicle(now_ms); !read) return read;
   }
   for (const cib::Recipient& recipient : people_)
     if (const auto done = inform(recipient, *view, now_ms); !done) return done;
@@ -180,10 +187,11 @@ Result<void> Reporter::inform(const cib::Recipient& recipient, const health::Sta
     if (view.health() >= health::Health::out_of_service) reported.rc = static_cast<std::int32_t>(health::Health::well);
     return note(known, std::move(reported));
   }
-  const bool is_due = schedule_.is_due(chronicle_.entries, recipient.id);
-  if (const auto failed = failures_.find(recipient.id);
-      failed != failures_.end() && is_within(now_ms, failed->second.at_ms, retry_ms))
-    return {};
+  bool is_due = schedule_.is_due(chronicle_.entries, recipient.id);
+  if (const auto failed = failures_.find(recipient.id); failed != failures_.end()) {
+    if (is_within(now_ms, failed->second.at_ms, retry_ms)) return {};
+    is_due = is_due || !failed->second.why.empty();  // only a delivery shows that the next one would arrive
+  }
   failures_.erase(recipient.id);
   if (!is_due) return {};
   Failure& failure = failures_[recipient.id] = {.at_ms = now_ms};

@@ -40,7 +40,7 @@ class Reporter {
   Result<void> report(std::int64_t now_ms);
   Result<void> publish_failure();
   Result<void> read_alerts(const wire::ipc::ClusterInfo& cluster);
-  Result<void> read_chronicle();
+  Result<void> read_chronicle(std::int64_t now_ms);
   bool reports(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
   std::vector<Occasion> changed_attributes(std::int64_t now_ms);
   void run_programs(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
@@ -58,6 +58,8 @@ class Reporter {
   std::optional<std::map<NodeName, cib::Pairs>> attributes_;    // of the nodes, while an alert selects them
   std::optional<std::map<std::uint64_t, std::uint32_t>> seen_;  // the newest entry of each daemon
   AlertSchedule::Entries news_;                                 // not yet passed to the programs
+  /// When each entry with a later date was first seen, by its life and number.
+  std::map<std::pair<std::uint64_t, std::uint32_t>, std::int64_t> redated_ms_;
   std::uint64_t sequence_ = 0;
   std::int64_t leaderless_ms_ = 0;           // since when; 0: there is a leader
   std::int64_t checked_ms_ = 0;              // when the status was last judged

@@ -130,6 +130,34 @@ TEST_F(ReporterTest, the_next_leader_sends_the_all_clear) {
   EXPECT_EQ(verdicts(), Verdicts{back});
 }
 
+TEST_F(ReporterTest, a_clock_that_is_set_back_hides_no_incident) {
+  run(5);
+  happens(Happened::lost);
+  run(100);
+  EXPECT_EQ(verdicts().size(), 1U);
+  now_ms_ -= 7'200'000;
+  run(100);
+  for (const Happened what : {Happened::failed, Happened::out_of_service, Happened::in_service}) happens(what);
+  run(100);
+  EXPECT_EQ(verdicts(), Verdicts{back});
+  run(3 * 3600, 60);
+  EXPECT_EQ(verdicts(), Verdicts{}) << "when the clock passes the old entries";
+}
+
+TEST_F(ReporterTest, a_failed_delivery_is_repeated_after_the_problem_has_ended) {
+  run(5);
+  fails_ = true;
+  shop_.record("-");
+  run(400, 5);
+  ASSERT_TRUE(log_.contains("no route"));
+  shop_.record("n2");
+  run(400, 5);
+  EXPECT_TRUE(control::gather_status(shop_.daemon)->findings.has(health::Kind::alert_undelivered));
+  fails_ = false;
+  run(400, 5);
+  EXPECT_EQ(sent_.size(), 1U);
+}
+
 TEST_F(ReporterTest, an_undelivered_outage_is_reported_by_the_next_leader) {
   run(5);
   fails_ = true;
