@@ -38,7 +38,8 @@ std::optional<BackupView> judge_backups(const std::string& resource, const mysql
     const mysql::BackupReport& own = report.checks.backups;
     const bool is_surveyed = !own.spans.empty() || own.is_due || own.room_bytes > 0;
     // A helper that has just started may be about to report the backups that close a gap.
-    if (!is_surveyed && own.archive_fault.empty() && own.folder != "none") is_complete = false;
+    const bool is_expected = report.pid != 0 || node == facts.record.primary || node == facts.record.in_sync;
+    if (is_expected && !is_surveyed && own.archive_fault.empty() && own.folder != "none") is_complete = false;
     if (report.pid == 0 || own.folder == "none") continue;
     is_wanted = true;
     if (!own.folder.empty()) all.folder = own.folder;

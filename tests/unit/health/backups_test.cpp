@@ -67,6 +67,17 @@ TEST_F(BackupVerdict, a_new_nodes_first_backup_opens_no_gap) {
   EXPECT_EQ(kinds(), "backup_gap()");
 }
 
+TEST_F(BackupVerdict, a_node_that_runs_no_server_hides_no_gap) {
+  n1.spans = n2.spans = {{noon - 48 * hour, noon - 2 * hour}, {noon - hour, noon + 40}};
+  mysql::DatabaseFacts facts{.record = {.primary = "n1", .in_sync = "n2"}};
+  for (const auto& [node, backups] : {std::pair("n1", n1), {"n2", n2}})
+    facts.reports[node] = {.checks = {.backups = backups}, .pid = 9};
+  facts.reports["n3"] = {};
+  health::Findings findings;
+  health::judge_backups("db", facts, noon + 60, findings);
+  EXPECT_TRUE(findings.has(health::Kind::backup_gap));
+}
+
 TEST_F(BackupVerdict, each_fault_names_its_node) {
   n1.archive_fault = "a";
   n2.backup_fault = "b";
