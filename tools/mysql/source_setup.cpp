@@ -301,8 +301,8 @@ Result<std::function<Result<void>()>> prepare_following(const std::string& resou
   if (error.is_set()) return error.result().error();
   if (!access->encrypts) say("Note: the source offers no usable TLS, so its data crosses the network unencrypted.\n");
   if (const auto flushes = variables.find("sync_binlog"); flushes != variables.end() && flushes->second != "1")
-    say("Note: without sync_binlog=1, a power loss of the source takes writes out of its log. The status would then "
-        "report a difference, and ask for a new copy.\n");
+    say("Note: without sync_binlog=1, a power loss of the source takes writes out of its log. The copy would then "
+        "be made again, without them.\n");
   if (locked > 0)
     say(
         fmt::format("Note: all tables become InnoDB tables here, whose full-text search has other rules. On the "

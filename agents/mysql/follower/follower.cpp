@@ -162,6 +162,11 @@ Result<void> Follower::compare_if_due() {
   if (!is_due || abs(begin - compared_) < std::max<Duration>(rest_, 1min)) return {};
   const auto compared = run_round(true);
   compared_ = port_.time();
+  if (!compared) {  // the next round would clear the fault
+    if (!uncompared_since_) uncompared_since_ = begin;
+    if (abs(compared_ - *uncompared_since_) >= 1h)
+      why_uncompared_ = "it cannot be compared with its source: " + compared.error().what;
+  }
   rest_ = 99 * std::clamp<Duration>(compared_ - begin, 0s, 2h);
   return compared;
 }
@@ -272,9 +277,12 @@ Result<void> Follower::run_round(bool compares) {
     if (!found) return found.error();
     progress.defect = differences(*expected, *found);
     progress.proven_s = now_s;
+    uncompared_since_.reset();
+    why_uncompared_.clear();
   }
   progress.fault.clear();
-  if (state_.stage < FollowStage::closing) progress.obstacle = why_no_accounts_;
+  if (state_.stage < FollowStage::closing)
+    progress.obstacle = why_no_accounts_.empty() ? why_uncompared_ : why_no_accounts_;
   if (state_.stage >= FollowStage::closing && progress.proven_s == 0) progress.obstacle = changed_definitions;
   return progress == stored_ ? Result<void>() : commit();
 }

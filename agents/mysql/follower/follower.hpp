@@ -122,10 +122,12 @@ class Follower {
   FollowProgress stored_;
   std::uint64_t steps_ = 0;  // of the present transaction
   std::uint64_t dequeued_ = 0;
-  std::int64_t applying_s_ = 0;  // the time of the last step from the queue
-  std::string format_;           // the context of the last change
-  bool has_accounts_ = false;    // as the source has them now
-  std::string why_no_accounts_;  // if that may last
+  std::int64_t applying_s_ = 0;               // the time of the last step from the queue
+  std::string format_;                        // the context of the last change
+  bool has_accounts_ = false;                 // as the source has them now
+  std::string why_no_accounts_;               // if that may last
+  std::string why_uncompared_;                // once that has lasted
+  std::optional<Duration> uncompared_since_;  // the first of the comparisons that have failed in a row
   unsigned failures_ = 0;
   Duration committed_{}, reported_{}, failed_{}, pause_{}, asked_{};
   Duration worked_{}, staged_ = port_.time();  // its last round without a fault, and the last change of the stage

@@ -47,6 +47,16 @@ class World : FollowStore, FollowerPort {
     return broken_;
   }
 
+  /// Returns the defect that is reported after this time without faults.
+  std::string defect_after(Duration time, bool can_compare) {
+    has_faults_ = false;
+    can_compare_ = can_compare;
+    disk_.state.delay_s = 0;
+    disk_.state.source_is_cluster = true;
+    for (const Duration end = now_ + time; now_ < end; now_ += 20s) poll();
+    return report_of(disk_.state).defect;
+  }
+
  private:
   using Kind = ReplayStep::Kind;
   struct Database {
@@ -241,6 +251,7 @@ class World : FollowStore, FollowerPort {
     return ask([&] { return gtid == last_gtid_ && sabotage_ != Sabotage::forgets_gtids; });
   }
   Result<Checksums> checksums() override {
+    if (!can_compare_) return Error{Errc::io, "a damaged table"};
     return ask([&] { return compared_ = disk_.data.size(), Checksums{{"all", disk_.data}}; });
   }
   Result<std::string> open() override {
@@ -251,7 +262,7 @@ class World : FollowStore, FollowerPort {
   const Sabotage sabotage_;
   Duration now_ = 1000h;
   std::uint64_t ids_ = 0, accounts_ = 0, copied_accounts_ = 0;
-  bool has_faults_ = true, is_following_ = false, is_commanding_ = false;
+  bool has_faults_ = true, can_compare_ = true, is_following_ = false, is_commanding_ = false;
   std::string broken_;
   // The source.
   std::vector<Transaction> log_;
@@ -280,6 +291,14 @@ TEST(SimulatedFollower, applies_each_step_once_and_cuts_over_without_loss) {
   const CountCovers counting(counts);
   EXPECT_EQ(first_broken_promise(Sabotage::none), "");
   EXPECT_EQ(counts.size(), 4U) << "a rare branch was not taken: " << testing::PrintToString(counts);
+}
+
+TEST(SimulatedFollower, reports_a_comparison_that_keeps_failing) {
+  World world(1, Sabotage::none);
+  EXPECT_EQ(world.defect_after(10min, true), "");
+  EXPECT_EQ(world.defect_after(24h + 20min, false), "");
+  EXPECT_TRUE(world.defect_after(2h, false).ends_with("a damaged table"));
+  EXPECT_EQ(world.defect_after(1h, true), "");
 }
 
 TEST(SimulatedFollower, is_caught_if_a_port_is_sabotaged) {
