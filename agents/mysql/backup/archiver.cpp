@@ -201,7 +201,7 @@ Result<void> extend(Timeline& timeline, const ServerLog& log, const Record& reco
     appended = Appender(log, timeline).run();
   }
   if (!appended) return appended;
-  if (log.is_read_only) {
+  if (!log.is_current) {
     for (const auto& [time_s, position] : notes_after(timeline, log))
       if (contains(position_of(timeline.state), position)) timeline.span.to_s = time_s;
   } else {
@@ -224,7 +224,7 @@ Result<ServerLog> ask_server_log(const std::string& host, const Connector& conne
   const auto files = row ? ask("SHOW BINARY LOGS") : row;
   const auto closed = files ? ask(fmt::format("SELECT {}", read_only_flag)) : files;
   if (!closed) return Error(closed.error());
-  log.is_read_only = closed->value() != "0";
+  log.is_current = closed->value() == "0";
   log.asked.to_s = exact_time() / 1s;
   const auto state = parse_history(row->text(0, "state")), purged = parse_history(row->text(0, "purged"));
   const auto record = parse_record(row->text(0, "record"));
@@ -309,7 +309,7 @@ Error watch_commits(const std::string& folder, const Connector& connect) {
       pause_for(1s - (exact_time() + lead) % 1s, never);
       const auto position = server->query(question, Deadline::in(log_answer_timeout));
       if (!position) return position.error();
-      if (position->text(0, "closed") != "0") continue;  // see ServerLog::is_read_only
+      if (position->text(0, "closed") != "0") continue;  // see ServerLog::is_current
       const std::int64_t now_s = exact_time() / 1s;
       const bool is_new = std::exchange(number, now_s / notes_per_file_s) != now_s / notes_per_file_s;
       const std::string path = notes_file(folder, number);

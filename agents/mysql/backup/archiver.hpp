@@ -19,8 +19,8 @@ struct ServerLog {
   History state = {}, purged = {};      // MariaDB's state may be ahead of the files
   std::vector<Coordinates> files = {};  // with their ends, oldest first
   TimeSpan asked = {};
-  /// Then it does not prove that nothing more had been committed by that time: it may be a restored snapshot.
-  bool is_read_only = false;
+  /// Whether it proves that nothing more had been committed by then. A read-only server may be a restored snapshot.
+  bool is_current = true;
   /// Returns the state at the end of the files.
   std::function<Result<History>()> committed = {};
   /// See sql::Connection::read_log().

@@ -16,6 +16,7 @@
 #include "agents/mysql/copy/copy.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -178,7 +179,7 @@ Result<Timeline> Backups::archive(const Record& record, const agents::Attributes
   for (const auto& each : *all)
     (each.first == record.primary ? primary : others.emplace_back()) = [&each, has_closed] {
       auto log = ask_server_log(each.first, each.second);
-      if (log && has_closed) log->is_read_only = false;
+      if (log && has_closed) log->is_current = true;
       return log;
     };
   return as_user(owner_, [&] { return continue_archive(folder_, record, primary, others, use_ == Use::write); });
@@ -372,6 +373,10 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
+  if (expected && !found && found.error().code == errc::writes_elsewhere) {
+    progress_("the archive is not tested, because its " + found.error().what);
+    found = expected;
+  }
   if (expected && !found) newest.replayed_to_s = std::max(refused_s, previous.time_s + 1);
   if (!found) return found.error();
   std::vector<std::string> names;
@@ -470,6 +475,13 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
     options.insert(options.end(), {"--slave-ddl-exec-mode=STRICT", "--slave-skip-errors=1051"});
   auto side = done ? start(options) : done.error();
   if (!side) return side;
+  const auto engines = side->remote_engines();
+  if (!engines) return engines.error();
+  if (!engines->empty()) {
+    const std::string risk = fmt::format("writes to tables of {} reach other servers or files again", *engines);
+    if (use_ == Use::write) return Error{errc::writes_elsewhere, risk};  // a test must have no effect
+    progress_(risk);
+  }
   const auto apply = [&] {
     return side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });
   };

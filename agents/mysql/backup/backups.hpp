@@ -52,6 +52,7 @@ class Backups {
   Result<RestorePlan> plan(const RestoreTarget& target, bool reads_data = false) const;
   /// Creates the workspace, whose database has the backup and the planned transactions, and returns its server.
   /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. Ctrl-C ends it (InterruptMark).
+  /// errc::writes_elsewhere, only for Use::write: see SideServer::remote_engines().
   /// If it has to begin with the backup before, it changes the plan.
   Result<SideServer> rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const;
   /// Rebuilds the database, and calls copy_table(). Errc::exists: another process is doing this.

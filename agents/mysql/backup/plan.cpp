@@ -106,7 +106,8 @@ Result<RestorePlan> plan_from(const Timeline& timeline, const Backup& backup, co
                  read.error().what + (plan.last.empty() ? "" : ". The archive is sound up to " + plan.last)};
   if (!backup.failure.empty())
     plan.notes.push_back(
-        fmt::format("THIS BACKUP MAY LACK DATA, so compare with the plan of another node: {}", backup.failure));
+        fmt::format("THIS BACKUP MAY LACK DATA ({}). --from can name an earlier one from --list, or use another node",
+                    backup.failure));
   // The test of each backup covers the archive before it.
   for (const Backup& later : std::span(&backup + 1, std::to_address(timeline.backups.end()))) {
     if (!later.failure.empty()) plan.notes.push_back(later.failure);

@@ -112,6 +112,14 @@ Result<void> SideServer::install_live_plugins(const Settings& settings) {
   return all;
 }
 
+Result<std::string> SideServer::remote_engines() {
+  const auto engines = session.ask(
+      "SELECT IFNULL(GROUP_CONCAT(ENGINE SEPARATOR ', '), '') FROM information_schema.ENGINES WHERE SUPPORT IN ('YES', "
+      "'DEFAULT') AND ENGINE IN ('FEDERATED', 'CONNECT', 'SPIDER', 'S3')",
+      Deadline::in(1min));
+  return engines ? Result<std::string>(without_controls(engines->value())) : Error(engines.error());
+}
+
 Result<void> SideServer::check_login(Settings settings) const {
   settings.socket = process.socket();
   auto server = LocalServer::connect(settings, Deadline::in(1min));

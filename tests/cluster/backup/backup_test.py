@@ -584,6 +584,15 @@ class DefectsOnMysql(Defects):
             self.pair.at("n2", *MARIADB, *socket, "-e", "DO mysql_query_attribute_string('a')")
             self.assertIn("mysql_no_login", self.pair.at("n2", *MARIADB, *socket, "-e", "SHOW PLUGINS").stdout)
 
+    def test_no_archive_is_tested_that_could_write_elsewhere(self):
+        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.cnf")
+        self.addCleanup(path.write_text, path.read_text())
+        path.write_text(f"{path.read_text()}[mysqld]\nfederated\n")
+        self.back_up()
+        self.on_both("CREATE TABLE demo.far (id INT PRIMARY KEY)")
+        self.sql("n1", "INSERT demo.far VALUES (1)")  # a replay would stop here
+        self.assertRegex(self.back_up(), "(?s)the archive is not tested.*FEDERATED")
+
     def test_a_log_that_is_synced_slowly_is_archived(self):
         self.sql("n1", "CREATE TABLE demo.slow (id SERIAL); SET GLOBAL binlog_group_commit_sync_delay = 200000")
         self.addCleanup(self.sql, "n1", "SET GLOBAL binlog_group_commit_sync_delay = 0")

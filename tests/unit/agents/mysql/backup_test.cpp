@@ -326,7 +326,7 @@ TEST_F(MysqlArchive, a_closed_server_proves_only_the_time_of_its_notes) {
   ASSERT_TRUE(write_file(folder_.path() + "/commits-0", "105;0-1-2;\n110;0-1-3;\n"));
   now_s_ = 500;
   ServerLog snapshot = server({log_of(1, 2)}, "0-1-2")().value();
-  snapshot.is_read_only = true;
+  snapshot.is_current = false;
   EXPECT_EQ(archive([&] { return snapshot; }).span.to_s, 105);
 }
 
