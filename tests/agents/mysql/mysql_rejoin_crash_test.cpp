@@ -87,6 +87,21 @@ TEST(MysqlRejoinCrash, may_die_between_any_two_steps) {
   EXPECT_GT(died_at, 15) << "steps there are";
 }
 
+TEST(MysqlRejoinCrash, never_replaces_the_archive_of_a_completed_rollback) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(diverge(rig));
+  bool is_undone = false;
+  const auto die_at_the_end = [&](int) {
+    if (is_undone && rig.sql("n2", "SHOW TABLES IN systole LIKE 'rejoin'").empty()) ::_exit(9);
+  };
+  ASSERT_EQ(Bench(rig).run(die_at_the_end, [&](const std::string& text) { is_undone = text == "setting positions"; }),
+            9);
+  ASSERT_EQ(rig.sql("n2", "INSERT INTO d.t VALUES (4711)"), "");
+  ASSERT_EQ(Bench(rig).run([](int) {}), 0);
+  EXPECT_EQ(archives(rig, "n2").size(), 2U);
+}
+
 /// When the positions are set, the server forgets the transactions in its log. A row that was deleted just before would
 /// stay missing forever.
 TEST(MysqlRejoinCrash, does_not_follow_after_a_write_during_the_rollback) {

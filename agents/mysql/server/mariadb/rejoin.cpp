@@ -341,6 +341,8 @@ Result<RejoinOutcome> Rejoin::set_positions(LocalServer& server, Deadline deadli
   const auto undone = has_undone(server, deadline);
   if (!undone) return undone.error();
   if (!*undone) return RejoinOutcome{};  // there was no tail
+  // The archive is now the only copy of the tail. The mark may outlast the row, and must not name it for another one.
+  if (const auto released = RejoinMark(settings_).set(); !released) return released.error();
   const auto text = server.ask("SELECT state FROM systole.rejoin", deadline);
   if (!text) return text.error();
   const std::string row = text->value();
