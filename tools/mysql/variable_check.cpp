@@ -94,7 +94,8 @@ Result<void> check_not_persisted(const OwnServer& server, const VariableChange& 
   for (const std::string& node : change.nodes.empty() ? std::vector{self} : change.nodes) {
     const auto login = node == self ? control_login(server) : replication_login_at(node, {change.resource}, server);
     const auto persisted = login ? persisted_variables(server, MysqlClient(*login)) : login.error();
-    if (!persisted && persisted.error().code == sql::no_free_connection) continue;  // the change may be the cure
+    const bool is_cure = added.size() == 1 && added.contains("max_connections");
+    if (!persisted && persisted.error().code == sql::no_free_connection && is_cure) continue;
     if (!persisted) return persisted.error();
     for (const auto& [name, value] : added)
       if (persisted->contains(name))
@@ -156,8 +157,8 @@ Result<std::string> check_variables(const VariableChange& change) {
   if (!profile && (change.is_undo || added.empty()))
     return std::string("\nNo server answers on this node. If a variable is not dynamic, the servers restart.\n");
   if (!profile)
-    return Error{profile.error().code, fmt::format("run this on another node, because a server must check the values, "
-                                                   "and this one does not answer: {}",
+    return Error{profile.error().code, fmt::format("a server must check the values, and this one does not answer ({}): "
+                                                   "run this on a node whose server does",
                                                    profile.error().what)};
   if (const auto free = check_not_persisted(server, change, added); !free) return free.error();
   const auto at_start = judge_variables(server, *profile, added, change.after);

@@ -29,6 +29,8 @@ class SyncCoordinator {
   const Record& record() const { return view_.record(); }
   /// By node, as they were last read.
   const std::map<std::string, Report>& reports() const { return view_.cluster.reports; }
+  /// Returns whether the last attempt to read the record and the reports has succeeded.
+  bool knows_cluster() const { return view_.cluster.shared.has_value(); }
   /// When the present state began, for display.
   Time since() const { return since_; }
   /// Input for may_promote() and is_eligible(). The caller must add must_follow and lacks, which depend on the datadir.

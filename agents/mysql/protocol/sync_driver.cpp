@@ -114,7 +114,7 @@ void SyncDriver::give_up_takeover(const ServerView& seen) {
   const Record& record = sync_.record();
   const auto successor = sync_.reports().find(record.in_sync);
   const bool is_gone = successor != sync_.reports().end() ? successor->second.kind == Report::Kind::down
-                                                          : record.in_sync.empty() || !sync_.reports().empty();
+                                                          : record.in_sync.empty() || sync_.knows_cluster();
   const bool has_no_successor =
       sync_.state() == SyncState::replica && record.exists() && (is_gone || record.in_sync == instance_.self());
   const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
