@@ -30,8 +30,7 @@ constexpr Duration lock_timeout = 60s;
 std::string table_created_by(std::string_view statement) {
   const Opening opening = opening_of(statement);
   const bool is_new = opening.verb == "create" && opening.object == "table" && !opening.replaces &&
-                      !opening.is_temporary &&
-                      !lower(statement.substr(0, statement.size() - opening.rest.size())).contains("exists");
+                      !opening.is_temporary && !opening.is_conditional;
   return is_new ? fmt::format("{}/{}", opening.schema, opening.name) : "";
 }
 
@@ -82,9 +81,13 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
   if (!logs) return logs.error();
   const auto errant = flavor_of(*server).errant_in(logs->files, peer.state, false);
   if (!errant) return errant.error();
-  const auto own = server->applied(deadline);
+  PeerHistory saved = peer;
+  for (const ErrantTransaction& each : errant->transactions)
+    if (each.is_whole)
+      add_to_state(saved.state, each.mysql_gtid.empty() ? History(GtidList{each.gtid}) : each.mysql_gtid);
+  const auto own = server->variables(deadline);
   if (!own) return own.error();
-  if (const GtidSet missing = own->set.without(peer.state.set).without(errant->gtids); !missing.empty())
+  if (const GtidSet missing = own->position().set.without(peer.state.set).without(errant->gtids); !missing.empty())
     return Error{Errc::not_found, fmt::format("no binary log has the transactions {}", to_string(missing))};
   std::string kept;
   if (errant->begin && !errant->is_only_maintenance()) {
@@ -101,15 +104,15 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
     for (const ErrantTransaction& each : errant->transactions)
       for (const std::string& statement : each.sql) archived_tables_.insert(table_created_by(statement));
   }
-  PeerHistory saved = peer;  // the relay log may still have what was applied
-  for (const ErrantTransaction& each : errant->transactions)
-    if (each.is_whole)
-      add_to_state(saved.state, each.mysql_gtid.empty() ? History(GtidList{each.gtid}) : each.mysql_gtid);
+  // The relay log may still have what was applied.
   const auto received = keep_received(*server, settings_, saved, from_.primary.host, archives_, deadline);
   if (!received) return received.error();
   if (*received) kept += **received + "\n";
   if (!kept.empty())
     log_.notice("archived the transactions that the primary {} does not have: {}", from_.primary.host, trim(kept));
+  for (const Gtid& last : own->history())
+    if (!has_transaction(saved.state.list, last))
+      return Error{Errc::not_found, fmt::format("no binary log has all of transaction {}", to_string(last))};
   // The lock has lasted only if its session has.
   if (const auto alive = server->ask("SELECT 1", deadline.within(settings_.sql_timeout)); !alive) return alive.error();
   return kept;
@@ -120,7 +123,7 @@ Result<void> Reseed::check_copy_has_all_tables() const {
   auto missing = table_files_missing_in(settings_, database_in(places_.incoming()));
   if (!missing) return missing.error();
   std::erase_if(*missing, [&](const std::string& file) {
-    const std::string table = file.substr(0, file.find_first_of(".#", file.find('/')));
+    const std::string table(table_of_file(file));
     return archived_tables_.contains(table) || archived_tables_.contains(table.substr(table.find('/')));
   });
   return missing->empty() ? Result<void>()
@@ -153,8 +156,11 @@ Result<void> Reseed::make_ready(const Lock& lock, const Record& record, const Re
   }
   if (const auto whole = kept ? check_copy_has_all_tables() : Result<void>(); !whole) {
     kept = whole.error();
-    log_.warning("keeping the old database beside the copy, because it may have the only copy of a table: {}",
-                 kept.error().what);
+    warning_ = fmt::format(
+        "the replaced database is kept as {}.systole-old*, because it may have the only copy of a table: {}. Unless "
+        "that was dropped on purpose, the primary has lost it",
+        settings_.datadir, kept.error().what);
+    log_.warning("{}", warning_);
   }
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");

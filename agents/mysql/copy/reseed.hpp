@@ -37,6 +37,8 @@ class Reseed {
   /// killed first. `seen` is the record in the running database. `disposable`: see is_disposable().
   Result<void> make_ready(const Lock& lock, const Record& record, const Record& seen, bool disposable,
                           Deadline deadline);
+  /// Returns what make_ready() has found that a person must know; "": nothing.
+  const std::string& warning() const { return warning_; }
 
  private:
   Result<void> check_program(Deadline deadline);
@@ -49,7 +51,7 @@ class Reseed {
   CopySource from_;
   ArchivePlace archives_;
   Log& log_;
-  std::string series_;
+  std::string series_, warning_;
   std::set<std::string> archived_tables_;  // that errant transactions have created
   std::vector<std::string> options_;       // of the server
   std::optional<LocalServer> locker_;      // the session that shuts the writers out

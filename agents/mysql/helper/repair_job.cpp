@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "agents/kit/manager.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/lifecycle/upgrade.hpp"
 #include "agents/mysql/server/flavor.hpp"
@@ -94,7 +95,9 @@ Result<void> LocalRepairPort::adopt_copy(const Lock& lock, const Record& own, bo
   // A node that stores a rewind which its database has missed marks it as incomplete.
   const auto lacks = instance_.ports().manifest.why_incomplete();
   const Record seen = last_seen_by_database(stored, lacks && lacks->empty() ? own : Record{}, record);
-  return reseed_.value().make_ready(lock, record, seen, disposable, Deadline::in(step_timeout));
+  const auto ready = reseed_.value().make_ready(lock, record, seen, disposable, Deadline::in(step_timeout));
+  if (ready && !reseed_->warning().empty()) agents::report_event(instance_.call, reseed_->warning(), true);
+  return ready;
 }
 
 }  // namespace systole::mysql

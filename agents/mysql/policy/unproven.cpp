@@ -350,7 +350,8 @@ Opening opening_of(std::string_view text, std::string_view default_schema) {
     if (has(objects, word)) found.object = word;
   }
   while (found.object == "index" && !name.empty() && lower(name) != "on") name = take_sql_token(text);
-  while (has({"if", "not", "exists", "on", "table", "."}, lower(name))) name = take_sql_token(text);
+  for (; has({"if", "not", "exists", "on", "table", "."}, lower(name)); name = take_sql_token(text))
+    found.is_conditional |= lower(name) == "exists";
   if (found.object == "package" && lower(name) == "body") name = take_sql_token(text);
   const bool is_qualified = next_word(text) == ".";
   if (is_qualified) take_sql_token(text);

@@ -58,6 +58,7 @@ struct Opening {
   std::string_view name = {};
   std::string_view rest = {};  // the text after the name
   bool is_temporary = false, replaces = false;
+  bool is_conditional = false;  // it has IF EXISTS or IF NOT EXISTS
 };
 /// Skips SET STATEMENT … FOR, and the "use `shop`;" and "set …;" that SHOW BINLOG EVENTS puts before a statement.
 Opening opening_of(std::string_view text, std::string_view default_schema = {});

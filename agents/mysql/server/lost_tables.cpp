@@ -119,8 +119,12 @@ Result<void> check_interrupted_applier(LocalServer& server, const Settings& sett
                     deadline);
 }
 
+/// What to do about a folder that the server's user cannot read. The server cannot use it either.
+enum class Unreadable { skip, fail };
+
 /// Returns the files in the folders of the users' databases, as "shop/orders.frm".
-Result<std::vector<std::filesystem::path>> files_of_databases(const Settings& settings) {
+Result<std::vector<std::filesystem::path>> files_of_databases(const Settings& settings,
+                                                              Unreadable unreadable = Unreadable::skip) {
   const auto rights = Owner(settings).rights();
   if (!rights) return rights.error();
   const auto databases = list_folder(settings.datadir);
@@ -131,7 +135,7 @@ Result<std::vector<std::filesystem::path>> files_of_databases(const Settings& se
     const std::string folder = fmt::format("{}/{}/", settings.datadir, database);
     if (!may_exist(folder)) continue;  // it is a file
     const auto files = list_folder(folder);
-    if (!files && files.error().code == Errc::permission) continue;  // the server cannot use it either
+    if (!files && files.error().code == Errc::permission && unreadable == Unreadable::skip) continue;
     if (!files) return files.error();
     for (const std::string& file : *files)
       if (!file.starts_with("#sql")) all.emplace_back(database + "/" + file);
@@ -301,7 +305,7 @@ Result<std::vector<std::string>> unrecovered_tables(const Settings& settings) {
 Result<std::vector<std::string>> table_files_missing_in(const Settings& settings, const std::string& copy) {
   Settings other = settings;
   other.datadir = copy;
-  const auto own = files_of_databases(settings);
+  const auto own = files_of_databases(settings, Unreadable::fail);
   const auto copied = own ? files_of_databases(other) : own;
   if (!copied) return copied.error();
   const std::set<std::filesystem::path> present(copied->begin(), copied->end());
@@ -313,6 +317,10 @@ Result<std::vector<std::string>> table_files_missing_in(const Settings& settings
       all.push_back(file);
   }
   return all;
+}
+
+std::string_view table_of_file(std::string_view file) {
+  return file.substr(0, file.find_first_of(".#", file.find('/')));
 }
 
 bool has_definition_files(const Settings& settings) {
@@ -379,12 +387,11 @@ Result<std::vector<std::filesystem::path>> files_of_memory_tables(const Settings
   const auto rights = files ? Owner(settings).rights() : files.error();
   if (!rights) return rights.error();
   std::set<std::string_view> with_rows;
-  const auto stem_of = [](std::string_view name) { return name.substr(0, name.find_first_of(".#", name.find('/'))); };
   for (const std::filesystem::path& file : *files)
-    if (has({".ibd", ".MYD", ".MAD"}, file.extension().native())) with_rows.insert(stem_of(file.native()));
+    if (has({".ibd", ".MYD", ".MAD"}, file.extension().native())) with_rows.insert(table_of_file(file.native()));
   std::vector<std::filesystem::path> all;
   for (const std::filesystem::path& file : *files) {
-    if (!file.native().ends_with(".frm") || with_rows.contains(stem_of(file.native()))) continue;
+    if (!file.native().ends_with(".frm") || with_rows.contains(table_of_file(file.native()))) continue;
     if (deadline.over()) return Error{Errc::timeout, "there are too many tables"};
     const auto is_memory = defines_memory_table(settings.datadir / file);
     if (!is_memory) return is_memory.error();

@@ -44,8 +44,11 @@ Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
 /// Call this before each launch of the server. Marks the database as incomplete if it has such tables and the last
 /// server did not shut down cleanly. Returns the reason; "" if there is none.
 Result<std::string> mark_unrecovered_tables(const Settings& settings);
-/// Returns the files of users' tables that the database in the folder `copy` lacks, as "shop/orders.ibd".
+/// Returns the files of users' tables that the database in the folder `copy` lacks, as "shop/orders.ibd". Fails if
+/// a folder of this database cannot be read.
 Result<std::vector<std::string>> table_files_missing_in(const Settings& settings, const std::string& copy);
+/// Returns "shop/orders" for any file of that table, such as "shop/orders#P#p0.ibd".
+std::string_view table_of_file(std::string_view file);
 /// MySQL keeps its definitions in InnoDB.
 bool has_definition_files(const Settings& settings);
 /// Returns the databases that have tables and an empty db.opt. The server silently gives them its default collation.

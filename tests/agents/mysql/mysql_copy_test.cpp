@@ -471,6 +471,35 @@ TEST(MysqlReseed, keeps_a_database_whose_table_the_primary_has_lost) {
   EXPECT_EQ(CopyPlaces(settings_on(rig, "n2")).count_set_aside(), 1U);
 }
 
+TEST(MysqlReseed, keeps_a_database_whose_log_lacks_an_errant_transaction) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"INSERT INTO d.t VALUES (100)"}));
+  const std::string state = rig.sql("n2", "SELECT @@gtid_binlog_state");
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"RESET MASTER", "SET GLOBAL gtid_binlog_state = '" + state + "'"}));
+  Log log;
+  std::vector<std::string> reported;
+  ASSERT_TRUE(reseed(rig, log, reported));
+  rig.kill_server("n2");
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_EQ(CopyPlaces(settings_on(rig, "n2")).count_set_aside(), 1U);
+}
+
+TEST(MysqlReseed, keeps_a_database_with_a_folder_that_cannot_be_read) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  const std::filesystem::path closed = settings_on(rig, "n2").datadir + "/closed";
+  std::filesystem::create_directory(closed);
+  std::filesystem::permissions(closed, std::filesystem::perms::none);
+  Log log;
+  std::vector<std::string> reported;
+  ASSERT_TRUE(reseed(rig, log, reported));
+  rig.kill_server("n2");
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_EQ(CopyPlaces(settings_on(rig, "n2")).count_set_aside(), 1U);
+}
+
 /// Returns the hidden folders of the agent in n2's datadir, which the server must not take for databases.
 std::vector<std::string> hidden_in_datadir(Rig& rig) {
   std::vector<std::string> names;
