@@ -329,7 +329,7 @@ About make_about() {
       .version = "0.1",
       .brief = "MariaDB or MySQL server, alone or as primary and replicas",
       .about =
-          "Runs one MariaDB server (10.5 or later) or MySQL server (8.0.27 or later). As a promotable clone with "
+          "Runs one MariaDB server (10.5 or later) or MySQL server (8.0.30 or later). As a promotable clone with "
           "notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies "
           "everything that it has received before it is promoted, and a former primary rejoins as a "
           "replica if its history allows it. The replication address of a node is its permanent node attribute "

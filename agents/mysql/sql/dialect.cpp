@@ -17,7 +17,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Version oldest_mariadb{10, 5, 0}, oldest_mysql{8, 0, 27};
+constexpr Version oldest_mariadb{10, 5, 0}, oldest_mysql{8, 0, 30};
 
 struct Line {
   Phrase phrase;
@@ -207,10 +207,6 @@ constexpr std::array dialects{
          "'Enabled')"},
     Line{Phrase::log_expiry, a, any, "CAST(@@global.expire_logs_days * 86400 AS UNSIGNED)"},
     Line{Phrase::log_expiry, y, any,
-         "COALESCE(NULLIF(@@global.binlog_expire_logs_seconds, 0), @@global.expire_logs_days * 86400)"},
-    Line{Phrase::log_expiry,
-         y,
-         {8, 0, 29},
          "COALESCE(NULLIF(@@global.binlog_expire_logs_seconds, 0), @@global.expire_logs_days * 86400) * "
          "@@global.binlog_expire_logs_auto_purge"},
     Line{Phrase::log_expiry,

@@ -157,7 +157,7 @@ class Dialect {
   std::string without_refusal(const std::string& init_connect) const;
 
   /// Determines the dialect from the answer to version_query. A text that does not name MariaDB is from MySQL.
-  /// Errc::invalid: this is not a version, or the server is older than MariaDB 10.5 or MySQL 8.0.27.
+  /// Errc::invalid: this is not a version, or the server is older than MariaDB 10.5 or MySQL 8.0.30.
   static Result<Dialect> of(std::string_view version);
   static Result<Dialect> of(const Version& version);
   /// Does the same with the output of `mysqld --version` or `mariadbd --version`.

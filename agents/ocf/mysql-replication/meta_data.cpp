@@ -190,7 +190,7 @@ About make_about() {
       .version = "0.1",
       .brief = "Monitors the replication of a MariaDB or MySQL server",
       .about =
-          "Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.27 or later) that "
+          "Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.30 or later) that "
           "init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node "
           "attribute that says whether clients may read on this node and, if configured, promotion scores. It "
           "measures the lag; removes readers from a replica that is too far behind, but never the last ones "

@@ -2,7 +2,7 @@
 <!DOCTYPE resource-agent SYSTEM "/usr/share/systole/resource-agent.dtd">
 <resource-agent name="mysql-replication" version="0.1">
 <version>1.1</version>
-<longdesc lang="en">Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.27 or later) that init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node attribute that says whether clients may read on this node and, if configured, promotion scores. It measures the lag; removes readers from a replica that is too far behind, but never the last ones because of lag alone; and excludes replicas whose data is in doubt from reading and promotion. It never starts or stops the server or its replication: start begins to monitor it, and stop ends that and removes the attributes and scores.</longdesc>
+<longdesc lang="en">Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.30 or later) that init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node attribute that says whether clients may read on this node and, if configured, promotion scores. It measures the lag; removes readers from a replica that is too far behind, but never the last ones because of lag alone; and excludes replicas whose data is in doubt from reading and promotion. It never starts or stops the server or its replication: start begins to monitor it, and stop ends that and removes the attributes and scores.</longdesc>
 <shortdesc lang="en">Monitors the replication of a MariaDB or MySQL server</shortdesc>
 <parameters>
 <parameter name="state" unique="1" required="0" reloadable="0" unique-group="state">

@@ -2,7 +2,7 @@
 <!DOCTYPE resource-agent SYSTEM "/usr/share/systole/resource-agent.dtd">
 <resource-agent name="mysql" version="0.1">
 <version>1.1</version>
-<longdesc lang="en">Runs one MariaDB server (10.5 or later) or MySQL server (8.0.27 or later). As a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies everything that it has received before it is promoted, and a former primary rejoins as a replica if its history allows it. The replication address of a node is its permanent node attribute &lt;resource&gt;_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at each start and promotion. The parameter durability determines what an acknowledged write survives. After the loss of a replica, new commits exist on one machine only until a replica is back.</longdesc>
+<longdesc lang="en">Runs one MariaDB server (10.5 or later) or MySQL server (8.0.30 or later). As a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies everything that it has received before it is promoted, and a former primary rejoins as a replica if its history allows it. The replication address of a node is its permanent node attribute &lt;resource&gt;_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at each start and promotion. The parameter durability determines what an acknowledged write survives. After the loss of a replica, new commits exist on one machine only until a replica is back.</longdesc>
 <shortdesc lang="en">MariaDB or MySQL server, alone or as primary and replicas</shortdesc>
 <parameters>
 <parameter name="binary" unique="0" required="0" reloadable="0">

@@ -86,9 +86,9 @@ TEST(Dialect, a_newer_series_is_called_untested_once_without_a_warning) {
 
 TEST(Dialect, is_refused_for_what_is_too_old_or_no_version) {
   for (const char* const text :
-       {"", "x", "8", "8.0", "8.0.", "-8.0.1", "99999999999.1.1", "10.4.34-MariaDB", "5.7.44", "8.0.26"})
+       {"", "x", "8", "8.0", "8.0.", "-8.0.1", "99999999999.1.1", "10.4.34-MariaDB", "5.7.44", "8.0.29"})
     EXPECT_FALSE(Dialect::of(text)) << text;
-  EXPECT_TRUE(has_facts(Dialect::of("5.7.44").error().what, {"5.7.44", "8.0.27"}));
+  EXPECT_TRUE(has_facts(Dialect::of("5.7.44").error().what, {"5.7.44", "8.0.30"}));
   EXPECT_FALSE(Dialect::of_program("bash: mysqld: command not found"));
 }
 
