@@ -266,7 +266,21 @@ Result<AdoptionPlan> plan_adoption(const OwnServer& server, const MysqlClient& m
             each.name, each.value));
     }
   if (const auto readable = check_readable(server, files); !readable) return readable.error();
+  if (const auto whole = check_stay_whole(plan.options); !whole) return whole.error();
   return plan;
+}
+
+Result<void> check_stay_whole(const Adoption& options) {
+  constexpr std::size_t line_bytes_max = 4000;  // a server reads the rest of a longer line as a line of its own
+  for (const ServerOption& each : options) {
+    // --print-defaults has no quotes, and the agent takes its user and files from that output.
+    const bool is_split = mysql::printed_options(fmt::format("--{}={}", each.name, each.value)).size() > 1;
+    if (is_split || option_lines({each}).size() > line_bytes_max)
+      return Error{Errc::invalid, fmt::format("the value of {} {}, so it could be read as several options: change it",
+                                              without_controls(utf8_prefix(each.name, 100)),
+                                              is_split ? "has a word that begins with '--'" : "is too long")};
+  }
+  return {};
 }
 
 std::string option_lines(const Adoption& options) {

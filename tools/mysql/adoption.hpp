@@ -48,6 +48,8 @@ Result<Adoption> plugin_modes(const Rows& plugins, const mysql::Profile::Values&
                               const std::vector<std::string>& options);
 /// Leaves out local variables, and those for which the server has no option.
 Adoption missing_options(const mysql::Profile& model, const mysql::Profile::Values& configured);
+/// Fails if a part of a value could pass for another option. Any privileged account can have chosen the values.
+Result<void> check_stay_whole(const Adoption& options);
 /// Returns lines for an option file.
 std::string option_lines(const Adoption& options);
 /// Returns them as a whole section. `origin` says whose settings these are.

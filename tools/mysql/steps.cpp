@@ -241,6 +241,11 @@ void check_unit(SetupState& setup, const std::string& primary) {
   for (const std::string& fault : own->faults) plan += "\n     BUT " + fault;
   if (!setup.cluster.view.reports.contains(primary)) return;
   const mysql::UnitSummary model = mysql::parse_summary(setup.cluster.view.reports.at(primary).checks.unit);
+  if (model.contains(mysql::unit_outdated)) {
+    plan += fmt::format("\n     NOTHING is copied from the unit on {}, which has changed since its server was started",
+                        primary);
+    return;
+  }
   setup.unit.path = fmt::format("/etc/systemd/system/{}.d/90-systole-settings.conf", name);
   if (const auto lines = mysql::lines_to_adopt(own->summary, model); !lines.empty()) {
     setup.unit.text =

@@ -60,6 +60,7 @@ std::vector<Finding> compare_units(const UnitSummary& replica, const UnitSummary
   both.erase("$TZ");
   both.erase(unit_fault);
   both.erase(unit_unconfirmed);
+  both.erase(unit_outdated);
   std::vector<Finding> all;
   for (const Severity severity : {Severity::serious, Severity::note}) {
     std::vector<std::string> names, values;
@@ -84,6 +85,7 @@ std::vector<Finding> compare_units(const UnitSummary& replica, const UnitSummary
 
 std::vector<std::string> lines_to_adopt(const UnitSummary& own, const UnitSummary& primary) {
   std::vector<std::string> lines;
+  if (primary.contains(unit_outdated)) return lines;
   for (const auto& [name, value] : primary) {
     // A server does not start without its folder for temporary files.
     if (value == unpublished_value || name == "$TMPDIR" || !matches_one_of(adopted_settings, name)) continue;

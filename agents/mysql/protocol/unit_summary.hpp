@@ -18,6 +18,9 @@ using UnitSummary = std::map<std::string, std::string>;
 inline constexpr const char* unit_fault = "Fault";
 /// The entry that says why the others are those of the unit's files, and perhaps not those of the running server.
 inline constexpr const char* unit_unconfirmed = "Unconfirmed";
+/// The entry that says that the unit's files do not confirm the others. They are from the server's memory, so its user
+/// can have chosen them.
+inline constexpr const char* unit_outdated = "Outdated";
 /// Stands for a value that may be secret, or that is too long.
 inline constexpr std::string_view unpublished_value = "(not shown)";
 
@@ -30,7 +33,7 @@ UnitSummary parse_summary(std::string_view text);
 std::vector<Finding> compare_units(const UnitSummary& replica, const UnitSummary& primary, std::string_view node);
 
 /// Returns the lines of a drop-in that give a new server what it lacks of the primary's settings. Grants of access to
-/// this machine, such as groups and capabilities, are left out.
+/// this machine, such as groups and capabilities, are left out. There are none for unit_outdated.
 std::vector<std::string> lines_to_adopt(const UnitSummary& own, const UnitSummary& primary);
 
 }  // namespace systole::mysql

@@ -383,8 +383,14 @@ std::string mount_point_of_unit(std::string_view text) {
 }
 
 std::string running_summary(const Settings& settings, const Result<std::string>& of_process) {
-  if (of_process) return *of_process;
   auto unit = read_unit(settings);
+  if (of_process) {
+    UnitSummary running = parse_summary(*of_process);
+    const auto adopted = lines_to_adopt({}, running);
+    if (!adopted.empty() && (!unit || adopted != lines_to_adopt({}, parse_summary(summary_text(unit->summary)))))
+      running[unit_outdated] = "yes";
+    return summary_text(running);
+  }
   if (unit && !unit->summary.empty()) unit->summary[unit_unconfirmed] = of_process.error().what;
   return summary_text(unit ? unit->summary : UnitSummary{{unit_fault, unit.error().what}});
 }

@@ -103,6 +103,13 @@ TEST_F(UnitFiles, a_joining_server_gets_the_same_values_through_the_report) {
   EXPECT_TRUE(lines_to_adopt(primary, primary).empty());
 }
 
+TEST_F(UnitFiles, nothing_is_adopted_that_only_the_servers_memory_has) {
+  const std::string forged = "$BASH_ENV=/var/lib/mysql/x\n$TZ=UTC\nRuntimeDirectory=systemd/system-generators\n";
+  const UnitSummary published = parse_summary(running_summary(settings_, forged));
+  EXPECT_TRUE(published.contains("$BASH_ENV"));
+  EXPECT_TRUE(lines_to_adopt({}, published).empty());
+}
+
 TEST_F(UnitFiles, a_missing_unit_or_group_is_a_serious_finding) {
   EXPECT_EQ(with_drop_in("SupplementaryGroups=root 77").groups, (std::vector<gid_t>{0, 77}));
   std::filesystem::remove(root_ + "/lib/systemd/system/mariadb.service");

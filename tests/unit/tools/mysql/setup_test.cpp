@@ -359,6 +359,14 @@ TEST(MysqlAdoption, lets_no_value_add_an_option) {
                                                   "\n");
 }
 
+TEST(MysqlAdoption, refuses_values_that_a_reader_would_split) {
+  for (const std::string& value : {std::string("DO 1 # --user=root"), std::string("DO 1\n--log-error=/etc/passwd"),
+                                   std::string(4090, 'a'), std::string(2100, '"')})
+    EXPECT_FALSE(check_stay_whole({{"init_connect", value}})) << value;
+  EXPECT_FALSE(check_stay_whole({{std::string(4090, 'a') + ".b", "1"}}));
+  EXPECT_TRUE(check_stay_whole({{"init_connect", "SET @a = 1--1, @b = 'x y'"}}));
+}
+
 TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
   EXPECT_EQ(mysql::client_options("/run/s", {.user = "a", .password = "x\"#\\"}),
             "[client]\nprotocol=socket\nsocket=\"/run/s\"\nuser=\"a\"\npassword=\"x\\\"#\\\\\"\n");
