@@ -227,22 +227,24 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
   return verdict;
 }
 
+Verdict judge_unknown_replication(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
+  // If the disk with the relay log is full, only this statement hangs. The data stays correct, but gets older.
+  const bool full = facts.waits_for_space;
+  if (memory.fresh_ms >= 0) memory.lag_ms = now_ms - memory.fresh_ms;
+  judge_lag(memory.lag_ms < 0 ? std::nullopt : std::optional(memory.lag_ms), memory, settings, now_ms);
+  return {.condition = full ? Condition::no_space : Condition::hung,
+          .reason = full ? "the disk of the server is full, and the server does not report its replication status"
+                         : fmt::format("cannot read the replication status: {}", facts.silence()),
+          .code = settings.fault_code,
+          .readers = memory.lag_ms < 0 ? ReaderVerdict::leave
+                     : memory.late     ? ReaderVerdict::late
+                                       : ReaderVerdict::as_it_was,
+          .writable = false,
+          .score = score(score_lagging)};
+}
+
 Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& settings, std::int64_t now_ms) {
-  if (!facts.replication_known) {
-    // If the disk with the relay log is full, only this statement hangs. The data stays correct, but gets older.
-    const bool full = facts.waits_for_space;
-    if (memory.fresh_ms >= 0) memory.lag_ms = now_ms - memory.fresh_ms;
-    judge_lag(memory.lag_ms < 0 ? std::nullopt : std::optional(memory.lag_ms), memory, settings, now_ms);
-    return {.condition = full ? Condition::no_space : Condition::hung,
-            .reason = full ? "the disk of the server is full, and the server does not report its replication status"
-                           : fmt::format("cannot read the replication status: {}", facts.silence()),
-            .code = settings.fault_code,
-            .readers = memory.lag_ms < 0 ? ReaderVerdict::leave
-                       : memory.late     ? ReaderVerdict::late
-                                         : ReaderVerdict::as_it_was,
-            .writable = false,
-            .score = score(score_lagging)};
-  }
+  if (!facts.replication_known) return judge_unknown_replication(facts, memory, settings, now_ms);
   if (facts.replication) return judge_replica(facts, memory, settings, now_ms);
   return {.condition = Condition::unconfigured,
           .reason = "the server is read-only and does not replicate",
@@ -264,9 +266,11 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
     return verdict;
   }
   if (!facts.variables->read_only && !replicates(facts)) {
-    memory.errant.clear();  // what a primary writes is not errant
     // If two servers are writable, the one that was the primary so far remains it.
     const bool is_new = memory.reported_writable != "1";
+    if (settings.type == ClusterType::replication && !facts.replication_known && is_new)
+      return judge_unknown_replication(facts, memory, settings, now_ms);
+    memory.errant.clear();  // what a primary writes is not errant
     if (settings.type != ClusterType::replication || !facts.replication || !memory.other_writes || !is_new)
       return judge_primary(facts, settings);
     return judge_second_writer(*facts.replication, settings);
@@ -304,6 +308,14 @@ std::optional<std::int64_t> lag_of(const Facts& facts, const Memory& memory, boo
   if (has_all) return 0;
   if (memory.fresh_ms >= 0) return std::max<std::int64_t>(0, now_ms - memory.fresh_ms);
   return std::nullopt;
+}
+
+void note_question(Memory& memory, std::optional<Errc> failure, const Settings& settings, std::int64_t now_ms) {
+  const bool is_alive = !failure || failure == sql::no_free_connection || failure == Errc::permission;
+  const bool is_second_writer = memory.other_writes && memory.condition == to_string(Condition::writable_replica);
+  if (!is_alive && is_second_writer && now_ms - memory.asked_peer_ms < 2 * to_ms(settings.dwell)) return;
+  memory.asked_peer_ms = now_ms;
+  if (!is_alive) memory.other_writes = false;
 }
 
 Judgement judge(const Facts& facts, Memory memory, const Settings& settings, std::int64_t now_ms) {

@@ -83,4 +83,8 @@ struct Judgement {
 };
 Judgement judge(const Facts& facts, Memory memory, const Settings& settings, std::int64_t now_ms);
 
+/// Notes the end of a question to the primary. One that refuses the login may still be writable. If both servers were,
+/// it counts as gone only after twice `dwell` without an answer.
+void note_question(Memory& memory, std::optional<Errc> failure, const Settings& settings, std::int64_t now_ms);
+
 }  // namespace systole::mysql_replication

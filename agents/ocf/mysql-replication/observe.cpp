@@ -149,9 +149,9 @@ Facts observe(const Settings& settings, Memory& memory, Deadline deadline) {
   facts.all_applied = has_applied_all(facts, dialect);
   if (settings.heartbeat) ask_heartbeat(*server, settings, facts, bound);
   if (const std::int64_t now = boot_ms(); wants_peer(facts, memory, settings, now)) {
-    memory.asked_peer_ms = now;
-    memory.other_writes = false;
-    if (auto peer = ask_primary(settings, facts, dialect, deadline.within(peer_timeout))) facts.peer = std::move(*peer);
+    auto peer = ask_primary(settings, facts, dialect, deadline.within(peer_timeout));
+    if (peer) facts.peer = std::move(*peer);
+    note_question(memory, peer ? std::nullopt : std::optional(peer.error().code), settings, now);
   }
   return facts;
 }

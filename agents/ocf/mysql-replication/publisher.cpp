@@ -98,6 +98,7 @@ void Publisher::publish(const std::string& name, const std::string& value, std::
   if (const auto sent = attributes_.set_transient(name, value, {}, deadline()); sent) {
     reported = value;
   } else {
+    memory_.reported_ms = -1;  // the cluster may have lost the old value, so the next monitor insists
     call_.log().warning("{} could not be set: {}", name, sent.error().what);
   }
 }

@@ -129,6 +129,25 @@ TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
   EXPECT_EQ(judge(facts, memory, settings(), judged_at).verdict.condition, Condition::primary);
 }
 
+TEST(Judge, makes_no_primary_of_a_server_whose_replication_is_unknown) {
+  const Facts facts = changed(replica(), [](Facts& f) {
+    f.variables->read_only = f.replication_known = false;
+    f.replication.reset();
+    f.failure = Error{Errc::timeout, "words"};
+  });
+  EXPECT_EQ(judge(facts, {.reported_writable = "0"}, settings(), judged_at).verdict.writable, std::optional(false));
+  EXPECT_EQ(judge(facts, {.reported_writable = "1"}, settings(), judged_at).verdict.writable, std::optional(true));
+}
+
+TEST(Judge, one_failed_question_admits_no_second_writer) {
+  Memory memory{.asked_peer_ms = 0, .other_writes = true, .condition = "writable replica"};
+  note_question(memory, Errc::timeout, settings(), 1);
+  note_question(memory, sql::no_free_connection, settings(), 600'000);
+  EXPECT_TRUE(memory.other_writes);
+  note_question(memory, Errc::timeout, settings(), 1'200'000);
+  EXPECT_FALSE(memory.other_writes);
+}
+
 TEST(Judge, calls_only_a_server_writable_that_said_so) {
   for (const Errc code : {Errc::not_connected, Errc::timeout, sql::no_free_connection, Errc::permission}) {
     const Facts facts{{.failure = Error{code, "words"}}};
