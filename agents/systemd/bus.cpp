@@ -80,6 +80,7 @@ int take_property(sd_bus_message* message, std::string_view name, Facts& facts) 
       return got;
     }
   if (name == "DropInPaths") return take_list(message, facts.drop_ins);
+  if (name == "After") return take_list(message, facts.after);
   if (name == "Job") return sd_bus_message_read(message, "v", "(uo)", &facts.job, &text);
   if (name != "LoadError") return sd_bus_message_skip(message, "v");
   const int got = sd_bus_message_read(message, "v", "(ss)", &text, &more);

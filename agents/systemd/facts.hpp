@@ -22,6 +22,7 @@ struct Facts {
   bool condition = true;              // the conditions were met at the last start
   bool stale = false;                 // its files have changed since systemd read them
   std::vector<std::string> drop_ins;  // those that systemd has read
+  std::vector<std::string> after;     // the units after which it is started
   std::uint32_t job = 0;              // the job that is queued or running for it; 0: none
 };
 

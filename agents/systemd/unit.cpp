@@ -51,10 +51,14 @@ class Context {
     if (const auto written = drop_in_.write(unit_); !written) return written.error();
     auto facts = inspect();
     if (!facts) return facts;
-    if (facts->id != unit_)  // the name was an alias; the guardian needs the name of the cgroup
-      if (const auto written = drop_in_.write(facts->id); !written) return written.error();
+    // systemd would break a cycle at shutdown, perhaps by not stopping the cluster.
+    const bool is_late = std::ranges::any_of(facts->after, [](const std::string& each) {
+      return has({"multi-user.target", "graphical.target", "systole.service", "pacemaker.service"}, each);
+    });
+    if (facts->id != unit_ || is_late)  // the name may be an alias; the guardian needs the name of the cgroup
+      if (const auto written = drop_in_.write(facts->id, is_late); !written) return written.error();
     // If the drop-in directory is new, systemd does not consider the unit stale.
-    if (!facts->stale && has(facts->drop_ins, drop_in_.file())) return facts;
+    if (!is_late && !facts->stale && has(facts->drop_ins, drop_in_.file())) return facts;
     if (const auto read = bus_.reload(); !read) return read.error();
     return inspect();
   }
@@ -236,16 +240,18 @@ std::string DropIn::file() const {
   return path(file_name);
 }
 
-std::string DropIn::text() const {
+std::string DropIn::text(bool is_late) const {
   std::string text = fmt::format(
       "# {0} is a cluster resource. Systole wrote this when it started or found it, and removes it when it stops it.\n"
       "# Left over? rm -r {1}; systemctl daemon-reload\n"
-      "[Unit]\n"
-      "# The order of starts, and the other way round at shutdown: the cluster stops it before systemd does.\n"
-      "Before=systole.service\n"
+      "[Unit]\n{3}"
       "# That file is there while this node may run it.\n"
       "AssertPathExists={2}\n",
-      unit_, folder_, path(unit_permit));
+      unit_, folder_, path(unit_permit),
+      is_late
+          ? ""
+          : "# The order of starts, and the other way round at shutdown: the cluster stops it before systemd does.\n"
+            "Before=systole.service\n");
   if (unit_.ends_with(".service"))
     text +=
         "\n[Service]\n"
@@ -256,18 +262,18 @@ std::string DropIn::text() const {
 
 bool DropIn::is_there() const {
   const auto there = read_file(file());
-  return there && *there == text();
+  return there && (*there == text() || *there == text(true));
 }
 
 bool DropIn::is_taken_back() const {
   return ::access(path(unit_permit_taken_back).c_str(), F_OK) == 0;
 }
 
-Result<void> DropIn::write(std::string_view id) const {
+Result<void> DropIn::write(std::string_view id, bool is_late) const {
   if (const auto made = make_folder(folder_); !made) return made;
   if (const auto allowed = write_file(path(unit_permit), fmt::format("{}\n", id)); !allowed) return allowed;
   static_cast<void>(::unlink(path(unit_permit_taken_back).c_str()));
-  return is_there() ? Result<void>{} : write_file(file(), text());
+  return is_there() && !is_late ? Result<void>{} : write_file(file(), text(is_late));
 }
 
 Result<bool> DropIn::remove() const {

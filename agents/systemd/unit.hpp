@@ -30,12 +30,13 @@ class DropIn {
   DropIn(std::string unit, std::string folder) : unit_(std::move(unit)), folder_(std::move(folder)) {}
 
   std::string file() const;
-  std::string text() const;
+  /// `is_late`: the unit is ordered after the cluster, so systemd stops it first.
+  std::string text(bool is_late = false) const;
   bool is_there() const;
   /// Reports whether the guardian has withdrawn the permit, because the lease of this node had expired.
   bool is_taken_back() const;
   /// `id` is the unit's real name. The permit is written first: without it, the file would prevent a start.
-  Result<void> write(std::string_view id) const;
+  Result<void> write(std::string_view id, bool is_late = false) const;
   /// Returns true if there was something to remove.
   Result<bool> remove() const;
 

@@ -29,6 +29,7 @@ UNITS = {
     "wanted": "ExecStart=sleep infinity\nRestart=always\nRestartSec=10ms\n[Install]\nWantedBy=multi-user.target\n"
               "Alias=alias.service",
     "broken": "ExecStartPre=sh -c 'exit 3'\nExecStart=sleep infinity",
+    "late": "ExecStart=sleep infinity\n[Unit]\nAfter=multi-user.target",
     "short": "Type=oneshot\nExecStart=true",
     "stubborn": "ExecStart=bash -c 'trap \"\" TERM; while :; do sleep 0.1; done'\nTimeoutStopSec=infinity",
     "slow": "Type=notify\nNotifyAccess=all\nExecStart=bash -c 'sleep 0.7; systemd-notify --ready; sleep infinity'",
@@ -95,6 +96,11 @@ class Units(unittest.TestCase):
         time.sleep(0.3)
         code, why = self.call("monitor", "sound")
         self.assertEqual((code, why), (7, "sound.service is failed (signal); see: systemctl status sound.service"))
+
+    def test_the_order_at_shutdown_has_no_cycle(self):
+        for unit in ("sound", "late"):
+            self.started(unit)
+            self.assertEqual("systole.service" in show(unit, "Before"), unit == "sound")
 
     def test_once_monitored_a_unit_started_by_hand_is_not_restarted(self):
         system.run("systemctl", "start", "sound")
