@@ -300,6 +300,7 @@ health::Situation with_standby(health::Situation situation, const NodeName& name
     for (cib::AttributeSet& set : node.attributes)
       std::erase_if(set.pairs, [](const auto& pair) { return pair.first == "standby"; });
     if (on) situation.status.nodes[name].transient["standby"] = "on";
+    if (!on && situation.status.nodes.contains(name)) situation.status.nodes[name].transient.erase("standby");
   }
   return situation;
 }
@@ -480,7 +481,12 @@ int standby(ToolContext& context, const StandbyOptions& options, const Pause& pa
     // The requests take a while, in which another node may have gone into standby.
     const int code = requests.empty() ? 0 : check_standby(context, gather_situation(*context.daemon), attribute.node);
     const health::Command command{options.off ? "standby--off" : "standby", attribute.node};
-    return code != 0 ? code : keep(context, attribute, options.off ? "" : "on", command);
+    const int stored = code != 0 ? code : keep(context, attribute, options.off ? "" : "on", command);
+    // One that was set until the next reboot would overrule it.
+    const auto state = situation->status.nodes.find(NodeName{attribute.node});
+    if (stored != 0 || state == situation->status.nodes.end() || !state->second.transient.contains(attribute.name))
+      return stored;
+    return answer(context, context.daemon->ask(ipc::SetAttribute{attribute.name, attribute.node, {}, {}}));
   });
   if (!kept) return ask_for_force(context, kept.error());
   if (*kept != exit_code::ok) return *kept;

@@ -307,6 +307,15 @@ TEST_F(StatusTest, standby_is_a_permanent_attribute_and_goes_again) {
   EXPECT_EQ(daemon.document.find(R"(name="standby")"), std::string::npos);
 }
 
+TEST_F(StatusTest, standby_also_ends_one_that_lasts_until_a_reboot) {
+  daemon.attributes[{"n2", "standby"}] = daemon.status.nodes[NodeName{"n2"}].transient["standby"] = "on";
+  StandbyOptions options;
+  options.node = "n2";
+  options.off = true;
+  EXPECT_EQ(standby(context, options, no_pause), 0) << context.err;
+  EXPECT_FALSE(daemon.attributes.contains({"n2", "standby"}));
+}
+
 TEST_F(StatusTest, maintenance_is_a_property_of_the_cluster_and_goes_again) {
   EXPECT_EQ(maintenance(context, false), 0) << context.err;
   EXPECT_NE(daemon.document.find(R"(name="maintenance-mode" value="true")"), std::string::npos) << daemon.document;
