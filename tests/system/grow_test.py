@@ -115,11 +115,13 @@ class Grow(ShopCase, Scenarios):
 
     @given("back under Systole", leaves=SPENT)
     def test_a_killed_move_continues(self):
-        """The command is killed on db2 when Systole has left and Pacemaker is being installed."""
+        """On db2, the command fails after the nodes have agreed. Then it is killed while it installs Pacemaker."""
         primary, replica = self.until_well()
         servers = self.servers()
         with subprocess.Popen(self.shop.machine("db1").command("systole", "grow", "--to", "pacemaker", "--yes"),
                               stdout=subprocess.PIPE, text=True) as first:
+            self.at("db2", "touch /var/lib/systole/grow; systole grow --to pacemaker --yes 2>&1 | grep 'may have gone on'"
+                           "&& rm /var/lib/systole/grow")
             self.at("db2", "systole grow --to pacemaker --yes & grow=$!\n"
                            "until test -e /var/lib/systole/grow/cib.xml && ! systemctl is-active --quiet systole\n"
                            "do sleep 0.1; done\n"

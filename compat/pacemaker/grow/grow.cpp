@@ -40,6 +40,8 @@ constexpr std::string_view maintenance = "maintenance-mode", ready_attribute = "
 constexpr const char* kept_folder = "/var/lib/systole/grow";
 constexpr const char* kept_cib = "/var/lib/systole/grow/cib.xml";
 constexpr const char* kept_runs = "/var/lib/systole/grow/runs";
+/// Names the new manager once all nodes have agreed on it. From then on, each of them goes on by itself.
+constexpr const char* agreed_file = "/run/systole-grow.agreed";
 
 constexpr Duration tool_timeout = 20s, others_timeout = 1h, stop_timeout = 10min, start_timeout = 5min;
 constexpr Duration apt_timeout = 15min;  // any of apt's tools may first have to read all package lists
@@ -183,6 +185,11 @@ class Growing {
     if (continues_) return finish(boot_time());
     const Time begun = boot_time();
     if (const auto done = prepare(); !done) {
+      if (has_agreed() && nodes_.size() > 1)  // without maintenance mode, this manager would start what runs there
+        return fail(console_, {done.error().code,
+                               fmt::format("{}. {} may have gone on, so there may be no failover until you run "
+                                           "the same command here again",
+                                           done.error().what, others())});
       cancel();
       return fail(console_, {done.error().code, done.error().what + "; nothing was changed"});
     }
@@ -191,6 +198,10 @@ class Growing {
 
  private:
   bool grows() const { return &to_ == &pacemaker_manager(); }
+  bool has_agreed() const {
+    const auto to = read_file(agreed_file);
+    return to && *to == options_.to;
+  }
   void say(const std::string& step) const { console_.out(fmt::format("  - {}\n", step)); }
   std::string others() const {
     std::vector<std::string> names = nodes_;
@@ -230,6 +241,10 @@ class Growing {
   void check_cluster() {
     const std::string cib = query_cib();
     if (cib.empty()) return faults_.push_back("the configuration cannot be read");
+    if (has_agreed() && has_option(cib, maintenance) && !missing_members().empty()) {
+      is_left_behind_ = true;
+      return;
+    }
     if (grows() && !has_option(cib, cib::shutdown_keeps_resources)) check_health();  // set: an earlier run was killed
     for (const std::string& node : missing_members()) faults_.push_back(fmt::format("{} is offline", node));
     const auto classes = cib::select(cib, "//primitive", "class");
@@ -283,7 +298,7 @@ class Growing {
 
   void say_plan() const {
     std::vector<std::string> plan;
-    if (!continues_ && nodes_.size() > 1)
+    if (!continues_ && !is_left_behind_ && nodes_.size() > 1)
       plan.push_back(fmt::format("wait until the same command runs on {}; until then, nothing changes", others()));
     if (!continues_)
       plan.push_back(fmt::format("{} leaves all resources running. From here on, there is no failover", from_.name));
@@ -303,7 +318,10 @@ class Growing {
       if (const auto done = apt_get({"--download-only"}, wanted_); !done) return done.error();
       say("packages downloaded");
     }
-    if (auto done = meet_others(); !done) return done;
+    if (!is_left_behind_) {
+      if (auto done = meet_others(); !done) return done;
+      if (auto noted = write_file(agreed_file, options_.to); !noted) return noted;
+    }
     if (grows())
       if (auto done = set_option(cib::shutdown_keeps_resources, true); !done) return done;
     if (auto done = set_option(maintenance, true); !done) return done;
@@ -359,6 +377,8 @@ class Growing {
     const Environment env = process_environment();
     static_cast<void>(
         agents::Attributes(env).delete_transient(std::string(ready_attribute), "", boot_time() + tool_timeout));
+    if (!has_agreed()) return;  // maintenance mode may be the administrator's
+    ::unlink(agreed_file);
     static_cast<void>(set_option(maintenance, false));
     if (grows()) static_cast<void>(set_option(cib::shutdown_keeps_resources, false));
     std::error_code ignored;
@@ -398,6 +418,7 @@ class Growing {
     }
     std::error_code ignored;
     std::filesystem::remove_all(kept_folder, ignored);
+    ::unlink(agreed_file);
     console_.out(fmt::format("\n{} manages the resources now, {} s after the command began.\n", to_.name,
                              to_ms(boot_time() - begun) / 1000));
     say_next();
@@ -490,7 +511,8 @@ class Growing {
   config::ClusterConf conf_;
   std::string self_;
   std::vector<std::string> nodes_, witnesses_, removed_, faults_;
-  bool continues_ = false;  // the old manager has left the resources running already
+  bool is_left_behind_ = false;  // the other nodes have already left the old manager
+  bool continues_ = false;       // the old manager has left the resources running already
 };
 
 }  // namespace
