@@ -64,9 +64,12 @@ class OldServers {
       error_.note({Errc::refused, fmt::format("all {} nodes of the Galera cluster must be connected. If they are, name "
                                               "them: --nodes HOST,HOST,HOST",
                                               size)});
-    for (auto& [host, server] : servers_)
+    for (auto& [host, server] : servers_) {
       if (is_replicating(server))
         error_.note({Errc::refused, host + " is a replica: stop the writers of its primary, and then its replication"});
+      if (server.ask("SHOW GLOBAL VARIABLES LIKE 'super_read_only'").text(0, "Value") == "ON")
+        error_.note({Errc::refused, host + " cannot lock its accounts: run SET GLOBAL super_read_only = OFF there"});
+    }
     return error_.result();
   }
 

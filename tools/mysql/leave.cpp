@@ -12,6 +12,7 @@
 #include "agents/kit/values.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/protocol/record_access.hpp"
+#include "agents/mysql/protocol/source_report.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/variables.hpp"
 #include "agents/mysql/store/archives.hpp"
@@ -215,14 +216,16 @@ Result<void> forget_replication(const Leaving& leaving) {
     return whole;
   const mysql::Dialect& dialect = leaving.server.dialect;
   const auto forget = [&](const MysqlClient& client) -> Result<void> {
-    const auto accounts = client.ask(fmt::format("SELECT Host FROM {} WHERE User = {}",
-                                                 dialect[mysql::Phrase::accounts], sql_literal(replication_user)),
+    // A remote copy would take this server for the primary, because it is writable.
+    const auto accounts = client.ask(fmt::format("SELECT User, Host FROM {} WHERE User = {} OR LOCATE({}, User) = 1",
+                                                 dialect[mysql::Phrase::accounts], sql_literal(replication_user),
+                                                 sql_literal(mysql::follower_prefix)),
                                      tool_timeout);
     if (!accounts) return accounts.error();
     std::string statements =
         fmt::format("{};\n{};\n", dialect[mysql::Phrase::stop_all], dialect[mysql::Phrase::forget_replication]);
     for (const auto& row : *accounts)
-      statements += fmt::format("DROP USER {}@{};\n", sql_literal(replication_user), sql_literal(row.front()));
+      statements += fmt::format("DROP USER {}@{};\n", sql_literal(row.front()), sql_literal(row.back()));
     // The agents created the schema 'systole', but users may have added tables.
     const auto others = client.value(
         "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME NOT IN "

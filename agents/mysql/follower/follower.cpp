@@ -228,6 +228,8 @@ Result<void> Follower::fail(const Error& error) {
   if (begins_again) state_.progress = {};
   state_.progress.fault = error.what;
   if (is_stuck) state_.progress.obstacle = error.what;
+  // The obstacle also ends when a source with another history has used the same GTIDs again.
+  if (error.code == errc::diverged) state_.progress.proven_s = 0;
   failed_ = port_.time();
   pause_ = is_stuck ? report_every : short_round;
   if (state_.progress.position.empty())  // each attempt is a burden for the source

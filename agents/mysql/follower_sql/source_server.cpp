@@ -155,7 +155,7 @@ SourcePosition SourceServer::committed() {
   FirstError& error = session.error;
   if (!access_.is_cluster) {
     const sql::Table end = session.ask(std::string(dialect_[Phrase::show_log]));
-    return {.place = place_in(end.text(0, "File"), end.text(0, "Position"), error)};
+    return {.place = log_end_.emplace(place_in(end.text(0, "File"), end.text(0, "Position"), error))};
   }
   const sql::Table end = session.ask(std::string(dialect_[Phrase::committed_end]));
   const std::string_view question = dialect_[Phrase::log_position];
@@ -260,6 +260,8 @@ void SourceServer::seek(const std::string& position) {
   if (!from) return error.note({errc::diverged, "the position in the table systole.source_state is damaged"});
   if (access_.is_cluster && (from->origin != cluster_.origin || diverged(from->gtids, cluster_.gtids)))
     return error.note({errc::diverged, "the source has another history now, as after a restore or a forced promotion"});
+  if (const auto end = std::exchange(log_end_, std::nullopt); end && is_before(*end, from->place))
+    return error.note({errc::diverged, "the source's binary log was reset"});  // read_log() would have nothing to do
   if (replayer_ && position == delivered_) return;
   if (has_purged(*from)) {
     list_tables(session);  // its error comes first, so that the old data stays while no new copy can be made

@@ -57,7 +57,8 @@ class SourceServer {
 
   SourceAccess access_;
   Dialect dialect_ = Dialect::usual();
-  SourcePosition cluster_;  // the cluster's whole history, when it was last asked
+  SourcePosition cluster_;              // the cluster's whole history, when it was last asked
+  std::optional<Coordinates> log_end_;  // of an old server, from committed() until seek()
   std::optional<sql::Connection> log_;
   std::optional<Replayer> replayer_;
   std::string delivered_;  // the position after the last step

@@ -259,6 +259,15 @@ class MovingIn(Case):
         self.until_current(primary)
 
     @given("following")
+    def test_a_source_whose_log_is_reset(self):
+        self.sql("n4", "FLUSH BINARY LOGS; CREATE TABLE demo.reset (id INT PRIMARY KEY)")
+        self.until_current(primary := self.primary())
+        self.sql("n4", "RESET MASTER; INSERT demo.reset VALUES (1)")
+        self.until_said(primary, "log was reset")
+        self.systole(primary, "mysql", "reseed", "--source", "--yes")
+        self.until_current(primary)
+
+    @given("following")
     def test_a_write_that_a_restart_hides_is_noticed(self):
         self.sql("n4", "CREATE TABLE demo.hidden (id SERIAL); SET sql_log_bin = 0; INSERT demo.hidden VALUES (1)")
         self.stop_source()
