@@ -7,6 +7,6 @@ systole_library(mysql_server KIND outer
 systole_library(mysql_account KIND outer SOURCES account.cpp USES mysql_server config libsodium)
 systole_library(mysql_replication KIND outer
   SOURCES account_change.cpp events.cpp lost_tables.cpp archive_folder.cpp replication.cpp sampler.cpp server.cpp sessions.cpp
-          dependency_check.cpp lazy_flushing.cpp revocations.cpp mariadb/flavor.cpp mariadb/rejoin.cpp mysql/flavor.cpp
+          dependency_check.cpp flavor.cpp lazy_flushing.cpp revocations.cpp mariadb/flavor.cpp mariadb/rejoin.cpp mysql/flavor.cpp
   USES mysql_account mysql_store mysql_sql tls)
 systole_replaceable(process.cpp)

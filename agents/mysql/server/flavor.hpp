@@ -34,6 +34,11 @@ struct Preparation {
   }
 };
 
+/// Marks the database of an in-sync replica as incomplete if its index lists no file that exists, as on a replaced disk
+/// or after a clean-up by hand. A server always keeps the file that it is writing. It would begin an empty relay log,
+/// and what it has acknowledged would count as nothing.
+Result<void> note_missing_relay_log(const Preparation& what);
+
 class Flavor {
  public:
   virtual ~Flavor() = default;

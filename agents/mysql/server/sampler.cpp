@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/server/sampler.hpp"
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <time.h>
 #include <algorithm>
@@ -413,7 +414,8 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
     return std::filesystem::exists(path, unknown) || unknown;
   };
   std::vector<std::string> files = index ? *index : std::vector<std::string>{};
-  if (files.empty() && applier_.end.file.empty()) return std::nullopt;
+  if (files.empty() && applier_.end.file.empty())  // MySQL does not report its active log here
+    return index ? std::nullopt : std::optional(DeletedLogs{.path = log_index_, .purge_to = ""});
   if (files.empty()) files.push_back(folder_of(log_) + "/" + applier_.end.file);
   if (!exists(files.back())) return DeletedLogs{.path = files.back(), .purge_to = ""};
   const auto oldest = std::ranges::find_if(files, exists);
@@ -422,8 +424,24 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
 }
 
 Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
-  return run(deleted.purge_to.empty() ? "FLUSH BINARY LOGS" : "PURGE BINARY LOGS TO " + sql_literal(deleted.purge_to),
-             timeout);
+  if (!deleted.purge_to.empty()) return run("PURGE BINARY LOGS TO " + sql_literal(deleted.purge_to), timeout);
+  if (settings_.product != Product::mysql) return run("FLUSH BINARY LOGS", timeout);
+  // MySQL numbers its next log by the files that it finds. With a lower number, commits would count as acknowledged.
+  const Deadline deadline = Deadline::in(timeout);
+  const auto own = spare(deadline);
+  const auto active = own ? (*own)->ask(std::string((*own)->dialect()[Phrase::show_log]), deadline) : own.error();
+  if (!active) return Error(active.error());
+  const std::string path = folder_of(log_) + "/" + last_part(active->text(0, "File"));
+  if (const auto rights = Owner(settings_).rights(); !rights) {
+    return rights.error();
+  } else if (const Fd stand_in(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640)); !stand_in) {
+    if (errno != EEXIST) return errno_error(fmt::format("cannot create '{}'", path));
+    return (*own)->run("FLUSH BINARY LOGS", deadline);
+  }
+  const auto flushed = (*own)->run("FLUSH BINARY LOGS", deadline);
+  if (!flushed && flushed.error().code == Errc::timeout) return flushed;  // it may still run
+  const auto removed = Owner(settings_).remove_file(path);
+  return flushed ? removed : flushed;
 }
 
 Result<void> Sampler::slow_writers_down(Duration apply_time) {

@@ -89,6 +89,7 @@ constexpr std::array guarded_on_mysql{
     GuardedSetting{"relay-log-space-limit", AtStart::overruled, false, "0", unacknowledged},
     GuardedSetting{"replica-max-allowed-packet", AtStart::overruled, false, "1G", too_long},
     GuardedSetting{"performance-schema-max-thread-classes", AtStart::overruled, false, "100", unseen},
+    GuardedSetting{"performance-schema-max-stage-classes", AtStart::overruled, false, "175", unseen},
     GuardedSetting{"performance-schema-max-thread-instances", AtStart::overruled, false, "-1", unseen},
     GuardedSetting{"performance-schema-max-metadata-locks", AtStart::overruled, false, "-1", unseen},
 

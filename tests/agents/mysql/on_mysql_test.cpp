@@ -323,7 +323,28 @@ TEST_F(OnMysql, an_xa_name_of_a_client_prevents_no_promotion) {
 TEST_F(OnMysql, a_replica_with_a_renamed_relay_log_is_not_promoted) {
   ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
   configure("n2", "relay-log=other\n");
-  expect_no_promotion("is not in the server's index");
+  expect_no_promotion("relay log is gone");
+}
+
+TEST_F(OnMysql, a_vanished_relay_log_is_not_forgotten_by_a_restart) {
+  ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
+  for (const auto& entry : fs::directory_iterator(rig().folder("n2") + "/data"))
+    if (entry.path().filename().string().contains("relay-bin")) fs::remove(entry.path());
+  ASSERT_EQ(rig().call("n2", "start").code, 0);
+  ASSERT_EQ(rig().call("n2", "stop").code, 0);
+  expect_no_promotion("relay log is gone");
+}
+
+TEST_F(OnMysql, the_log_after_deleted_ones_has_a_higher_number) {
+  const auto active = [&] { return words(rig().sql("n1", "SHOW BINARY LOG STATUS")).front(); };
+  const std::string before = active();
+  const fs::path base = rig().sql("n1", "SELECT @@log_bin_basename");
+  for (const auto& entry : fs::directory_iterator(base.parent_path()))
+    if (entry.path().stem() == base.filename()) fs::remove(entry.path());
+  ASSERT_TRUE(eventually([&] { return rig().log("n1").contains("was deleted while the server runs"); }));
+  EXPECT_GT(active(), before);
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  EXPECT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT COUNT(*) FROM d.t") == "1"; }));
 }
 
 TEST_F(OnMysql, a_replica_with_an_unreadable_relay_log_is_not_promoted) {
@@ -431,13 +452,14 @@ TEST_F(OnMysql, persisted_settings_do_not_overrule_the_agent) {
 
 TEST_F(OnMysql, no_tuning_hides_the_sessions) {
   std::ofstream(rig().folder("n2") + "/my.cnf", std::ios::app)
-      << "[mysqld]\nperformance_schema_max_thread_classes=0\nperformance_schema_max_metadata_locks=0\n";
+      << "[mysqld]\nperformance_schema_max_thread_classes=0\nperformance_schema_max_metadata_locks=0\n"
+         "performance_schema_max_stage_classes=0\n";
   run("n2", "SET PERSIST_ONLY performance_schema_max_thread_instances=1");
   ASSERT_EQ(rig().call("n2", "stop").code, 0);
   ASSERT_EQ(rig().call("n2", "start").code, 0);
   EXPECT_EQ(rig().sql("n2",
                       "SELECT COUNT(*) > 0 FROM performance_schema.metadata_locks JOIN performance_schema.threads ON "
-                      "THREAD_ID = OWNER_THREAD_ID WHERE PROCESSLIST_ID = CONNECTION_ID()"),
+                      "THREAD_ID = OWNER_THREAD_ID WHERE PROCESSLIST_ID = CONNECTION_ID() AND PROCESSLIST_STATE > ''"),
             "1");
 }
 

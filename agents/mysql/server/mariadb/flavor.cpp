@@ -182,20 +182,13 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
   return Error{Errc::protocol, "replication begins when 'systole mysql upgrade' has rebuilt " + *table};
 }
 
-/// A replica gets into sync only by receiving, and the server always keeps the file that it is writing. If none is
-/// left, as on a replaced disk or after a clean-up by hand, it would begin an empty relay log, and what it has
-/// acknowledged would count as nothing.
+/// See note_missing_relay_log(). The server also notes the name of the last file, which outlasts a renaming.
 Result<void> note_lost_relay_log(const Preparation& what) {
   const Settings& settings = what.settings;
   const auto rights = Owner(settings).rights();
   const auto last = rights ? last_relay_log(settings) : rights.error();
   if (!last) return last.error();
-  if (last->empty()) {
-    const auto listed = indexed_logs(what.relay_log_index(), settings);
-    if (!listed && listed.error().code != Errc::not_found) return listed.error();
-    if (listed && std::ranges::any_of(*listed, may_exist)) return {};
-    return IncompleteMark(settings).set_once("its relay log is gone");
-  }
+  if (last->empty()) return note_missing_relay_log(what);
   const auto names = list_folder(folder_of(*last));
   if (!names) return names.error();
   const auto is_sibling = [stem = std::filesystem::path(*last).stem().string() + "."](std::string_view name) {

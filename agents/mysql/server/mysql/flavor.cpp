@@ -237,6 +237,8 @@ class MysqlFlavor final : public Flavor {
     // With a new UUID, no GTID is used twice, whatever was cut off, copied or restored.
     if (const auto removed = Owner(what.settings).remove_file(what.settings.datadir + "/auto.cnf"); !removed)
       return removed;
+    if (const auto noted = what.options.acknowledges ? note_missing_relay_log(what) : Result<void>(); !noted)
+      return noted;
     if (const auto kept = protect_relay_log(what); !kept || what.options.role != Role::replica) return kept;
     if (const auto cut = cut_tail(what, deadline.within(deadline.left() / 2), log); !cut)
       log.warning("unacknowledged transactions cannot be removed: {}. If there are any, this node gets a new copy",
@@ -254,7 +256,7 @@ class MysqlFlavor final : public Flavor {
     return set ? id : set.error();
   }
 
-  /// Its DDL and XA statements are logged and carried out atomically.
+  /// Its DDL and, since 8.0.30, XA statements are logged and carried out atomically.
   Result<TableSet> check_recovery(LocalServer&, const Settings&, bool, Deadline, Log&) const override {
     return TableSet();
   }
