@@ -188,7 +188,7 @@ if [ "$1" -gt 1 ]; then
   for socket in /run/systole/crmd.sock /run/systole/*/crmd.sock; do
     [ -S "$socket" ] || continue
     SYSTOLE_RUNDIR=${socket%/*} %{sbin}/systole daemon reexec ||
-      echo "systole: the manager continues as the old version; try 'systole daemon reexec'" >&2
+      echo "systole: the manager was not replaced; try 'systole daemon reexec'" >&2
   done
 fi
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // SO_REUSEADDR is not set, because two daemons on one port must be an error.
 #include "crmd/io/links.hpp"
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/filter.h>
 #include <linux/sock_diag.h>
@@ -144,28 +145,41 @@ Result<void> bind_to_device(int socket, std::uint32_t device) {
   return errno_error("cannot bind a link to its interface");
 }
 
+Result<void> attach_socket(udp::socket& socket, const LinkSetup& setup, const LinkPlace& place) {
+  if (const auto bound = bind_to_device(socket.native_handle(), place.device); !bound) return bound;
+  boost::system::error_code code;
+  if (socket.local_endpoint(code).port() == 0)
+    socket.bind({place.group.value_or(asio::ip::make_address(setup.address, code)), setup.port}, code);
+  if (code) return bind_error(setup, code.value());
+  return place.group ? join_group(socket, setup, *place.group) : Result<void>();
+}
+
 }  // namespace
 
-/// The socket stays the same, because the pulse waits for it, and systemd may hold it.
+/// The descriptor stays the same, because the pulse uses it.
 Result<void> Links::attach(Link& link) {
   const auto place = place_of(link.setup);
   if (!place || link.attached == *place) return place ? Result<void>() : place.error();
-  udp::socket& socket = link.socket;
-  if (const auto before = std::exchange(link.attached, std::nullopt)) leave_group(socket, *before);
-  if (const auto bound = bind_to_device(socket.native_handle(), place->device); !bound) return bound;
-  boost::system::error_code code;
-  if (socket.local_endpoint(code).port() == 0)
-    socket.bind({place->group.value_or(asio::ip::make_address(link.setup.address, code)), link.setup.port}, code);
-  if (code) return bind_error(link.setup, code.value());
-  if (place->group)
-    if (const auto joined = join_group(socket, link.setup, *place->group); !joined) return joined;
-  link.attached = *place;
-  return {};
+  if (const auto before = std::exchange(link.attached, std::nullopt)) leave_group(link.socket, *before);
+  auto done = attach_socket(link.socket, link.setup, *place);
+  if (!done && done.error().code == Errc::permission) {  // a witness may choose a socket's interface only once
+    forget_socket(link.socket.native_handle());
+    KeptSockets none;
+    auto next = open_socket(unused_, link.setup, none);
+    done = next ? attach_socket(*next, link.setup, *place) : next.error();
+    if (done && ::dup3(next->native_handle(), link.socket.native_handle(), O_CLOEXEC) < 0)
+      done = errno_error("cannot replace the socket of a link");
+  }
+  if (done) link.attached = *place;
+  return done;
 }
 
 Links::Places Links::attach() {
   Places all;
-  for (const auto& link : links_) all.push_back(attach(*link) ? link->attached : std::nullopt);
+  for (const auto& link : links_) {
+    const auto done = attach(*link);
+    all.push_back(done ? Result<LinkPlace>(*link->attached) : done.error());
+  }
   return all;
 }
 
@@ -199,14 +213,13 @@ Result<std::unique_ptr<Links>> Links::open(NodeId self, const std::vector<LinkSe
     auto socket = open_socket(links->unused_, setup, kept);
     if (!socket) return socket.error();
     Link& link = *links->links_.emplace_back(std::make_unique<Link>(Link{std::move(*socket), setup}));
-    const auto attached = attach(link);
+    const auto attached = links->attach(link);
     link.place = link.attached;
     if (attached) continue;
     if (attached.error().code != Errc::not_found && attached.error().code != Errc::refused) return attached.error();
     absent.push_back(attached.error());
   }
   if (!absent.empty() && absent.size() == setups.size()) return absent.front();
-  for (const Error& each : absent) log.warning("a link is down: {}", each.what);
   kept.release_rest();
   for (const int socket : links->sockets()) keep_socket(socket);
   auto endpoints = links->endpoints(peers);
@@ -290,12 +303,17 @@ Result<void> Links::reconfigure(const std::map<NodeId, std::vector<std::string>>
 
 void Links::use(const Places& places) {
   for (std::size_t link = 0; link < links_.size(); ++link) {
-    if (!places[link] || places[link] == links_[link]->place) continue;
+    const std::string fault = places[link] ? "" : places[link].error().what;
+    if (std::exchange(links_[link]->fault, fault) != fault && !fault.empty())
+      log_.warning("link {} is down: {}", link, fault);
+    if (!places[link] || *places[link] == links_[link]->place) continue;
     {
       const std::lock_guard lock(mutex_);
-      links_[link]->place = places[link];
+      links_[link]->place = *places[link];
       if (auto wanted = endpoints(addresses_)) peers_ = std::move(*wanted);
+      set_timer(alarm_.get(), armed_ = Time{});  // the pulse may wait for a socket that was replaced
     }
+    refuse_strangers();
     if (!places[link]->group) keep_socket(links_[link]->socket.native_handle());
     log_.notice("link {} ({}): its interface is there now", link, links_[link]->setup.address);
   }

@@ -61,8 +61,8 @@ class Links {
   ~Links();
 
   /// Attaches each socket to its address and interface as they are now. This can wait for the kernel, so it is for one
-  /// thread other than the core's. nullopt: the link cannot be used now.
-  using Places = std::vector<std::optional<LinkPlace>>;
+  /// thread other than the core's.
+  using Places = std::vector<Result<LinkPlace>>;
   Places attach();
 
   // ---- for the core's thread
@@ -86,13 +86,14 @@ class Links {
     LinkSetup setup;
     std::optional<LinkPlace> attached = {};  // for attach()
     std::optional<LinkPlace> place = {};     // like peers_; nullopt until the socket is bound
+    std::string fault = {};                  // of the last attach()
     int last_error = 0;                      // errno of the last send
   };
   Links(NodeId self, Sealer sealer, BeatTimes times, Log& log, OnReceived on_received);
   void pulse();
   bool wait();
   void arm(Time now);
-  static Result<void> attach(Link& link);
+  Result<void> attach(Link& link);
   void refuse_strangers();
   void receive_all(std::size_t link);
   void receive(std::size_t link, std::string_view datagram);

@@ -135,9 +135,7 @@ KeptSockets KeptSockets::from_environment() {
 }
 
 void KeptSockets::release_rest() {
-  for (const Fd& socket : sockets_)
-    if (const auto endpoint = endpoint_of(socket.get()))
-      notify_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name_of(*endpoint)));
+  for (const Fd& socket : sockets_) forget_socket(socket.get());
   sockets_.clear();
 }
 
@@ -162,6 +160,11 @@ Fd KeptSockets::take_listener(std::string_view name) {
 void keep_listener(int socket, std::string_view name) {
   notify_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name));
   if (socket >= 0) notify_service_manager(fmt::format("FDSTORE=1\nFDPOLL=0\nFDNAME={}", name), socket);
+}
+
+void forget_socket(int socket) {
+  if (const auto endpoint = endpoint_of(socket))
+    notify_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name_of(*endpoint)));
 }
 
 void keep_socket(int socket) {

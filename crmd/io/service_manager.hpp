@@ -41,6 +41,7 @@ class KeptSockets {
 
 /// Gives systemd a copy of a bound socket for the next run of this service. Giving the same socket twice has no effect.
 void keep_socket(int socket);
+void forget_socket(int socket);
 /// The same for a listening socket, which replaces the copy with this name. -1 only removes that copy.
 void keep_listener(int socket, std::string_view name);
 

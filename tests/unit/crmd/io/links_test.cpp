@@ -2,6 +2,8 @@
 // Tests links over the loopback interface: packets arrive, invalid ones are counted, and errors name their reason.
 #include "crmd/io/links.hpp"
 
+#include <sched.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -284,6 +286,26 @@ TEST_F(LinksTest, a_port_in_use_is_reported_with_an_ss_hint) {
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, Errc::exists);
   EXPECT_NE(second.error().what.find("ss -ulpn"), std::string::npos) << second.error().what;
+}
+
+TEST_F(LinksTest, follow_a_new_interface_even_without_rights) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root may make a network";
+  std::thread([this] {
+    ASSERT_EQ(::unshare(CLONE_NEWNET), 0);
+    const char* const create = "ip link add ring type veth && ip link set ring up && ip addr add 10.9.0.1/24 dev ring";
+    ASSERT_EQ(std::system("ip link set lo up") + std::system(create), 0);
+    const auto links = Links::open(NodeId{2}, {{"10.9.0.1", port(), "ring"}}, {{NodeId{1}, {"10.9.0.1"}}},
+                                   Sealer({key_of(1)}), BeatTimes{}, log, [] {});
+    ASSERT_TRUE(links) << links.error().what;
+    ASSERT_EQ(std::system("ip link delete ring"), 0);
+    ASSERT_EQ(std::system(create), 0);
+    ASSERT_EQ(::syscall(SYS_setresuid, -1, 65534, -1), 0);  // of this thread alone
+    (*links)->use((*links)->attach());
+    wire::Packet packet = packet_to_two();
+    packet.seq = 1;
+    (*links)->transmit(NodeId{1}, 0, packet, never);
+    EXPECT_EQ(taken(**links).size(), 1U);
+  }).join();
 }
 
 TEST_F(LinksTest, an_unknown_interface_and_a_foreign_address_are_told_apart) {
