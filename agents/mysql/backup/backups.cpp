@@ -16,7 +16,6 @@
 #include "agents/mysql/copy/copy.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
-#include "agents/mysql/protocol/errors.hpp"
 #include "agents/mysql/server/backup_settings.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/paths.hpp"
@@ -373,10 +372,6 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
-  if (expected && !found && found.error().code == errc::writes_elsewhere) {
-    progress_("the archive is not tested, because its " + found.error().what);
-    found = expected;
-  }
   if (expected && !found) newest.replayed_to_s = std::max(refused_s, previous.time_s + 1);
   if (!found) return found.error();
   std::vector<std::string> names;
@@ -432,9 +427,20 @@ Result<RestorePlan> Backups::plan(const RestoreTarget& target, bool reads_data) 
   return sound ? planned : sound.error();
 }
 
+Result<void> Backups::check_stays_inside(RestorePlan& plan, SideServer& side) const {
+  const auto ask = [&] { return side.remote_tables(); };
+  const auto remote = as_user(server_user_, ask, {side.session.connection().descriptor()});
+  if (!remote || remote->engines.empty()) return remote ? Result<void>() : remote.error();
+  const auto first = as_user(owner_, [&] { return first_write_elsewhere(plan, *remote); });
+  if (!first || first->text.empty()) return first ? Result<void>() : first.error();
+  plan.refused_s = first->time_s;
+  return Error{Errc::corrupt, without_controls(first->text)};
+}
+
 Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const {
+  const bool is_real = !workspace.starts_with(folder_);
   const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
-    if (!workspace.starts_with(folder_)) return check_room(needed, workspace);  // a real restore may use the reserve
+    if (is_real) return check_room(needed, workspace);  // it may use the reserve
     const auto room = room_in(workspace, needed);
     return room ? Result<void>() : room.error();
   };
@@ -475,12 +481,9 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
     options.insert(options.end(), {"--slave-ddl-exec-mode=STRICT", "--slave-skip-errors=1051"});
   auto side = done ? start(options) : done.error();
   if (!side) return side;
-  const auto engines = side->remote_engines();
-  if (!engines) return engines.error();
-  if (!engines->empty()) {
-    const std::string risk = fmt::format("writes to tables of {} reach other servers or files again", *engines);
-    if (use_ == Use::write) return Error{errc::writes_elsewhere, risk};  // a test must have no effect
-    progress_(risk);
+  if (const auto inside = check_stays_inside(plan, *side); !inside) {
+    if (!is_real || inside.error().code != Errc::corrupt) return inside.error();
+    progress_("writes to tables whose rows are elsewhere are repeated there");
   }
   const auto apply = [&] {
     return side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });

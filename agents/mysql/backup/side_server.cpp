@@ -112,12 +112,19 @@ Result<void> SideServer::install_live_plugins(const Settings& settings) {
   return all;
 }
 
-Result<std::string> SideServer::remote_engines() {
-  const auto engines = session.ask(
-      "SELECT IFNULL(GROUP_CONCAT(ENGINE SEPARATOR ', '), '') FROM information_schema.ENGINES WHERE SUPPORT IN ('YES', "
-      "'DEFAULT') AND ENGINE IN ('FEDERATED', 'CONNECT', 'SPIDER', 'S3')",
-      Deadline::in(1min));
-  return engines ? Result<std::string>(without_controls(engines->value())) : Error(engines.error());
+Result<RemoteTables> SideServer::remote_tables() {
+  const auto ask = [&](std::string_view what) {
+    return session.ask(fmt::format("SELECT {} ENGINE IN ('FEDERATED', 'CONNECT', 'SPIDER', 'S3')", what),
+                       Deadline::in(side_start_timeout));
+  };
+  const auto engines = ask("LOWER(ENGINE) FROM information_schema.ENGINES WHERE SUPPORT IN ('YES', 'DEFAULT') AND");
+  if (!engines || engines->rows.empty()) return engines ? Result<RemoteTables>(RemoteTables{}) : Error(engines.error());
+  const auto tables = ask("TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE");
+  if (!tables) return Error(tables.error());
+  RemoteTables all;
+  for (const auto& row : engines->rows) all.engines.push_back(row.at(0).value_or(""));
+  for (const auto& row : tables->rows) all.tables.emplace_back(row.at(0).value_or(""), row.at(1).value_or(""));
+  return all;
 }
 
 Result<void> SideServer::check_login(Settings settings) const {

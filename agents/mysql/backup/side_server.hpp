@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "agents/mysql/backup/plan.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server.hpp"
 
@@ -33,8 +34,7 @@ struct SideServer {
   Result<void> check_login(Settings settings) const;
   /// INSTALL is not logged, so a backup lacks the later plugins and components. Keyrings are left out.
   Result<void> install_live_plugins(const Settings& settings);
-  /// Returns the loaded engines that write outside the datadir, such as "FEDERATED"; "": there are none.
-  Result<std::string> remote_engines();
+  Result<RemoteTables> remote_tables();
 
   /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
   Result<std::map<std::string, std::string>> checksums(const Settings& settings);

@@ -42,7 +42,7 @@ Result<DonorServer> ask_donor(const Settings& settings, const CopySource& from, 
       "(SELECT GROUP_CONCAT(DISTINCT PLUGIN_LIBRARY SEPARATOR ';') FROM information_schema.PLUGINS "
       "WHERE PLUGIN_STATUS = 'ACTIVE') AS libraries, "
       "(SELECT GROUP_CONCAT(TABLE_SCHEMA, '.', TABLE_NAME SEPARATOR ', ') FROM information_schema.TABLES "
-      "WHERE TABLE_TYPE = 'BASE TABLE' AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') "
+      "WHERE TABLE_TYPE = 'BASE TABLE' AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE', 'FEDERATED') "
       "AND TABLE_SCHEMA NOT IN ('mysql', 'performance_schema')) AS others",
       deadline);
   if (!facts) return facts.error();

@@ -21,7 +21,5 @@ inline constexpr Errc interrupted{104};
 inline constexpr Errc operation_failed{105};
 /// The binary log does not continue a backup's archive, and never will.
 inline constexpr Errc archive_ended{106};
-/// Applying an archive could repeat writes to other servers or files.
-inline constexpr Errc writes_elsewhere{107};
 
 }  // namespace systole::mysql::errc

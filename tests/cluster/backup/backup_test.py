@@ -584,21 +584,41 @@ class DefectsOnMysql(Defects):
             self.pair.at("n2", *MARIADB, *socket, "-e", "DO mysql_query_attribute_string('a')")
             self.assertIn("mysql_no_login", self.pair.at("n2", *MARIADB, *socket, "-e", "SHOW PLUGINS").stdout)
 
-    def test_no_archive_is_tested_that_could_write_elsewhere(self):
-        path = self.pair.rig.disk("n2", "etc/mysql/mariadb.cnf")
-        self.addCleanup(path.write_text, path.read_text())
-        path.write_text(f"{path.read_text()}[mysqld]\nfederated\n")
-        self.back_up()
-        self.on_both("CREATE TABLE demo.far (id INT PRIMARY KEY)")
-        self.sql("n1", "INSERT demo.far VALUES (1)")  # a replay would stop here
-        self.assertRegex(self.back_up(), "(?s)the archive is not tested.*FEDERATED")
-
     def test_a_log_that_is_synced_slowly_is_archived(self):
         self.sql("n1", "CREATE TABLE demo.slow (id SERIAL); SET GLOBAL binlog_group_commit_sync_delay = 200000")
         self.addCleanup(self.sql, "n1", "SET GLOBAL binlog_group_commit_sync_delay = 0")
         self.pair.background("slow", "n1", "sh", "-c", 'yes "INSERT demo.slow VALUES ();" | "$@"', "-", *MARIADB)
         self.addCleanup(self.pair.end_children, "slow")
         self.back_up()
+
+
+class FederatedOnMysql(Inspected):
+    product = "mysql"
+
+    def test_only_a_real_restore_repeats_a_write_elsewhere(self):
+        for node in self.pair.names:
+            path = self.pair.rig.disk(node, "etc/mysql/mariadb.cnf")
+            path.write_text(f"{path.read_text()}[mysqld]\nfederated\n")
+        for node in ("n2", "n1"):
+            self.pair.at(node, "sh", "-c", "kill -9 $(cat /run/mysqld/mysqld.pid)")
+            wait_until(lambda: "YES" in self.pair.sql(node, "SELECT SUPPORT FROM information_schema.ENGINES WHERE "
+                                                      "ENGINE = 'FEDERATED'"), PATIENCE, "the restart", 0.5)
+            primary = self.await_pair()
+        self.back_up()
+        self.sql(primary, "CREATE TABLE demo.near (id INT); CREATE USER far; GRANT ALL ON demo.* TO far")
+        self.assertIn("has succeeded", self.back_up())
+        self.sql(primary, f"CREATE TABLE demo.far (id INT) ENGINE = FEDERATED CONNECTION 'mysql://far@{VIP}/demo/near'")
+        self.assertRegex(self.back_up(code=1), "CREATE TABLE.*rows are elsewhere")
+        self.sql(primary, "INSERT demo.near SELECT COUNT(*) FROM demo.far")
+        self.assertIn("has succeeded", self.back_up())
+        self.sql(primary, "INSERT demo.far VALUES (7)")
+        count = "SELECT COUNT(*) FROM demo.near WHERE id = 7"
+        wait_until(lambda: self.sql(primary, count) == "2", PATIENCE, "the replica to repeat it")
+        self.assertIn("rows are elsewhere", self.systole("n2", "restore", "--from", DIR, "--beside", code=1))
+        self.assertIn("rows are elsewhere", self.back_up(code=1))
+        self.assertEqual(self.sql(primary, count), "2")
+        self.systole(primary, "reseed", "--node", self.pair.other(primary), "--yes")
+        self.await_pair()
 
 
 class CopiesOnMysql(Case):
