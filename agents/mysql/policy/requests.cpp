@@ -216,6 +216,12 @@ class RequestSteps {
   }
 
   std::string objection_of_port(const std::string& target) const {
+    const auto is_full = [&](const std::string& node) {
+      const Report* const report = report_from(database_, node);
+      return report != nullptr && report->at_max_connections;
+    };
+    if (is_full(target) && !is_full(record_.primary))
+      return fmt::format("{} would refuse clients, because max_connections are open", target);
     if (target.empty() || !is_closed_to_clients(database_, target)) return {};
     return fmt::format("clients could probably not connect to {}: {}", target, how_to_open_port(target));
   }

@@ -65,6 +65,7 @@ TEST_F(AdminRequests, fail_at_once_for_tables_that_cannot_be_compared) {
     EXPECT_EQ(outcome(Kind::standby, true, replica), Stage::failed);
   }
   EXPECT_EQ(outcome(Kind::switchover, false, "replica 3.1 streams damaged=s.t primary-damaged=s.t"), Stage::checking);
+  EXPECT_EQ(outcome(Kind::standby, false, "replica 3.1 streams refuses"), Stage::waiting);
 }
 
 TEST_F(AdminRequests, for_a_standby_exclude_others_until_the_promotion) {
