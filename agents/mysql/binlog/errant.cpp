@@ -177,6 +177,7 @@ class ErrantScanner {
   void check_statement(const LogEvent& event, ErrantTransaction& transaction) {
     const Statement statement = statement_of(event);
     transaction.thread = statement.thread;
+    transaction.schema = statement.schema;
     transaction.maintenance = standalone_ && is_maintenance(without_checksum(statement.text));
     const std::string text = shown(without_checksum(statement.text));
     if (transaction.sql.size() < statements_kept) transaction.sql.push_back(text);

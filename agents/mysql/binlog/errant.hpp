@@ -42,6 +42,7 @@ struct ErrantTransaction {
   GtidSet mysql_gtid = {};         // instead of `gtid`, of which only `server` is set
   bool is_whole = false;           // its last event is there. A crash or a full disk can cut that off
   bool is_compressed = false;      // so its tables or savepoints are unknown
+  std::string schema = {};         // the default database of its last logged statement
   std::string name() const { return mysql_gtid.empty() ? to_string(gtid) : to_string(mysql_gtid); }
 };
 

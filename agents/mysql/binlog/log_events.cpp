@@ -80,7 +80,9 @@ Statement statement_of(const LogEvent& event) {
   if (begin > event.body.size()) return {};
   const std::span<const std::byte> rest = event.body.subspan(begin);
   return {.thread = little_endian<std::uint32_t>(event.body, 0),
-          .text = {reinterpret_cast<const char*>(rest.data()), rest.size()}};
+          .text = {reinterpret_cast<const char*>(rest.data()), rest.size()},
+          .schema = {reinterpret_cast<const char*>(event.body.data()) + query_fixed_bytes + status,
+                     begin - 1 - query_fixed_bytes - status}};
 }
 
 bool may_mention(const LogEvent& event, std::string_view keywords) {

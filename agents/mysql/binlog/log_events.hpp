@@ -98,8 +98,9 @@ std::optional<XaStep> xa_step_of(const LogEvent& event);
 std::optional<GtidList> gtid_list_of(const LogEvent& event);
 
 struct Statement {
-  std::uint32_t thread = 0;  // the client's connection
-  std::string_view text;     // a checksum may follow
+  std::uint32_t thread = 0;      // the client's connection
+  std::string_view text;         // a checksum may follow
+  std::string_view schema = {};  // the session's default database
 };
 /// Returns the statement of a Query event; empty if the event is too short.
 Statement statement_of(const LogEvent& event);

@@ -185,9 +185,10 @@ class MysqlScan {
     };
     if (event.type == event_xid || event.type == event_payload || event.type == event_xa_prepare) ends();
     if (event.type != event_query) return;
-    auto [thread, text] = statement_of(event);
+    auto [thread, text, schema] = statement_of(event);
     if (has_checksums_) text.remove_suffix(std::min(checksum_bytes, text.size()));
     last.thread = thread;
+    last.schema = schema;
     if (text == "BEGIN" || text.starts_with("XA START") || text.starts_with("XA END")) {
       has_begun_ = true;
       return;

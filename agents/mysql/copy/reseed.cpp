@@ -25,10 +25,9 @@ namespace {
 
 constexpr Duration lock_timeout = 60s;
 
-/// Returns "shop/orders", or "/orders" if the statement names no database; "" unless the statement proves that the
-/// table is new.
-std::string table_created_by(std::string_view statement) {
-  const Opening opening = opening_of(statement);
+/// Returns "shop/orders"; "" unless the statement proves that the table is new.
+std::string table_created_by(std::string_view statement, std::string_view default_schema) {
+  const Opening opening = opening_of(statement, default_schema);
   const bool is_new = opening.verb == "create" && opening.object == "table" && !opening.replaces &&
                       !opening.is_temporary && !opening.is_conditional;
   return is_new ? fmt::format("{}/{}", opening.schema, opening.name) : "";
@@ -102,7 +101,7 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
     if (!folder) return folder.error();
     kept += *folder + "\n";
     for (const ErrantTransaction& each : errant->transactions)
-      for (const std::string& statement : each.sql) archived_tables_.insert(table_created_by(statement));
+      for (const std::string& statement : each.sql) archived_tables_.insert(table_created_by(statement, each.schema));
   }
   // The relay log may still have what was applied.
   const auto received = keep_received(*server, settings_, saved, from_.primary.host, archives_, deadline);
@@ -122,10 +121,8 @@ Result<std::string> Reseed::archive_errant(const Lock& lock, Deadline deadline) 
 Result<void> Reseed::check_copy_has_all_tables() const {
   auto missing = table_files_missing_in(settings_, database_in(places_.incoming()));
   if (!missing) return missing.error();
-  std::erase_if(*missing, [&](const std::string& file) {
-    const std::string table(table_of_file(file));
-    return archived_tables_.contains(table) || archived_tables_.contains(table.substr(table.find('/')));
-  });
+  std::erase_if(*missing,
+                [&](const std::string& file) { return archived_tables_.contains(std::string(table_of_file(file))); });
   return missing->empty() ? Result<void>()
                           : Error{Errc::refused, "the copy lacks " + without_controls(named(*missing))};
 }
@@ -154,11 +151,12 @@ Result<void> Reseed::make_ready(const Lock& lock, const Record& record, const Re
       return saved.error();
     }
   }
-  if (const auto whole = kept ? check_copy_has_all_tables() : Result<void>(); !whole) {
+  const bool is_expected = !kept && seen.rewinds < record.rewinds;  // as after a restore, which names the old databases
+  if (const auto whole = is_expected ? Result<void>() : check_copy_has_all_tables(); !whole) {
     kept = whole.error();
     warning_ = fmt::format(
         "the replaced database is kept as {}.systole-old*, because it may have the only copy of a table: {}. Unless "
-        "that was dropped on purpose, the primary has lost it",
+        "that was dropped on purpose, the primary lacks it",
         settings_.datadir, kept.error().what);
     log_.warning("{}", warning_);
   }

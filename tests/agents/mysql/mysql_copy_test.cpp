@@ -461,7 +461,7 @@ TEST(MysqlReseed, keeps_a_database_whose_table_the_primary_has_lost) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(stop_replication(rig, "n2"));
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"CREATE TABLE d.mine (a INT)"}));
+  ASSERT_NO_FATAL_FAILURE(rig.run_in_session("n2", {"CREATE DATABASE e", "USE e", "CREATE TABLE t (a INT)"}));
   ASSERT_NO_FATAL_FAILURE(rig.run_in_session("n1", {"SET sql_log_bin = 0", "DROP TABLE d.t"}));
   Log log;
   std::vector<std::string> reported;
