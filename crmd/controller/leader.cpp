@@ -704,6 +704,8 @@ cib::Status Leader::status_for_decisions() const {
   if (!state_.fencing_is_enabled()) return status;
   // To the scheduler, a node without a status was never seen (startup-fencing).
   std::erase_if(status.nodes, [](const auto& node) { return node.second.expected.empty(); });
+  for (const cib::Node& node : state_.configuration->nodes)  // a removed one is in the CIB for a moment longer
+    if (!state_.id_of(node.uname)) status.nodes[node.uname].uname = node.uname;
   for (auto& [name, node] : status.nodes)
     if (!node.online && node.expected == "down") cib::forget_results(node);
   return status;

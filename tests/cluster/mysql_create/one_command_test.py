@@ -357,10 +357,12 @@ class Modes(Case):
         self.pair.rig.poweroff("n2")
         wait_until(lambda: self.pair.record()["s"] == "-", PATIENCE, "n1 to continue alone")
         self.until_status("REDUNDANCY IS GONE", r"(?s)\A(?!.*(OUT OF SERVICE|UNKNOWN))")
+        fenced = list(self.pair.switch.cut)
         self.systole("n1", "node", "remove", "n2", "--yes")
         self.assertNotIn("n2", self.pair.file("n1", CONF))
         self.assertEqual(self.pair.server("n1"), self.server)
         self.pair.sql("n1", "CREATE DATABASE alone")
+        self.assertEqual(self.pair.switch.cut, fenced)
 
     @given("fencing", leaves=SPENT)
     def test_majority_and_a_third_server(self):
