@@ -622,6 +622,12 @@ class ConfigCommand {
     if (const auto seen = *document == now_.document ? Result<void>() : preview(*document, verb == "undo"); !seen)
       return seen.error();
     const bool changes = *concerns_members || !record.empty(), applies = changes && is_confirmed(verb);
+    if (!changes) {  // this node's copy can have a change that the cluster has never accepted
+      const auto cluster = Members(daemon_, console_).cluster();
+      if (!cluster) return cluster.error();
+      if (cluster->leader.empty())
+        return Error{Errc::not_connected, "this node has no leader, so it does not know the cluster's settings"};
+    }
     if (const auto done = applies ? commit(*document, shared, record, verb == "undo") : Result<void>(); !done)
       return done.error();
     tell_(!changes         ? "Nothing had to be changed.\n"

@@ -11,6 +11,7 @@
 #include "common/config/change_lock.hpp"
 #include "common/config/key_transport.hpp"
 #include "common/os/clock.hpp"
+#include "health/failure_impact.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/requests.hpp"
 #include "tools/mysql/setup_cib.hpp"
@@ -56,6 +57,18 @@ std::string obstacle_to_removal(const health::StatusView& view, const ipc::NodeI
   if (view.cluster.mode == "majority" && view.cluster.nodes.size() == 2)
     return "this node would lose its quorum: first run 'systole config set mode=none --yes'";
   return {};
+}
+
+/// The cluster holds back what a node could not stop, such as a mount, but only as long as that node is a member.
+Result<void> check_nothing_is_left(SocketLink& daemon, const std::string& name) {
+  const auto now = control::gather_situation(daemon);
+  if (!now || !health::waits_for_confirmation(*now)) return now ? Result<void>() : now.error();
+  const auto idle = control::wait_until_idle(true, 10min);
+  const auto view = idle ? control::gather_status(daemon) : idle.error();
+  if (!view || view->health() < health::Health::out_of_service) return view ? Result<void>() : view.error();
+  return Error{
+      Errc::refused,
+      name + " has left, but may still have resources: solve what 'systole status' reports, then run this again"};
 }
 
 bool is_accepted(const ipc::Reply& reply) {
@@ -241,6 +254,8 @@ Result<bool> Members::remove(const std::string& name) {
     while (!has_left() && pause_for(poll_interval, deadline.at())) {
     }
     if (!member->witness && !has_left()) return Error{Errc::timeout, name + " has not left"};
+    if (const auto clean = member->witness ? Result<void>() : check_nothing_is_left(daemon_, name); !clean)
+      return clean.error();
   }
   return apply(edit);
 }
