@@ -79,6 +79,12 @@ TEST_F(Add, what_does_not_start_is_explained) {
   EXPECT_NE(context.err.find("192.0.2.9 has this address"), std::string::npos) << context.err;
 }
 
+TEST_F(Add, refuses_the_address_of_a_member) {
+  daemon.cluster.nodes.at(1).links = {{.state = "up", .address = "192.0.2.2"}};
+  EXPECT_NE(add_address(context, {.what = "192.0.2.2/24"}, without_pause), 0);
+  EXPECT_TRUE(has_facts(context.err, {"192.0.2.2", "n2"}));
+}
+
 TEST_F(Add, an_address_is_added_once) {
   follow_plans();
   ASSERT_EQ(add_address(context, {.what = "192.0.2.101"}, without_pause), 0) << context.err;
