@@ -925,7 +925,8 @@ witnesses: the nodes wait for each other, and nothing changes before the last on
 cluster manager has taken over, which takes about a minute. The command replaces Debian packages.
 
 If it fails or is killed, run it again, and it continues; or run it in the other direction. Until then, the resources keep running, but
-no cluster manager monitors them.
+no cluster manager monitors them. To give up while the old manager still runs on every node, delete the cluster options
+*maintenance-mode* and *shutdown-keeps-resources*.
 
 *--to* _MANAGER_
 	The cluster manager that takes over: _pacemaker_ or _systole_.

@@ -120,8 +120,8 @@ class Grow(ShopCase, Scenarios):
         servers = self.servers()
         with subprocess.Popen(self.shop.machine("db1").command("systole", "grow", "--to", "pacemaker", "--yes"),
                               stdout=subprocess.PIPE, text=True) as first:
-            self.at("db2", "touch /var/lib/systole/grow; systole grow --to pacemaker --yes 2>&1 | grep 'may have gone on'"
-                           "&& rm /var/lib/systole/grow")
+            self.at("db2", "touch /var/lib/systole/grow; systole grow --to pacemaker --yes 2>&1 |"
+                           "grep 'may have continued' && rm /var/lib/systole/grow")
             self.at("db2", "systole grow --to pacemaker --yes & grow=$!\n"
                            "until test -e /var/lib/systole/grow/cib.xml && ! systemctl is-active --quiet systole\n"
                            "do sleep 0.1; done\n"

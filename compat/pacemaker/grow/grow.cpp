@@ -40,7 +40,7 @@ constexpr std::string_view maintenance = "maintenance-mode", ready_attribute = "
 constexpr const char* kept_folder = "/var/lib/systole/grow";
 constexpr const char* kept_cib = "/var/lib/systole/grow/cib.xml";
 constexpr const char* kept_runs = "/var/lib/systole/grow/runs";
-/// Names the new manager once all nodes have agreed on it. From then on, each of them goes on by itself.
+/// Names the new manager once all nodes have agreed on it. From then on, each of them continues by itself.
 constexpr const char* agreed_file = "/run/systole-grow.agreed";
 
 constexpr Duration tool_timeout = 20s, others_timeout = 1h, stop_timeout = 10min, start_timeout = 5min;
@@ -185,12 +185,12 @@ class Growing {
     if (continues_) return finish(boot_time());
     const Time begun = boot_time();
     if (const auto done = prepare(); !done) {
-      if (has_agreed() && nodes_.size() > 1)  // without maintenance mode, this manager would start what runs there
+      cancel();
+      if (has_agreed())
         return fail(console_, {done.error().code,
-                               fmt::format("{}. {} may have gone on, so there may be no failover until you run "
+                               fmt::format("{}. {} may have continued, so there may be no failover until you run "
                                            "the same command here again",
                                            done.error().what, others())});
-      cancel();
       return fail(console_, {done.error().code, done.error().what + "; nothing was changed"});
     }
     return finish(begun);
@@ -377,7 +377,9 @@ class Growing {
     const Environment env = process_environment();
     static_cast<void>(
         agents::Attributes(env).delete_transient(std::string(ready_attribute), "", boot_time() + tool_timeout));
-    if (!has_agreed()) return;  // maintenance mode may be the administrator's
+    // Before the agreement, maintenance mode is the administrator's. After it, it keeps this manager from starting what
+    // runs on a node that has continued.
+    if (!has_agreed() || nodes_.size() > 1) return;
     ::unlink(agreed_file);
     static_cast<void>(set_option(maintenance, false));
     if (grows()) static_cast<void>(set_option(cib::shutdown_keeps_resources, false));
