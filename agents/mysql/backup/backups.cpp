@@ -358,21 +358,22 @@ Result<void> Backups::prove(const std::string& workspace) const {
 }
 
 Result<void> Backups::compare(const Backup& previous, Backup& newest, const std::string& workspace) const {
-  std::int64_t refused_s = 0;
+  RestorePlan last;
   const auto restore = [&](const Backup& from) {
     const Time begin = boot_time();
     const RestoreTarget target{.up_to = position_of(newest.state)};
     auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
     auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_) : planned.error();
     newest.restore_s = (boot_time() - begin) / 1s + 1;
-    if (planned) refused_s = planned->refused_s;
+    last = planned ? *planned : RestorePlan{};
     const auto sum_up = [&] { return side->checksums(settings_); };
     return side ? as_user(server_user_, sum_up, {side->session.connection().descriptor()}) : side.error();
   };
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
-  if (expected && !found) newest.replayed_to_s = std::max(refused_s, previous.time_s + 1);
+  if (expected && !found && !last.writes_elsewhere)
+    newest.replayed_to_s = std::max(last.refused_s, previous.time_s + 1);
   if (!found) return found.error();
   std::vector<std::string> names;
   std::string unreadable;
@@ -427,13 +428,28 @@ Result<RestorePlan> Backups::plan(const RestoreTarget& target, bool reads_data) 
   return sound ? planned : sound.error();
 }
 
+namespace {
+
+std::vector<std::string> options_for_replay(const RestorePlan& plan, const Settings& settings) {
+  const char* const lenient =
+      settings.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
+  auto options = words(plan.backup.emptied.empty() ? "" : lenient);
+  // Otherwise MariaDB would replace a table whose DROP is skipped, at its next CREATE. It also logs a DROP of
+  // tables of which some were missing (1051).
+  if (!plan.skipped.empty() && !settings.traits().clones)
+    options.insert(options.end(), {"--slave-ddl-exec-mode=STRICT", "--slave-skip-errors=1051"});
+  return options;
+}
+
+}  // namespace
+
 Result<void> Backups::check_stays_inside(RestorePlan& plan, SideServer& side) const {
   const auto ask = [&] { return side.remote_tables(); };
   const auto remote = as_user(server_user_, ask, {side.session.connection().descriptor()});
   if (!remote || remote->engines.empty()) return remote ? Result<void>() : remote.error();
   const auto first = as_user(owner_, [&] { return first_write_elsewhere(plan, *remote); });
   if (!first || first->text.empty()) return first ? Result<void>() : first.error();
-  plan.refused_s = first->time_s;
+  plan.writes_elsewhere = true;
   return Error{Errc::corrupt, without_controls(first->text)};
 }
 
@@ -472,17 +488,10 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   if (done)
     done = file ? as_user(owner_, write_log, {file.get()}) : errno_error(fmt::format("cannot create '{}'", log));
   file.reset();
-  const char* const lenient =
-      settings_.traits().clones ? "--replica-exec-mode=IDEMPOTENT" : "--slave-exec-mode=IDEMPOTENT";
-  auto options = words(backup.emptied.empty() ? "" : lenient);
-  // Otherwise MariaDB would replace a table whose DROP is skipped, at its next CREATE. It also logs a DROP of
-  // tables of which some were missing (1051).
-  if (!plan.skipped.empty() && !settings_.traits().clones)
-    options.insert(options.end(), {"--slave-ddl-exec-mode=STRICT", "--slave-skip-errors=1051"});
-  auto side = done ? start(options) : done.error();
+  auto side = done ? start(options_for_replay(plan, settings_)) : done.error();
   if (!side) return side;
   if (const auto inside = check_stays_inside(plan, *side); !inside) {
-    if (!is_real || inside.error().code != Errc::corrupt) return inside.error();
+    if (!is_real || !plan.writes_elsewhere) return inside.error();
     progress_("writes to tables whose rows are elsewhere are repeated there");
   }
   const auto apply = [&] {

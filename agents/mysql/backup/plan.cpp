@@ -148,10 +148,11 @@ const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, 
 }
 
 bool writes_elsewhere(const LoggedTransaction& transaction, const RemoteTables& remote) {
-  const Opening opening = opening_of(transaction.is_definition ? transaction.statement : "");
+  const Opening opening = opening_of(transaction.is_definition ? transaction.statement : "", transaction.schema);
   for (const auto& [schema, name] : remote.tables) {
     const std::string in_table_map = schema + '\0' + static_cast<char>(name.size()) + name + '\0';
-    if (chars_of(transaction.bytes).contains(in_table_map) || lower(opening.name) == lower(name)) return true;
+    const bool is_named = lower(opening.schema) == lower(schema) && lower(opening.name) == lower(name);
+    if (is_named || chars_of(transaction.bytes).contains(in_table_map)) return true;
   }
   std::string rest = lower(opening.object == "table" ? opening.rest : "");
   std::erase_if(rest, [](char c) { return std::string_view(" \t\r\n='\"`").contains(c); });

@@ -31,6 +31,7 @@ struct RestorePlan {
   std::string last = {}, left_out = {};  // describe the last transaction to apply and the next one; "": there is none
   std::vector<std::string> notes = {};   // what else the administrator must know, as clauses
   std::int64_t refused_s = 0;            // after a failed restore; see RefusedTransaction
+  bool writes_elsewhere = false;         // then only a real restore continues
 };
 std::string plan_in_words(const RestorePlan& plan);
 
