@@ -38,6 +38,12 @@ void add_certificate(const ServerOptions& options, std::vector<std::string>& arg
     argv.push_back(std::string(option) + options.certificate);
 }
 
+void add_instruments(std::vector<std::string>& argv) {
+  for (const char* const part :
+       {"instrument=wait/lock/metadata/sql/mdl", "instrument=transaction", "consumer-events-transactions-current"})
+    argv.push_back(fmt::format("--loose-performance-schema-{}=ON", part));
+}
+
 std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   std::vector<std::string> argv = places_to_read(options);
   if (options.replicates)  // for the same reasons as on MariaDB
@@ -48,6 +54,7 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
   for (const std::string& file : options.init_files) argv.push_back("--init-file=" + file);
   if (options.replicates && !options.relay_log.empty()) argv.push_back("--relay-log=" + options.relay_log);
+  if (options.replicates) add_instruments(argv);  // see report_locks()
   for (std::string& option : fixed_options_of_mysql(options)) argv.push_back(std::move(option));
   return argv;
 }
@@ -72,9 +79,7 @@ void report_locks(const ServerOptions& options, std::vector<std::string>& argv) 
       argv.push_back(fmt::format("{}-max-{}=0", prefix, part));
   }
   if (!options.instrumented.value_or(true)) return;
-  for (const char* const part :
-       {"instrument=wait/lock/metadata/sql/mdl", "instrument=transaction", "consumer-events-transactions-current"})
-    argv.push_back(fmt::format("{}-{}=ON", prefix, part));
+  add_instruments(argv);
 }
 
 }  // namespace

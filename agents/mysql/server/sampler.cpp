@@ -665,6 +665,10 @@ Result<std::string> SkipFinder::find_skip(LocalServer& server, const Applier& no
   for (const Gtid& gtid : now.replicated)
     if (gtid.server == now.server_id && !contains(applied, {gtid}))
       return fmt::format("transaction {} was ignored, because the primary has the same server_id", to_string(gtid));
+  // MySQL compares the ids only when it connects. The agent changes its id only while replication is stopped.
+  if (server.dialect().is_mysql() && now.applier != 0 && now.applier == last_->applier &&
+      now.server_id != last_->server_id)
+    return std::string("its server_id was changed, so it may have ignored transactions");
   if (now.applier != 0 && now.applier == applier_) return std::string{};
   if (!contains(applied, now.replicated))
     return fmt::format("gtid_slave_pos was moved to {} without applying the transactions", to_string(now.replicated));

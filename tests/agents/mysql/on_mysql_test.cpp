@@ -261,6 +261,13 @@ TEST_F(OnMysql, a_replica_that_forgets_its_gtids_gets_a_copy) {
   EXPECT_TRUE(follows("n2"));
 }
 
+TEST_F(OnMysql, a_replica_with_the_primarys_id_gets_a_copy) {
+  for (const char* const node : {"n1", "n2"}) run(node, "SET GLOBAL server_id = 1");
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  EXPECT_TRUE(monitored_until("n2", [&] { return was_copied("n2"); }));
+  EXPECT_TRUE(has_facts(rig().log("n2"), {"its server_id was changed"}));
+}
+
 TEST_F(OnMysql, a_replica_that_forgets_its_gtids_is_refused_at_once) {
   run("n1", "INSERT INTO d.t VALUES (1)");
   ASSERT_TRUE(shows("n2", "SELECT k FROM d.t", "1"));
@@ -453,7 +460,7 @@ TEST_F(OnMysql, persisted_settings_do_not_overrule_the_agent) {
 TEST_F(OnMysql, no_tuning_hides_the_sessions) {
   std::ofstream(rig().folder("n2") + "/my.cnf", std::ios::app)
       << "[mysqld]\nperformance_schema_max_thread_classes=0\nperformance_schema_max_metadata_locks=0\n"
-         "performance_schema_max_stage_classes=0\n";
+         "performance_schema_max_stage_classes=0\nperformance_schema_instrument='%=OFF'\n";
   run("n2", "SET PERSIST_ONLY performance_schema_max_thread_instances=1");
   ASSERT_EQ(rig().call("n2", "stop").code, 0);
   ASSERT_EQ(rig().call("n2", "start").code, 0);

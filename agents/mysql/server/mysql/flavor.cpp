@@ -197,7 +197,8 @@ bool is_idle(LocalServer& server, const Own& own, Deadline deadline) {
 Result<void> resume_applier(LocalServer& server, const Own& own, Deadline deadline) {
   std::string statement(server.dialect()[Phrase::start_applier]);
   if (own.status->sql_errno == er_unreadable_event)
-    statement += " UNTIL SQL_AFTER_GTIDS = " + server.quoted(to_string(own.unapplied()));
+    statement.insert(statement.rfind(" FOR CHANNEL"),
+                     " UNTIL SQL_AFTER_GTIDS = " + server.quoted(to_string(own.unapplied())));
   return server.run(statement, deadline);
 }
 
