@@ -64,10 +64,11 @@ class OldServers {
       error_.note({Errc::refused, fmt::format("all {} nodes of the Galera cluster must be connected. If they are, name "
                                               "them: --nodes HOST,HOST,HOST",
                                               size)});
+    const bool has_begun = !own_.tables.read(mysql::StepList::reopening).empty();  // then the closure has set it
     for (auto& [host, server] : servers_) {
       if (is_replicating(server))
         error_.note({Errc::refused, host + " is a replica: stop the writers of its primary, and then its replication"});
-      if (server.ask("SHOW GLOBAL VARIABLES LIKE 'super_read_only'").text(0, "Value") == "ON")
+      if (!has_begun && server.ask("SHOW GLOBAL VARIABLES LIKE 'super_read_only'").text(0, "Value") == "ON")
         error_.note({Errc::refused, host + " cannot lock its accounts: run SET GLOBAL super_read_only = OFF there"});
     }
     return error_.result();
