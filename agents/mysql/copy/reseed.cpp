@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <cctype>
+
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/policy/unproven.hpp"
 #include "agents/mysql/server/flavor.hpp"
@@ -25,12 +27,20 @@ namespace {
 
 constexpr Duration lock_timeout = 60s;
 
+/// This is right only for ASCII. Another name matches no file, so that the old database is kept.
+std::string name_on_disk(std::string_view name) {
+  std::string encoded;
+  for (const unsigned char c : name)
+    encoded += std::isalnum(c) != 0 || c == '_' ? std::string(1, static_cast<char>(c)) : fmt::format("@{:04x}", c);
+  return encoded;
+}
+
 /// Returns "shop/orders"; "" unless the statement proves that the table is new.
 std::string table_created_by(std::string_view statement, std::string_view default_schema) {
   const Opening opening = opening_of(statement, default_schema);
   const bool is_new = opening.verb == "create" && opening.object == "table" && !opening.replaces &&
                       !opening.is_temporary && !opening.is_conditional;
-  return is_new ? fmt::format("{}/{}", opening.schema, opening.name) : "";
+  return is_new ? name_on_disk(opening.schema) + "/" + name_on_disk(opening.name) : "";
 }
 
 }  // namespace
