@@ -160,7 +160,7 @@ class DevicesTest(unittest.TestCase):
         self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
 
     def test_a_reexec_gives_the_watchdog_its_new_timeout(self):
-        self.start_with_watchdog(boot="[ $HOSTNAME != n1 ] || sed -i 's/g_timeout: 3/g_timeout: 4/' /etc/systole/*.conf")
+        self.start_with_watchdog(boot="[ $HOSTNAME != n1 ] || sed -i '/^watchdog_t/s/3/4/' /etc/systole/*.conf")
         self.owner()
         self.cluster.at("n1", "sed", "-i", "s/g_timeout: 4/g_timeout: 3/", "/etc/systole/cluster.conf")
         self.command("n1", "systole daemon reexec")

@@ -106,8 +106,9 @@ class Links(ClusterTest):
                 ip link set ring up; ip addr add 10.78.0.{number}/24 brd + dev ring
                 for each in fe80::78:{number} fd78::{number}; do ip addr add $each/64 dev ring nodad; done""")
 
-        create(1)
-        create(2)
+        for number in (1, 2):
+            create(number)
+            self.addCleanup(self.rig.at, f"n{number}", "ip", "link", "delete", "ring", check=False)
         await_links("up")
         self.rig.at("n2", "ip", "link", "delete", "ring")
         await_links("down")
