@@ -26,7 +26,7 @@
 
 namespace systole::mysql {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SideServer::Applied, position, refusal, lacks_table)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SideServer::Applied, position, refusal, lacks_table, lacks_engine)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RefusedTransaction, text, time_s)
 
 namespace {
@@ -372,8 +372,7 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
-  if (expected && !found && !last.writes_elsewhere)
-    newest.replayed_to_s = std::max(last.refused_s, previous.time_s + 1);
+  if (expected && !found && !last.needs_engine) newest.replayed_to_s = std::max(last.refused_s, previous.time_s + 1);
   if (!found) return found.error();
   std::vector<std::string> names;
   std::string unreadable;
@@ -443,16 +442,6 @@ std::vector<std::string> options_for_replay(const RestorePlan& plan, const Setti
 
 }  // namespace
 
-Result<void> Backups::check_stays_inside(RestorePlan& plan, SideServer& side) const {
-  const auto ask = [&] { return side.remote_tables(); };
-  const auto remote = as_user(server_user_, ask, {side.session.connection().descriptor()});
-  if (!remote || remote->engines.empty()) return remote ? Result<void>() : remote.error();
-  const auto first = as_user(owner_, [&] { return first_write_elsewhere(plan, *remote); });
-  if (!first || first->text.empty()) return first ? Result<void>() : first.error();
-  plan.writes_elsewhere = true;
-  return Error{Errc::corrupt, without_controls(first->text)};
-}
-
 Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const {
   const bool is_real = !workspace.starts_with(folder_);
   const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
@@ -468,11 +457,13 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   if (done) done = may_continue(backup.bytes + plan.log_bytes);
   if (done) done = run_tar(datadir, backup, false);
   if (!done) return done.error();
-  const auto start = [&](const std::vector<std::string>& options) {
+  const auto start = [&](std::vector<std::string> options) -> Result<SideServer> {
+    if (!is_real) options.append_range(words(SideServer::without_remote_engines));
     auto started = SideServer::start(settings_, datadir, purpose, options);
     if (const auto same = started ? started->install_live_plugins(settings_) : Result<void>(); !same)
       progress_("plugins that were installed after this backup may be missing: " + same.error().what);
-    return started;
+    const auto harmless = started && !is_real ? started->check_no_remote_engine() : Result<void>();
+    return harmless ? std::move(started) : harmless.error();
   };
   if (plan.transactions == 0) return start({});
 
@@ -490,10 +481,6 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   file.reset();
   auto side = done ? start(options_for_replay(plan, settings_)) : done.error();
   if (!side) return side;
-  if (const auto inside = check_stays_inside(plan, *side); !inside) {
-    if (!is_real || !plan.writes_elsewhere) return inside.error();
-    progress_("writes to tables whose rows are elsewhere are repeated there");
-  }
   const auto apply = [&] {
     return side->apply_log(position_of(backup.state), position_of(plan.state), [&] { return may_continue(0); });
   };
@@ -513,7 +500,10 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
       return once.rebuild(plan, workspace, purpose);
     }
   }
-  const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, applied->refusal); });
+  plan.needs_engine = applied->lacks_engine && !is_real;
+  const std::string why =
+      applied->refusal + (plan.needs_engine ? "; only a real restore uses tables whose rows are elsewhere" : "");
+  const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, why); });
   if (named) plan.refused_s = named->time_s;
   return Error{Errc::corrupt, without_controls(named ? named->text : applied->refusal)};
 }

@@ -51,8 +51,8 @@ class Backups {
   /// anyway.
   Result<RestorePlan> plan(const RestoreTarget& target, bool reads_data = false) const;
   /// Creates the workspace, whose database has the backup and the planned transactions, and returns its server.
-  /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. So does this function with one that
-  /// would write outside of the workspace, unless that is for a real restore. Ctrl-C ends it (InterruptMark).
+  /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. Only for a real restore
+  /// can it use tables whose rows are elsewhere. Ctrl-C ends it (InterruptMark).
   /// If it has to begin with the backup before, it changes the plan.
   Result<SideServer> rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const;
   /// Rebuilds the database, and calls copy_table(). Errc::exists: another process is doing this.
@@ -66,7 +66,6 @@ class Backups {
   Result<void> take(const std::function<Result<Timeline>()>& catch_up, const std::string& workspace) const;
   Result<void> prove(const std::string& workspace) const;
   Result<void> compare(const Backup& previous, Backup& newest, const std::string& workspace) const;
-  Result<void> check_stays_inside(RestorePlan& plan, SideServer& side) const;
   Result<void> run_tar(const std::string& datadir, Backup& backup, bool packs) const;
   std::int64_t due_s() const;
 

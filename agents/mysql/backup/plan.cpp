@@ -147,18 +147,6 @@ const Backup* backup_for(const Timeline& timeline, const RestoreTarget& target, 
   return best;
 }
 
-bool writes_elsewhere(const LoggedTransaction& transaction, const RemoteTables& remote) {
-  const Opening opening = opening_of(transaction.is_definition ? transaction.statement : "", transaction.schema);
-  for (const auto& [schema, name] : remote.tables) {
-    const std::string in_table_map = schema + '\0' + static_cast<char>(name.size()) + name + '\0';
-    const bool is_named = lower(opening.schema) == lower(schema) && lower(opening.name) == lower(name);
-    if (is_named || chars_of(transaction.bytes).contains(in_table_map)) return true;
-  }
-  std::string rest = lower(opening.object == "table" ? opening.rest : "");
-  std::erase_if(rest, [](char c) { return std::string_view(" \t\r\n='\"`").contains(c); });
-  return std::ranges::any_of(remote.engines, [&](const std::string& each) { return rest.contains("engine" + each); });
-}
-
 std::string spans_in_words(const std::vector<Timeline>& all) {
   std::vector<std::string> spans;
   for (const TimeSpan& each : summary_of(all, "", 0).spans)
@@ -252,19 +240,6 @@ Result<RefusedTransaction> name_refused(const RestorePlan& plan, const History& 
     return false;
   });
   return read ? Result<RefusedTransaction>(refused) : read.error();
-}
-
-Result<RefusedTransaction> first_write_elsewhere(const RestorePlan& plan, const RemoteTables& remote) {
-  RefusedTransaction found;
-  const auto read = visit_planned(plan, [&](const LoggedTransaction& each) {
-    if (!writes_elsewhere(each, remote)) return true;
-    found = {fmt::format("{} concerns a table whose rows are elsewhere, and is not repeated. Choose an earlier moment, "
-                         "or add --skip {}",
-                         transaction_in_words(each), to_string(each.gtid)),
-             each.time_s};
-    return false;
-  });
-  return read ? Result<RefusedTransaction>(found) : read.error();
 }
 
 Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity, std::int64_t now_s) {

@@ -31,7 +31,7 @@ struct RestorePlan {
   std::string last = {}, left_out = {};  // describe the last transaction to apply and the next one; "": there is none
   std::vector<std::string> notes = {};   // what else the administrator must know, as clauses
   std::int64_t refused_s = 0;            // after a failed restore; see RefusedTransaction
-  bool writes_elsewhere = false;         // then only a real restore continues
+  bool needs_engine = false;             // that transaction is refused only by SideServer::without_remote_engines
 };
 std::string plan_in_words(const RestorePlan& plan);
 
@@ -48,14 +48,6 @@ struct RefusedTransaction {
 };
 /// Finds the plan's first transaction that the position lacks.
 Result<RefusedTransaction> name_refused(const RestorePlan& plan, const History& applied, const std::string& why);
-/// The tables of a backup whose rows are on other servers or in other files, by database and name.
-struct RemoteTables {
-  std::vector<std::string> engines = {};  // of such tables, if they are loaded; in lower case
-  std::vector<std::pair<std::string, std::string>> tables = {};
-};
-/// Finds the plan's first transaction that changes one of them, or defines another one. The text is "" if there is
-/// none.
-Result<RefusedTransaction> first_write_elsewhere(const RestorePlan& plan, const RemoteTables& remote);
 /// Prepares a timeline that begins with the plan's result. The archive continues it when the database with this
 /// identity has become the primary.
 Result<void> branch_timeline(const RestorePlan& plan, const std::string& identity, std::int64_t now_s);

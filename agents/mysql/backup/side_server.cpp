@@ -16,6 +16,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration side_start_timeout = 1h, side_work_timeout = 24h;
+constexpr unsigned unknown_engine = 1286;
 
 }  // namespace
 
@@ -82,7 +83,8 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
       return Applied{*position,
                      fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),
                                  utf8_prefix(applier_error_in_words(error), 300)),
-                     status->text(0, "Last_SQL_Errno") == "1146"};
+                     status->text(0, "Last_SQL_Errno") == "1146",
+                     status->text(0, "Last_SQL_Errno") == std::to_string(unknown_engine)};
     if (contains(*position, to)) break;
     if (!status->text(0, "Relay_Log_File").ends_with(relay_log)) return Applied{*position, "it was ignored"};
   }
@@ -112,19 +114,13 @@ Result<void> SideServer::install_live_plugins(const Settings& settings) {
   return all;
 }
 
-Result<RemoteTables> SideServer::remote_tables() {
-  const auto ask = [&](std::string_view what) {
-    return session.ask(fmt::format("SELECT {} ENGINE IN ('FEDERATED', 'CONNECT', 'SPIDER', 'S3')", what),
-                       Deadline::in(side_start_timeout));
-  };
-  const auto engines = ask("LOWER(ENGINE) FROM information_schema.ENGINES WHERE SUPPORT IN ('YES', 'DEFAULT') AND");
-  if (!engines || engines->rows.empty()) return engines ? Result<RemoteTables>(RemoteTables{}) : Error(engines.error());
-  const auto tables = ask("TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE");
-  if (!tables) return Error(tables.error());
-  RemoteTables all;
-  for (const auto& row : engines->rows) all.engines.push_back(row.at(0).value_or(""));
-  for (const auto& row : tables->rows) all.tables.emplace_back(row.at(0).value_or(""), row.at(1).value_or(""));
-  return all;
+Result<void> SideServer::check_no_remote_engine() {
+  const auto engines = session.ask(
+      "SELECT 1 FROM information_schema.ENGINES WHERE SUPPORT IN ('YES', 'DEFAULT') AND ENGINE IN ('FEDERATED', "
+      "'CONNECT', 'SPIDER', 'S3')",
+      Deadline::in(1min));
+  if (!engines || engines->rows.empty()) return engines ? Result<void>() : Error(engines.error());
+  return Error{Errc::refused, "the server has loaded an engine through which it could write to another server"};
 }
 
 Result<void> SideServer::check_login(Settings settings) const {
@@ -163,6 +159,7 @@ Result<std::map<std::string, std::string>> SideServer::checksums(const Settings&
     if (!shape.columns.empty() && std::ranges::all_of(shape.columns, &Column::computed)) continue;
     const auto sum = columns ? ask(sum_question(shape, {}, {}, session.dialect()[Phrase::hash])) : columns;
     if (!sum && session.connection().is_broken()) return Error(sum.error());
+    if (!sum && sum.error().number == unknown_engine) continue;  // see without_remote_engines
     sums["the rows of " + shape.name.words()] =
         sum ? sum->text(0, "n") + " " + sum->text(0, "x") : std::string(unreadable);
   }

@@ -4,7 +4,6 @@
 
 #include <map>
 
-#include "agents/mysql/backup/plan.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server.hpp"
 
@@ -17,6 +16,13 @@ struct SideServer {
   /// The log in the datadir that apply_log() applies. It must exist before the start.
   static constexpr std::string_view relay_log = "systole-restore.000001", relay_index = "systole-restore.index";
 
+  /// The options that turn off the engines whose rows are on other servers or in other files. With the prefix,
+  /// "connect" cannot pass for "connect-timeout".
+  static constexpr std::string_view without_remote_engines =
+      "--loose-plugin-federated=OFF --loose-plugin-connect=OFF --loose-plugin-spider=OFF --loose-plugin-s3=OFF";
+  /// Fails if one of them is on all the same.
+  Result<void> check_no_remote_engine();
+
   /// `purpose` is part of the name of its socket.
   static Result<SideServer> start(const Settings& settings, const std::string& datadir, const std::string& purpose,
                                   const std::vector<std::string>& more_options = {});
@@ -25,7 +31,7 @@ struct SideServer {
   struct Applied {
     History position;
     std::string refusal;  // why the applier has stopped there; "": it has reached its goal
-    bool lacks_table = false;
+    bool lacks_table = false, lacks_engine = false;
   };
   /// Has the server's applier lead from one position to the other. An error of `meanwhile` ends the wait.
   Result<Applied> apply_log(const History& from, const History& to, const std::function<Result<void>()>& meanwhile);
@@ -34,7 +40,6 @@ struct SideServer {
   Result<void> check_login(Settings settings) const;
   /// INSTALL is not logged, so a backup lacks the later plugins and components. Keyrings are left out.
   Result<void> install_live_plugins(const Settings& settings);
-  Result<RemoteTables> remote_tables();
 
   /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
   Result<std::map<std::string, std::string>> checksums(const Settings& settings);

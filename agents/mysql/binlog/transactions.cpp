@@ -106,10 +106,7 @@ class Splitter {
     // MySQL's GTID event does not say whether more than one statement follows. It leaves no incomplete transaction.
     const bool opens = text == "BEGIN" || text.starts_with("XA START");
     if (opens) is_single_ = false;
-    if (!opens && open_->statement.empty() && open_->table.empty()) {
-      open_->statement = text;
-      if (event.type == event_query) open_->schema = statement_of(event).schema;
-    }
+    if (!opens && open_->statement.empty() && open_->table.empty()) open_->statement = text;
     const bool is_statement = event.type == event_query || event.type == event_query_compressed;
     is_complete_ = ends_transaction(event) || event.type == event_payload || (is_single_ && is_statement);
     if (event.type == event_table_map && open_->table.empty()) open_->table = mapped_table(event);

@@ -31,7 +31,6 @@ struct LoggedTransaction {
   std::string table = {};                        // the first whose rows it changes
   bool is_definition = false;                    // it changes a definition or an account
   bool follows_loss = false;                     // before it, the log lacks changes or their GTIDs
-  std::string_view schema = {};                  // the default database of `statement`, if that is a definition
 };
 /// Returns the transaction's first event with another time, which no applier uses for the data.
 std::string dated_gtid_event(const LoggedTransaction& transaction, std::int64_t time_s);

@@ -611,7 +611,7 @@ class FederatedOnMysql(Inspected):
         self.assertRegex(self.back_up(code=1), "CREATE TABLE.*rows are elsewhere")
         self.sql(primary, "INSERT demo.near SELECT COUNT(*) FROM demo.far")
         self.assertIn("has succeeded", self.back_up())
-        self.sql(primary, "INSERT demo.far VALUES (7)")
+        self.sql(primary, "SET binlog_format = STATEMENT; INSERT demo.far VALUES (7)")
         count = "SELECT COUNT(*) FROM demo.near WHERE id = 7"
         wait_until(lambda: self.sql(primary, count) == "2", PATIENCE, "the replica to repeat it")
         self.assertIn("rows are elsewhere", self.systole("n2", "restore", "--from", DIR, "--beside", code=1))
