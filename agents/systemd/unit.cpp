@@ -51,10 +51,9 @@ class Context {
     if (const auto written = drop_in_.write(unit_); !written) return written.error();
     auto facts = inspect();
     if (!facts) return facts;
-    // systemd would break a cycle at shutdown, perhaps by not stopping the cluster.
-    const bool is_late = std::ranges::any_of(facts->after, [](const std::string& each) {
-      return has({"multi-user.target", "graphical.target", "systole.service", "pacemaker.service"}, each);
-    });
+    const auto follows = follows_cluster(facts->after);
+    if (!follows) call_.log().warning("the order at shutdown cannot be checked: {}", follows.error().what);
+    const bool is_late = !follows || *follows;
     if (facts->id != unit_ || is_late)  // the name may be an alias; the guardian needs the name of the cgroup
       if (const auto written = drop_in_.write(facts->id, is_late); !written) return written.error();
     // If the drop-in directory is new, systemd does not consider the unit stale.
@@ -89,6 +88,21 @@ class Context {
   }
 
  private:
+  /// Returns whether these units are ordered after the cluster, also through other services. With the opposite order,
+  /// systemd would break the cycle at shutdown, perhaps by not stopping the cluster.
+  Result<bool> follows_cluster(std::vector<std::string> units) {
+    for (std::size_t i = 0; i < units.size(); ++i) {
+      const std::string name = units[i];
+      if (has({"multi-user.target", "graphical.target", "systole.service", "pacemaker.service"}, name)) return true;
+      if (!name.ends_with(".service") || name.starts_with("systemd-")) continue;
+      const auto facts = bus_.inspect(name);
+      if (!facts) return facts.error();
+      for (const std::string& each : facts->after)
+        if (!has(units, each)) units.push_back(each);
+    }
+    return false;
+  }
+
   Call& call_;
   std::string unit_;
   DropIn drop_in_;

@@ -30,6 +30,7 @@ UNITS = {
               "Alias=alias.service",
     "broken": "ExecStartPre=sh -c 'exit 3'\nExecStart=sleep infinity",
     "late": "ExecStart=sleep infinity\n[Unit]\nAfter=multi-user.target",
+    "later": "ExecStart=sleep infinity\n[Unit]\nAfter=late.service absent.service",
     "short": "Type=oneshot\nExecStart=true",
     "stubborn": "ExecStart=bash -c 'trap \"\" TERM; while :; do sleep 0.1; done'\nTimeoutStopSec=infinity",
     "slow": "Type=notify\nNotifyAccess=all\nExecStart=bash -c 'sleep 0.7; systemd-notify --ready; sleep infinity'",
@@ -98,7 +99,7 @@ class Units(unittest.TestCase):
         self.assertEqual((code, why), (7, "sound.service is failed (signal); see: systemctl status sound.service"))
 
     def test_the_order_at_shutdown_has_no_cycle(self):
-        for unit in ("sound", "late"):
+        for unit in ("sound", "later", "late"):
             self.started(unit)
             self.assertEqual("systole.service" in show(unit, "Before"), unit == "sound")
 
